@@ -13,15 +13,22 @@ namespace Consul.Fast.Daemon.Cache;
 /// </summary>
 /// <param name="services">The RPC services used to fetch results.</param>
 /// <param name="authorizer">Checks that a token's permissions have not changed since its entry was fetched.</param>
+/// <param name="contacts">Reports how current the servers are that refresh the entries.</param>
 /// <param name="datacenter">The agent's datacenter.</param>
 internal sealed class AgentCache(
-    RpcServices services, DeliveryAuthorizer authorizer, string datacenter, CacheLimits limits, TimeProvider time, IMetrics metrics,
-    ILogger logger) : IDisposable
+    RpcServices services, DeliveryAuthorizer authorizer, LeaderContacts contacts, string datacenter, CacheLimits limits, TimeProvider time,
+    IMetrics metrics, ILogger logger) : IDisposable
 {
     /// <summary>The wait time for a request that does not specify one.</summary>
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+
+    /// <summary>The maximum age of a result that is not refreshed in the background and must not be served indefinitely.</summary>
+    internal static readonly TimeSpan DefaultMaxAge = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a fetch may take before requests that outlast an outage get the expired result.</summary>
+    internal static readonly TimeSpan RevalidationWait = TimeSpan.FromMilliseconds(800);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly long _start = time.GetTimestamp();
@@ -51,6 +58,20 @@ internal sealed class AgentCache(
     public void Reload(CacheLimits next)
     {
         lock (Gate) Core.Limits = next;
+    }
+
+    /// <summary>Returns a result, with metadata that shows how current it is now rather than when it was fetched.</summary>
+    public async ValueTask<CacheResult<TReply>> GetAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
+        where TRequest : QueryRequest
+    {
+        if (!TryGet(type, request, out CacheResult<TReply> cached)) cached = await WaitAsync(type, request);
+        if (cached.Feed is not { } feed) return cached;
+        LeaderContact contact = await contacts.GetAsync(feed.Server, request);
+        return cached with
+        {
+            Result = RpcResult<TReply>.Ok(cached.Result.Value, contact.Apply(cached.Result.Meta)),
+            Age = contact.AgeOf(cached.Age),
+        };
     }
 
     /// <summary>Returns the cached result if it satisfies the request and the token can be authorized without waiting.</summary>
@@ -106,7 +127,7 @@ internal sealed class AgentCache(
         CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheResult<TReply> answer)
         where TRequest : QueryRequest
     {
-        CacheDemand demand = DemandOf(request);
+        CacheDemand demand = DemandOf(request, type.Rules);
         CacheKey key = type.KeyOf(request, datacenter);
         lock (Gate)
         {
@@ -114,7 +135,7 @@ internal sealed class AgentCache(
             if (entry.Satisfies(demand, Now))
             {
                 entry.Metrics.NoteHit();
-                answer = new CacheResult<TReply>(entry.Reply, IsHit: true, entry.Age(Now));
+                answer = Cached(entry, isHit: true);
                 return true;
             }
 
@@ -129,7 +150,7 @@ internal sealed class AgentCache(
         CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest
     {
-        CacheDemand demand = DemandOf(request);
+        CacheDemand demand = DemandOf(request, type.Rules);
         CacheKey key = type.KeyOf(request, datacenter);
         TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : DefaultWait;
         if (limit > LongestWait) limit = LongestWait;
@@ -150,6 +171,11 @@ internal sealed class AgentCache(
                 left = start + IndexRollback.LimitWait(limit, demand.MinIndex, entry.Index, entry.RolledBackFrom) - Now;
                 if (left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return OutOfTime(entry, limit);
                 fetched = entry.FetchAsync(Now);
+                if (demand.OutlastsOutage && entry.Value is not null)
+                {
+                    left = TimeSpan.FromTicks(Math.Min(left.Ticks, (entry.FetchAt + RevalidationWait - Now).Ticks));
+                    if (left <= TimeSpan.Zero) return Cached(entry, isHit: true);
+                }
             }
 
             await ((Task)fetched.WaitAsync(left, time, request.Cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -167,8 +193,18 @@ internal sealed class AgentCache(
         }
     }
 
-    private static CacheDemand DemandOf(QueryRequest request) =>
-        new(request.MinQueryIndex, request.MaxAge, request.MustRevalidate, request.StaleIfError);
+    private static CacheDemand DemandOf(QueryRequest request, CacheRules rules)
+    {
+        var demand = new CacheDemand(request.MinQueryIndex, request.MaxAge, request.MustRevalidate, request.StaleIfError);
+        bool hasPolicy = request.MaxAge > TimeSpan.Zero || request.MustRevalidate || request.StaleIfError > TimeSpan.Zero;
+        if (rules.Refreshes || !(request.IsUrgent || rules.ExpiresByDefault)) return demand;
+        if (request.MaxAge <= TimeSpan.Zero) demand = demand with { MaxAge = DefaultMaxAge };
+        return demand with { OutlastsOutage = request.IsUrgent || !hasPolicy };
+    }
+
+    /// <summary>Returns an entry's result. Requires <see cref="Gate"/>.</summary>
+    private CacheResult<TReply> Cached<TRequest, TReply>(CachedReply<TRequest, TReply> entry, bool isHit)
+        where TRequest : QueryRequest => new(entry.Reply, isHit, entry.Age(Now)) { Feed = entry.Rules.Refreshes ? entry.Feed : null };
 
     private CachedReply<TRequest, TReply> Open<TRequest, TReply>(
         in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, string? permissionsVersion)
@@ -186,15 +222,15 @@ internal sealed class AgentCache(
         lock (Gate)
         {
             return entry.SatisfiesOnError(demand, Now)
-                ? new CacheResult<TReply>(entry.Reply, IsHit: true, entry.Age(Now))
+                ? Cached(entry, isHit: true)
                 : new CacheResult<TReply>(failure, IsHit: false, default);
         }
     }
 
     /// <summary>Returns the last result, if there is one, when a wait times out without a change.</summary>
-    private static CacheResult<TReply> OutOfTime<TRequest, TReply>(CachedReply<TRequest, TReply> entry, TimeSpan limit)
+    private CacheResult<TReply> OutOfTime<TRequest, TReply>(CachedReply<TRequest, TReply> entry, TimeSpan limit)
         where TRequest : QueryRequest => entry.Value is not null
-            ? new CacheResult<TReply>(entry.Reply, IsHit: false, default)
+            ? Cached(entry, isHit: false)
             : new CacheResult<TReply>(
                 RpcResult<TReply>.Fail($"no reply from the servers within {GoDuration.Format(limit)}"), IsHit: false, default);
 }

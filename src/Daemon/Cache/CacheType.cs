@@ -13,6 +13,9 @@ internal sealed class CacheType<TRequest, TReply>(
 
     public ServiceMethod<TRequest, TReply> Method => method;
 
+    /// <summary>Returns whether an error means that the requested object was deleted, so that its result must be evicted.</summary>
+    public Func<string, bool> IsGone { get; init; } = static _ => false;
+
     /// <param name="ownDatacenter">The datacenter for requests that do not specify one.</param>
     public CacheKey KeyOf(TRequest request, string ownDatacenter) =>
         keyOf(rules.Name, request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter, request);

@@ -34,7 +34,10 @@ internal static class CacheTypes
         CacheRules.Refreshed("resolved-service-config"), ConfigEntryMethods.ResolveServiceConfig, CacheKeys.OfServiceConfig);
 
     public static readonly CacheType<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> PreparedQuery = new(
-        CacheRules.Simple("prepared-query"), PreparedQueryMethods.Execute, CacheKeys.OfQuery);
+        CacheRules.Simple("prepared-query") with { ExpiresByDefault = true }, PreparedQueryMethods.Execute, CacheKeys.OfQuery)
+    {
+        IsGone = PreparedQueryMethods.IsNotFound,
+    };
 
     public static readonly CacheType<IntentionQueryRequest, IndexedIntentionMatches> IntentionMatch = new(
         CacheRules.Refreshed("intention-match"), IntentionMethods.Match, CacheKeys.OfIntentions);

@@ -34,6 +34,9 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
 
     public CacheMetrics.TypeMetrics Metrics { get; }
 
+    /// <summary>The server of the latest fetch.</summary>
+    public ServerAffinity Feed { get; private set; } = new();
+
     /// <summary>The last successful reply. Valid only if there is one, and requires the cache's lock.</summary>
     public RpcResult<TReply> Reply => ((Answer)Value!).Reply;
 
@@ -122,6 +125,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         next.MaxQueryTime = _type.Rules.Blocks ? BlockingTime : default;
         next.AllowNotModified = index > 0;
         next.Cancellation = _stopping;
+        next.IsUrgent = _request.IsUrgent && index == 0;
+        next.Affinity = Feed = new ServerAffinity();
         return next;
     }
 
@@ -130,6 +135,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     private bool End(RpcResult<TReply> reply)
     {
         bool isRefused = reply.Error is { } error && RpcErrors.IsAclDenied(error);
+        bool isGone = reply.Error is not null && _type.IsGone(reply.Error);
         bool notModified = reply.Error is null && reply.Meta.NotModified;
         long bytes = reply.Error is null && !notModified ? EncodedSize.Of(_type.Method, reply) : 0;
         double chance = Random.Shared.NextDouble();
@@ -141,7 +147,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
             bool wasDropped = IsDropped;
             goesOn = reply.Error is null
                 ? _cache.Core.Succeeded(this, notModified ? null : new Answer(reply), reply.Meta.Index, bytes, _cache.Now, chance)
-                : _cache.Core.Failed(this, isRefused, _cache.Now, chance);
+                : _cache.Core.Failed(this, isRefused || isGone, _cache.Now, chance);
             end = reply.Error is null ? new FetchEnd(Reply, IsLost: false) : new FetchEnd(reply, wasDropped);
             ended = _ended;
             _ended = NewEnd();

@@ -24,7 +24,8 @@ internal sealed class AgentCaches : IDisposable
         string datacenter = config.Node.Datacenter;
         var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
         ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
-        Cache = new AgentCache(services, authorizer, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
+        var contacts = new LeaderContacts(services, datacenter, context.Time);
+        Cache = new AgentCache(services, authorizer, contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
@@ -36,7 +37,7 @@ internal sealed class AgentCaches : IDisposable
             _streams = streams;
         }
 
-        Views = new ServiceViews(feed, authorizer, datacenter, context.Time, logger);
+        Views = new ServiceViews(feed, authorizer, contacts, datacenter, context.Time, logger);
     }
 
     public AgentCache Cache { get; }

@@ -38,7 +38,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     public RecordedCacheTests()
     {
         _cache = Caches.Of(_servers.Services, _time);
-        _views = new ServiceViews(new QueryFeed(_servers.Services), DeliveryAuthorizer.Open, "dc1", _time, NullLogger.Instance);
+        _views = new ServiceViews(new QueryFeed(_servers.Services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
     }
 
     public async Task InitializeAsync() => _agent = await HttpTestServer.StartAsync(
@@ -73,6 +73,8 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
 
             // Here one view serves all filters, whereas Consul creates a separate view.
             if (recorded.Number == 8) (recorded.Headers["X-Cache"], recorded.Headers["Age"]) = ("HIT", "0");
+            // Consul 1.10 never reports a known leader for a view; later versions do.
+            if (recorded.Headers.GetValueOrDefault("X-Consul-Query-Backend") == "streaming") recorded.Headers["X-Consul-Knownleader"] = "true";
             RawAnswer answer = await asked;
             Assert.Equal($"{recorded.Number}: {recorded.Status}", $"{recorded.Number}: {answer.Status}");
             if (recorded.Body != LeftOut) Assert.Equal($"{recorded.Number}: {recorded.Body}", $"{recorded.Number}: {answer.Body}");

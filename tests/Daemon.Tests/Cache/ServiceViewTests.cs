@@ -20,7 +20,7 @@ public sealed class ServiceViewTests : IDisposable
     private readonly ScriptedFeed _feed = new();
     private readonly ServiceViews _views;
 
-    public ServiceViewTests() => _views = new ServiceViews(_feed, DeliveryAuthorizer.Open, "dc1", _time, NullLogger.Instance, capacity: 16);
+    public ServiceViewTests() => _views = new ServiceViews(_feed, DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance, capacity: 16);
 
     public void Dispose() => _views.Dispose();
 
@@ -201,7 +201,7 @@ public sealed class ServiceViewTests : IDisposable
         ResolvedToken after = new() { Authorizer = Authorizer.AllowAll, PermissionsVersion = "2" };
         var tokens = new ScriptedResolver { Resolve = _ => Task.FromResult(after) };
         var authorizer = new DeliveryAuthorizer(tokens, "dc1", deniesWhenDown: false, _time);
-        using var views = new ServiceViews(_feed, authorizer, "dc1", _time, NullLogger.Instance);
+        using var views = new ServiceViews(_feed, authorizer, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
         var request = new ServiceSpecificRequest { ServiceName = "web", MinQueryIndex = 5 };
         Task<RpcResult<ServiceState>> waiting = views.WaitAsync(views.Open(request, before, out _), request).AsTask();
         (await _feed.NextAsync()).View.Replace(5, []);

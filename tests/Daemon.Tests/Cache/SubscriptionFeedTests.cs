@@ -37,7 +37,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         _streams = new ServerStreams(_servers, new TcpDialer(), TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AskAsync).AsServices();
         var feed = new SubscriptionFeed(_streams, new QueryFeed(services));
-        _views = new ServiceViews(feed, DeliveryAuthorizer.Open, "dc1", TimeProvider.System, NullLogger.Instance);
+        _views = new ServiceViews(feed, DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
     }
 
     public void Dispose()

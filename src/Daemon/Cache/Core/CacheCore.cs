@@ -76,8 +76,8 @@ internal sealed class CacheCore(CacheLimits limits)
     public static bool Want(CacheEntry entry, TimeSpan now)
     {
         if (entry.Phase == FetchPhase.Fetching) return false;
-        if (entry.FetchAt > now) entry.FetchAt = now;
         bool isIdle = entry.Phase == FetchPhase.Idle;
+        if (isIdle || entry.FetchAt > now) entry.FetchAt = now;
         entry.Phase = FetchPhase.Pausing;
         return isIdle;
     }
@@ -121,14 +121,14 @@ internal sealed class CacheCore(CacheLimits limits)
     }
 
     /// <summary>Records a failed fetch. The last successful result is retained.</summary>
-    /// <param name="isRefused">True if ACLs denied the fetch, in which case the cached result must be evicted.</param>
+    /// <param name="evicts">True if the cached result is invalid, because ACLs denied the fetch or the object was deleted.</param>
     /// <param name="chance">A random value between 0 and 1.</param>
     /// <returns>Whether to fetch again.</returns>
-    public bool Failed(CacheEntry entry, bool isRefused, TimeSpan now, double chance)
+    public bool Failed(CacheEntry entry, bool evicts, TimeSpan now, double chance)
     {
         entry.LostAt ??= now;
         entry.Failures++;
-        if (isRefused) Drop(entry);
+        if (evicts) Drop(entry);
         return Next(entry, now, chance);
     }
 

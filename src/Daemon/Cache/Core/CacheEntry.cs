@@ -60,8 +60,8 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     /// <summary>Returns whether the cached result may be served after a failed fetch (stale-if-error).</summary>
     public bool SatisfiesOnError(in CacheDemand demand, TimeSpan now) =>
-        Value is not null && !IsDropped && !_rules.Blocks && demand.StaleIfError > TimeSpan.Zero
-        && now - FetchedAt <= demand.MaxAge + demand.StaleIfError;
+        Value is not null && !IsDropped && !_rules.Blocks
+        && (demand.OutlastsOutage || (demand.StaleIfError > TimeSpan.Zero && now - FetchedAt <= demand.MaxAge + demand.StaleIfError));
 
     /// <summary>Returns how stale the result may be.</summary>
     public TimeSpan Age(TimeSpan now)

@@ -5,6 +5,9 @@ namespace Consul.Fast.Daemon.Cache.Views;
 /// <summary>The source of updates for materialized views. Thread safe.</summary>
 internal interface IViewFeed
 {
+    /// <summary>The server that all views subscribe to; null if there is none, or if the feed does not subscribe.</summary>
+    RpcServerAddress? Server => null;
+
     /// <summary>Keeps a view up to date until the feed ends, and returns the reason. Does not throw.</summary>
     Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation);
 

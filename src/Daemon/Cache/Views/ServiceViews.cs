@@ -24,6 +24,7 @@ internal sealed class ServiceViews : IDisposable
     private readonly ConcurrentDictionary<ViewKey, ServiceView> _views = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly DeliveryAuthorizer _authorizer;
+    private readonly LeaderContacts _contacts;
     private readonly string _datacenter;
     private readonly int _capacity;
     private readonly long _start;
@@ -31,12 +32,15 @@ internal sealed class ServiceViews : IDisposable
 
     /// <param name="feed">Keeps the views up to date.</param>
     /// <param name="authorizer">Checks that a token's permissions are still those that its view was created with.</param>
+    /// <param name="contacts">Reports how current the feed's server is.</param>
     /// <param name="datacenter">The local datacenter.</param>
     /// <param name="capacity">Maximum number of views. Views with waiting requests are never evicted, so they may exceed it.</param>
     public ServiceViews(
-        IViewFeed feed, DeliveryAuthorizer authorizer, string datacenter, TimeProvider time, ILogger logger, int capacity = DefaultCapacity)
+        IViewFeed feed, DeliveryAuthorizer authorizer, LeaderContacts contacts, string datacenter, TimeProvider time, ILogger logger,
+        int capacity = DefaultCapacity)
     {
         _authorizer = authorizer;
+        _contacts = contacts;
         Feed = feed;
         Time = time;
         Logger = logger;
@@ -84,6 +88,12 @@ internal sealed class ServiceViews : IDisposable
         return view;
     }
 
+    /// <summary>Returns a state newer than the request's index. Completes synchronously if the view has such a state.</summary>
+    /// <param name="isNew">Whether the view was created for this request.</param>
+    public ValueTask<RpcResult<ServiceState>> ReadAsync(ServiceView view, ServiceSpecificRequest request, bool isNew) =>
+        view.State is { } state && state.Index > request.MinQueryIndex
+            ? DeliverAsync(view, state, request, isHit: !isNew) : WaitAsync(view, request);
+
     /// <summary>Waits for a state newer than the request's index. Returns the latest state when the wait time expires.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ServiceView view, ServiceSpecificRequest request)
     {
@@ -91,13 +101,25 @@ internal sealed class ServiceViews : IDisposable
         if (limit > LongestWait) limit = LongestWait;
         while (true)
         {
+            if (view.State is null) _contacts.Check(Feed.Server, request);
             RpcResult<ServiceState> found = await view.WaitAsync(request.MinQueryIndex, limit, request.Cancellation);
             bool wasDropped = found.Error == RpcErrors.Canceled && !Stopping.IsCancellationRequested;
             if (found.Error is not null && (!wasDropped || request.Cancellation.IsCancellationRequested)) return found;
             ResolvedToken? caller = await ResolveAsync(request);
             if (caller?.Error is not null) return await ReadFromLeaderAsync(view.Key, request.Cancellation);
-            if (!view.IsValidFor(caller)) request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
-            else if (!wasDropped) return RpcResult<ServiceState>.Ok(found.Value, new QueryMeta { Origin = ResultOrigin.CacheMiss });
+            if (!view.IsValidFor(caller))
+            {
+                request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
+            }
+            else if (!wasDropped)
+            {
+                // A change that has just arrived is not delayed by a probe, unless the request needs a bound.
+                bool isChange = request.MinQueryIndex > 0 && found.Value.Index > request.MinQueryIndex && !request.LimitsStaleness();
+                return isChange
+                    ? RpcResult<ServiceState>.Ok(found.Value, new QueryMeta { KnownLeader = true, Origin = ResultOrigin.CacheMiss })
+                    : await DeliverAsync(view, found.Value, request, isHit: false);
+            }
+
             view = Open(request, caller, out _);
         }
     }
@@ -117,11 +139,25 @@ internal sealed class ServiceViews : IDisposable
         if (_views.TryRemove(KeyValuePair.Create(view.Key, view))) view.Stop();
     }
 
-    /// <summary>Lets the servers decide about a token that this agent can no longer resolve.</summary>
+    /// <summary>Returns a state with its staleness, or the leader's result if the state is staler than the request allows.</summary>
+    private async ValueTask<RpcResult<ServiceState>> DeliverAsync(
+        ServiceView view, ServiceState state, ServiceSpecificRequest request, bool isHit)
+    {
+        LeaderContact contact = await _contacts.GetAsync(Feed.Server, request);
+        TimeSpan age = request.UseCache || request.LimitsStaleness() ? contact.AgeOf(view.Age) : default;
+        if (!request.IsTooStale(contact.LastContact + age))
+            return RpcResult<ServiceState>.Ok(state, contact.Apply(default).FromCache(isHit, age));
+        request.RequireLeader();
+        return await ReadFromLeaderAsync(view.Key, request.Cancellation);
+    }
+
+    /// <summary>Bypasses a view that is too stale, or whose token this agent can no longer resolve.</summary>
     private async ValueTask<RpcResult<ServiceState>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation)
     {
         RpcResult<IReadOnlyList<CheckServiceNode>> found = await Feed.ReadFromLeaderAsync(key, cancellation);
-        return found.Error is { } error ? RpcResult<ServiceState>.Fail(error) : ServiceState.Create(found.Meta.Index, found.Value);
+        return found.Error is { } error
+            ? RpcResult<ServiceState>.Fail(error)
+            : RpcResult<ServiceState>.Ok(ServiceState.Create(found.Meta.Index, found.Value), found.Meta);
     }
 
     private void DropIdle()

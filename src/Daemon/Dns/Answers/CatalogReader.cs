@@ -21,7 +21,8 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     {
         if (cache is null || !inquiry.Settings.Config.UseCache) return await ReadAsync(type.Method, request, inquiry);
         Prepare(request, inquiry);
-        if (!cache.TryGet(type, request, out CacheResult<T> answer)) answer = await cache.WaitAsync(type, request);
+        request.MaxAge = inquiry.Settings.Config.CacheMaxAge;
+        CacheResult<T> answer = await cache.GetAsync(type, request);
         bool isTooOld = request.AllowStale && IsTooOld(answer.Result, inquiry);
         return isTooOld ? await AskLeaderAsync(type.Method, request) : answer.Result;
     }
@@ -43,6 +44,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         request.Token = token();
         request.AllowStale = config.AllowStale;
         request.Cancellation = inquiry.Cancellation;
+        request.IsUrgent = true;
         // Reading on the listener thread caches the answer before the next query can compute it again. Results of prepared queries are
         // never cached, and their templates can be expensive.
         request.StaysOnThread = request is not PreparedQueryExecuteRequest;
@@ -51,7 +53,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     private ValueTask<RpcResult<T>> AskLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
         where TRequest : QueryRequest
     {
-        request.AllowStale = false;
+        request.RequireLeader();
         return services.CallAsync(method, request);
     }
 

@@ -32,6 +32,8 @@ internal readonly record struct Finding(FindingKind Kind, AnswerSection Answers,
 
     public static readonly Finding NoData = Empty with { Kind = FindingKind.NoData };
 
+    public static readonly Finding Failed = Empty with { Kind = FindingKind.Failed };
+
     /// <summary>Returns a result with the given records, or NODATA if there are none.</summary>
     public static Finding Of(AnswerSection answers) =>
         new(answers.Parts.Count > 0 ? FindingKind.Found : FindingKind.NoData, answers, AnswerSection.Empty);
@@ -40,6 +42,6 @@ internal readonly record struct Finding(FindingKind Kind, AnswerSection Answers,
     public static Finding Of(string error)
     {
         bool isUnknown = RpcErrors.IsNoPathToDatacenter(error) || PreparedQueryMethods.IsNotFound(error);
-        return Empty with { Kind = isUnknown ? FindingKind.Unknown : FindingKind.Failed };
+        return isUnknown ? Unknown : Failed;
     }
 }

@@ -235,7 +235,9 @@ internal sealed class ZoneSearch : IAliases
         inquiry.IsStorable = false;
         if (found.Error is { } error) return Fail(error, inquiry);
         PreparedQueryExecuteResponse result = found.Value;
-        if (result.Nodes is not { Count: > 0 } instances) return Finding.Unknown;
+        // NXDOMAIN would be cached, although the datacenter that failed may have instances.
+        if (result.Nodes is not { Count: > 0 } instances)
+            return result.FailoverError.Length == 0 ? Finding.Unknown : Fail(Finding.Failed, result.FailoverError, inquiry);
         uint ttl = TtlOf(result, name, settings);
         return Finding.Of(await _services.MakeAsync(instances, result.Datacenter, ttl, isShuffled: false, inquiry)) with
         {
@@ -263,10 +265,11 @@ internal sealed class ZoneSearch : IAliases
         return Finding.Of(new AnswerSection([new AnswerPart(DnsRecords.Address(null, inquiry.Settings.NodeTtl, address))]));
     }
 
-    private Finding Fail(string error, Inquiry inquiry)
+    private Finding Fail(string error, Inquiry inquiry) => Fail(Finding.Of(error), error, inquiry);
+
+    private Finding Fail(Finding finding, string error, Inquiry inquiry)
     {
         inquiry.IsStorable = false;
-        var finding = Finding.Of(error);
         if (finding.Kind == FindingKind.Failed && DnsLog.MayTell(_logger, LogLevel.Warning))
             DnsLog.ReadFailed(_logger, DnsName.Format(inquiry.Name), error);
         return finding;

@@ -40,18 +40,12 @@ internal sealed partial class HealthEndpoint
         }
     }
 
-    private ValueTask<RpcResult<ServiceState>> FetchFromViewAsync(ViewQuery query)
-    {
-        (ServiceSpecificRequest request, ServiceView view, bool isNew, _) = query;
-        return view.State is { } state && state.Index > request.MinQueryIndex
-            ? new(RpcResult<ServiceState>.Ok(state, default(QueryMeta).FromCache(isHit: !isNew, request.UseCache ? view.Age : default)))
-            : views!.WaitAsync(view, request);
-    }
+    private ValueTask<RpcResult<ServiceState>> FetchFromViewAsync(ViewQuery query) =>
+        views!.ReadAsync(query.View, query.Request, query.IsNew);
 
     private async ValueTask RenderViewAsync(ReadResponse response, ViewQuery query, ServiceState state)
     {
         ServiceSpecificRequest request = query.Request;
-        // A view cannot tell whether its server knows a leader, so the headers report none.
         response.WithMeta(state.IndexText, backend: "streaming").WithConsistency(request);
         if (request.UseCache) response.WithCacheStatus();
         RpcResult<IReadOnlyList<CheckServiceNode>> selected = await FilterRunner.SelectAsync(state.Instances, query.Filter);

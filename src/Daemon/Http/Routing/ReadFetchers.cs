@@ -23,7 +23,7 @@ internal static class ReadFetchers
     public static ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
         this RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest =>
-        LimitsStaleness(request) ? ReadFreshEnoughAsync(services, method, request) : services.CallAsync(method, request);
+        request.LimitsStaleness() ? ReadFreshEnoughAsync(services, method, request) : services.CallAsync(method, request);
 
     /// <summary>Reads from the agent cache if the request allows it, and by RPC otherwise.</summary>
     public static ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
@@ -52,29 +52,27 @@ internal static class ReadFetchers
         where TRequest : QueryRequest
     {
         RpcResult<TReply> result = await services.CallAsync(method, request);
-        return IsTooStale(request, result) ? await ReadFromLeaderAsync(services, method, request) : result;
+        return result.Error is null && request.IsTooStale(result.Meta.LastContact)
+            ? await ReadFromLeaderAsync(services, method, request) : result;
     }
 
     private static async ValueTask<RpcResult<TReply>> ReadCachedAsync<TRequest, TReply>(
         AgentCache cache, CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest
     {
-        if (!cache.TryGet(type, request, out CacheResult<TReply> cached)) cached = await cache.WaitAsync(type, request);
-        return IsTooStale(request, cached.Result)
-            ? await ReadFromLeaderAsync(cache.Services, type.Method, request) : cached.WithCacheStatus();
+        CacheResult<TReply> cached = await cache.GetAsync(type, request);
+        if (cached.Result.Error is not null || !request.IsTooStale(cached.Result.Meta.LastContact + cached.Age))
+            return cached.WithCacheStatus();
+        // The request has already waited for a change.
+        request.MinQueryIndex = 0;
+        return await ReadFromLeaderAsync(cache.Services, type.Method, request);
     }
 
     private static ValueTask<RpcResult<TReply>> ReadFromLeaderAsync<TRequest, TReply>(
         RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest
     {
-        request.AllowStale = false;
-        request.MaxStale = default;
+        request.RequireLeader();
         return services.CallAsync(method, request);
     }
-
-    private static bool LimitsStaleness(QueryRequest request) => request.AllowStale && request.MaxStale > TimeSpan.Zero;
-
-    private static bool IsTooStale<TReply>(QueryRequest request, in RpcResult<TReply> result) =>
-        LimitsStaleness(request) && result.Error is null && result.Meta.LastContact > request.MaxStale;
 }

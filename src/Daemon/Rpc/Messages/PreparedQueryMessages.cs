@@ -61,4 +61,8 @@ public sealed record PreparedQueryExecuteResponse
 
     /// <summary>The number of remote datacenters that were queried.</summary>
     public int Failovers { get; init; }
+
+    /// <summary>The error of a failover datacenter, if no datacenter returned instances. Consul neither sends nor reads it.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string FailoverError { get; init; } = "";
 }

@@ -19,6 +19,7 @@ internal sealed class DatacenterFailover(
         IReadOnlyList<string> datacenters = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
         PreparedQueryExecuteResponse last = here;
         int asked = 0;
+        string failure = "";
         foreach (string datacenter in datacenters)
         {
             asked++;
@@ -26,6 +27,7 @@ internal sealed class DatacenterFailover(
             if (result.Error is { } error)
             {
                 PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, datacenter, error);
+                failure = $"failover to datacenter {datacenter} failed: {error}";
                 continue;
             }
 
@@ -33,7 +35,7 @@ internal sealed class DatacenterFailover(
             if (last.Nodes is { Count: > 0 }) break;
         }
 
-        return last with { Failovers = asked };
+        return last with { Failovers = asked, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure };
     }
 
     /// <summary>

@@ -7,8 +7,10 @@ using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -166,6 +168,23 @@ public sealed class AnswerRuleTests
         var servers = new FakeServers(_ => (error, TimeSpan.Zero, null));
         DnsMessage answer = await servers.AskAsync(new DnsConfig(), s_web);
         Assert.Equal((code, code == "NXDOMAIN" ? 1 : 0), (answer.Code, answer.Authority.Length));
+    }
+
+    [Theory]
+    [InlineData(null, "NXDOMAIN")]
+    [InlineData(RpcErrors.DatacenterUnreachable, "SERVFAIL")]
+    [InlineData(RpcErrors.NoPathToDatacenter, "SERVFAIL")]
+    public async Task Prepared_query_without_instances_fails_if_its_failover_datacenter_is_down(string? error, string code)
+    {
+        await using DnsLab lab = await DnsLab.StartAsync(isEmpty: true);
+        lab.Server.KnownDatacenters = ["dc1", "dc2"];
+        lab.Server.Others = _ => error is null
+            ? RpcResult<PreparedQueryExecuteResponse>.Ok(PreparedQueryExecuteResponse.None) : RpcResult<PreparedQueryExecuteResponse>.Fail(error);
+        var query = new PreparedQuery { Name = "q", Service = new() { Service = "gone", Failover = new() { Datacenters = ["dc2"] } } };
+        var create = new PreparedQueryRequest { Op = PreparedQueryRequest.Create, Query = query };
+        Assert.Null((await lab.Server.Services.CallAsync(PreparedQueryMethods.Apply, create)).Error);
+        Assert.Equal(code, (await lab.AskAsync("q.query.consul", "A")).Code);
+        Assert.Equal(200, (await lab.Server.GetAsync("/v1/query/q/execute")).Status);
     }
 
     [Fact]

@@ -106,10 +106,11 @@ internal sealed class ServerStreams : IDisposable
         foreach (RpcServerAddress server in _servers.All)
         {
             if (HasRefused(server)) continue;
+            // An unresponsive server can stall the TLS handshake, so the route must be able to move before it is connected.
+            route.Server = server;
             DialResult dialed = await _dialer.DialAsync(server.EndPoint, server.Datacenter, ProtocolMode.Grpc, cancellation);
             if (dialed.Connection is { } connection)
             {
-                route.Server = server;
                 _metrics.IncrCounter("grpc.client.connection.count");
                 _metrics.SetGauge("grpc.client.connections", Interlocked.Increment(ref _open));
                 return new ServerStream(connection, () => OnRefused(route, server), OnClosed);
@@ -159,7 +160,7 @@ internal sealed class ServerStreams : IDisposable
         /// <summary>Canceled when streams should move to another server.</summary>
         public CancellationToken Leaving { get; }
 
-        /// <summary>The server that accepted the last connection; null before the first connection.</summary>
+        /// <summary>The server of the last connection attempt; null before the first attempt.</summary>
         public RpcServerAddress? Server { get; set; }
 
         /// <summary>How many times a server accepted the connection but did not support streaming.</summary>

@@ -17,6 +17,8 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
     /// <summary>A placeholder: the connection goes to a server regardless of this host name.</summary>
     private const string Host = "server";
 
+    public RpcServerAddress? Server => servers.AreWithoutStreams ? null : servers.Current.Server;
+
     public async Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation)
     {
         if (servers.AreWithoutStreams) return await queries.FollowAsync(view, cancellation);

@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Globalization;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Tests reads through a client agent while servers hang or die. Gossip is too slow here to remove the failed servers.</summary>
+[Collection(nameof(TimedTests))]
+public sealed class ServerFailureTests
+{
+    private const string SlowGossip = """-hcl=gossip_lan { probe_interval = "1h" }""";
+    private const string Web = """{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web","Port":80}}""";
+
+    [Fact]
+    public async Task Lookups_and_stale_reads_take_under_a_second_while_a_follower_hangs()
+    {
+        using var cluster = new Cluster();
+        Agent[] servers = await cluster.ServersAsync(3, "\"gossip_lan\":{\"probe_interval\":\"1h\"}");
+        Agent leader = (await Cluster.LeaderAsync(servers[0], servers))!;
+        Agent client = await JoinAsync(cluster, leader);
+        Agent follower = servers.First(server => server != leader);
+        follower.Send(Signal.Stop);
+        var durations = new List<TimeSpan>();
+        // Each RPC error moves the client to its next server, so the reads reach the stopped follower repeatedly.
+        for (int round = 0; round < 12; round++)
+        {
+            long start = Stopwatch.GetTimestamp();
+            if (round % 2 == 0) Assert.Single((await DnsClient.Ask(client.DnsPort, "web.service.consul", "A")).Answers);
+            else (await client.Api.Get("/v1/health/service/web?stale")).Expect(200);
+            durations.Add(Stopwatch.GetElapsedTime(start));
+            (await client.Api.Get("/v1/query/missing/execute?stale")).Expect(404);
+        }
+
+        // At least three reads meet the stopped follower. One of them may also suffer from a busy machine.
+        durations.Sort();
+        Assert.InRange(durations[^2], TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(1));
+        Assert.InRange(durations[^1], TimeSpan.Zero, TimeSpan.FromSeconds(4));
+    }
+
+    [Fact]
+    public async Task Dns_fails_fast_without_servers_and_cached_prepared_queries_still_resolve()
+    {
+        using var cluster = new Cluster();
+        Agent server = await cluster.ServerAsync("s1");
+        Agent client = await JoinAsync(cluster, server, """-hcl=dns_config { use_cache = true } performance { rpc_hold_timeout = "1m" }""");
+        (await client.Api.Send(HttpMethod.Post, "/v1/query", """{"Name":"q","Service":{"Service":"web"}}"""u8.ToArray())).Expect(200);
+        Assert.Single((await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers);
+        (await client.Api.Put("/v1/catalog/register", Web.Replace("1", "2", StringComparison.Ordinal))).Expect(200);
+        await Until.True(async () => (await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers.Length == 2, "a fresh result");
+        await server.KillAsync();
+
+        Assert.Equal("SERVFAIL", (await DnsClient.Ask(client.DnsPort, "web.service.consul", "A")).Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.Ask(client.DnsPort, "1.0.0.10.in-addr.arpa", "PTR")).Code);
+        long killed = Stopwatch.GetTimestamp();
+        await Until.True(
+            async () =>
+            {
+                Assert.Equal(2, (await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers.Length);
+                return Stopwatch.GetElapsedTime(killed) > TimeSpan.FromSeconds(1.5);
+            },
+            "the cached result has expired");
+    }
+
+    [Fact]
+    public async Task Cached_reads_report_and_limit_their_staleness_without_a_leader()
+    {
+        string[] paths = ["catalog/service/web?cached", "health/service/web?cached", "health/service/web?index=1"];
+        using var cluster = new Cluster();
+        Agent[] servers = await cluster.ServersAsync(3, "\"performance\":{\"rpc_hold_timeout\":\"200ms\"}");
+        Agent leader = (await Cluster.LeaderAsync(servers[0], servers))!;
+        Agent survivor = servers.First(server => server != leader);
+        Agent client = await JoinAsync(cluster, leader, """-hcl=performance { rpc_hold_timeout = "200ms" }""");
+        (Agent Agent, string Url)[] reads = [.. from agent in new[] { client, survivor } from path in paths select (agent, $"/v1/{path}")];
+        foreach ((Agent agent, string url) in reads)
+        {
+            Answer healthy = (await agent.Api.Get($"{url}&max_stale=1m")).Expect(200);
+            Assert.Equal("true", healthy.Headers["X-Consul-Knownleader"]);
+        }
+
+        foreach (Agent server in servers.Where(server => server != survivor)) await server.KillAsync();
+        foreach ((Agent agent, string url) in reads)
+        {
+            await Until.True(async () => IsReportedStale(await agent.Api.Get(url)), $"{agent.Name} reports {url} as stale");
+            (await agent.Api.Get($"{url}&max_stale=1s")).Expect(500);
+            (await agent.Api.Get($"{url}&max_stale=1h")).Expect(200);
+        }
+
+        static bool IsReportedStale(Answer response) => response.Status == 200 && response.Headers["X-Consul-Knownleader"] == "false"
+            && int.Parse(response.Headers["X-Consul-Lastcontact"], CultureInfo.InvariantCulture) > 2000
+            && response.Headers.GetValueOrDefault("Age") != "0";
+    }
+
+    private static async Task<Agent> JoinAsync(Cluster cluster, Agent server, params string[] flags)
+    {
+        Agent client = await cluster.ClientAsync("c1", "", [SlowGossip, $"-join={server.LanAddress}", .. flags]);
+        await Until.True(async () => (await client.Api.Put("/v1/catalog/register", Web)).Status == 200, "the client has a server");
+        await Until.True(async () => (await client.Api.Get("/v1/catalog/service/web?stale")).Text.Length > 4, "the service is replicated");
+        return client;
+    }
+}
