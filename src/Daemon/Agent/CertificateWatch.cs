@@ -76,16 +76,18 @@ internal sealed class CertificateWatch : IDisposable
 
     private void ReportExpiry()
     {
-        double? seconds = null;
+        (TimeSpan Left, TimeSpan Lifetime)? first = null;
         foreach (TlsContext context in (TlsContext[])[_tls.Cluster, _tls.Https])
         {
             if (context.Certificate is not { } certificate) continue;
             TimeSpan left = certificate.NotAfter.ToUniversalTime() - _time.GetUtcNow().UtcDateTime;
-            seconds = Math.Min(seconds ?? double.MaxValue, Math.Floor(left.TotalSeconds));
+            if (first is null || left < first.Value.Left) first = (left, certificate.NotAfter - certificate.NotBefore);
             Warn(context.Settings.CertFile, certificate, left);
         }
 
-        if (seconds is { } first) _metrics.SetGauge("agent.tls.cert.expiry", first);
+        if (first is null) return;
+        _metrics.SetGauge("agent.tls.cert.lifetime", first.Value.Lifetime.TotalSeconds);
+        _metrics.SetGauge("agent.tls.cert.expiry", Math.Floor(first.Value.Left.TotalSeconds));
     }
 
     private void Warn(string file, X509Certificate2 certificate, TimeSpan left)

@@ -96,6 +96,7 @@ internal sealed class ServerGauges : IDisposable
         _metrics.SetGauge("raft.last_index", status.LastLogIndex);
         _metrics.SetGauge("raft.peers", _server.Consensus.Configuration.Configuration.Servers.Count);
         _metrics.SetGauge("rpc.queries_blocking", _server.Store.Watches.Sleeping);
+        _metrics.SetGauge("server.isLeader", status.Role == RaftRole.Leader ? 1 : 0);
         _metrics.SetGauge("session_ttl.active", _sessions.Count);
     }
 

@@ -53,6 +53,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly GrpcServer _grpc;
     private readonly RpcPort _port;
     private readonly ServerGauges _gauges;
+    private readonly DiskGauges _diskGauges;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
 
@@ -106,6 +107,7 @@ internal sealed class ServerNode : IAsyncDisposable
         _port = new RpcPort(
             config, methods.OnWire(routed.Others, Watch), routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
+        _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _leave = new LeaveSequence(raft.Node, network.Servers, config.Node.Id, time, server.Logger);
         _bootstrapper = CreateBootstrapper(server);
     }
@@ -157,6 +159,7 @@ internal sealed class ServerNode : IAsyncDisposable
         if (_server.Agent.Wan is { } wan) Network.Datacenters.Start(wan);
         _leadership.Loop.Start();
         _gauges.Start();
+        _diskGauges.Start();
         _coordinates.Start();
         _leadership.ClusterId.Start();
         await Raft.Node.StartAsync(RaftSettings.Bootstrap(Config));
@@ -235,6 +238,7 @@ internal sealed class ServerNode : IAsyncDisposable
         _grpc.Dispose();
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
+        _diskGauges.Dispose();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         await _leadership.Loop.DisposeAsync();

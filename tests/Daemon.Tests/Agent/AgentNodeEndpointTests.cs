@@ -50,7 +50,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/members?segment=x", 500, "Network segments are not supported in this version of Consul")]
     [InlineData("/v1/agent/members?segment=x&wan=1", 400, "Cannot provide a segment with wan=true")]
     [InlineData("/v1/agent/monitor?loglevel=zzz", 400, "Bad request: Unknown log level: zzz")]
-    [InlineData("/v1/agent/metrics?format=prometheus", 415, "Prometheus is not enabled since its retention time is not positive")]
+    [InlineData("/v1/agent/metrics?format=prometheus", 415, "Prometheus is not enabled since its retention time is not positive. Add telemetry { prometheus_retention_time = \"60s\" disable_hostname = true } to the agent's configuration and restart it.")]
     public async Task Reads(string target, int status, string body)
     {
         RawAnswer answer = await _api.GetAsync(target);

@@ -85,6 +85,7 @@ public sealed class CertificateWatchTests : IDisposable
             await LookAsync(times: 5);
             Assert.Single(_log.Lines, line => line.Contains(expected, StringComparison.Ordinal) && line.Contains("cert.pem", StringComparison.Ordinal));
             Assert.Equal(days, Math.Ceiling(_gauges.Last["agent.tls.cert.expiry"] / TimeSpan.FromDays(1).TotalSeconds));
+            Assert.Equal(20 + days, Math.Round(_gauges.Last["agent.tls.cert.lifetime"] / TimeSpan.FromDays(1).TotalSeconds));
         }
     }
 

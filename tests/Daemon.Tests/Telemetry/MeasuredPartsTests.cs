@@ -142,6 +142,7 @@ public sealed class MeasuredPartsTests
             (Gauge("consul.consul.state.nodes"), Gauge("consul.consul.state.services"), Gauge("consul.consul.state.service_instances"),
                 Gauge("consul.consul.state.kv_entries")));
         Assert.Equal(0, Gauge("consul.consul.members.clients"));
+        Assert.Equal(1, Gauge("consul.server.isLeader", ""));
         Assert.Equal(0, Gauge("consul.session_ttl.active", ""));
         Assert.Equal(0, Gauge("consul.rpc.queries_blocking", ""));
         Assert.Equal(server.Raft.Configuration.Configuration.Servers.Count, Gauge("consul.raft.peers", ""));

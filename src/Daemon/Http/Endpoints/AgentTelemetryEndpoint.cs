@@ -12,6 +12,9 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Agent telemetry: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
 internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, ILogger logger)
 {
+    private const string PrometheusDisabled = "Prometheus is not enabled since its retention time is not positive. "
+        + "Add telemetry { prometheus_retention_time = \"60s\" disable_hostname = true } to the agent's configuration and restart it.";
+
     /// <summary>A log stream does not resolve its token for every line, because a failed resolution logs a line itself.</summary>
     private static readonly TimeSpan s_reauthorizeInterval = TimeSpan.FromSeconds(1);
 
@@ -29,8 +32,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
         }
         else if (metrics.Retention <= TimeSpan.Zero)
         {
-            exchange.Text(
-                StatusCodes.Status415UnsupportedMediaType, "Prometheus is not enabled since its retention time is not positive");
+            exchange.Text(StatusCodes.Status415UnsupportedMediaType, PrometheusDisabled);
         }
         else
         {

@@ -85,6 +85,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         while (true)
         {
             SnapshotScheduleConfig config = _config;
+            _server.Metrics.SetGauge("snapshot.schedule.interval", config.Path.Length == 0 ? 0 : config.Interval.TotalSeconds);
             if (config.Path.Length == 0)
             {
                 await _changed.WaitAsync(stop);
@@ -93,7 +94,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             }
 
             var files = new BackupFiles(config.Path, _server.NodeName);
-            TimeSpan wait = pause > TimeSpan.Zero ? pause : await _disk.RunAsync(() => UntilNext(files, config));
+            DateTime[] saved = await _disk.RunAsync(() => ListTimes(files));
+            ReportLastSuccess(saved);
+            TimeSpan wait = pause > TimeSpan.Zero ? pause : UntilNext(saved, config);
             if (wait > TimeSpan.Zero && await IsChangedWithinAsync(wait, stop))
             {
                 pause = TimeSpan.Zero;
@@ -104,23 +107,40 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Returns the time until the next snapshot is due. Based on the newest file, so a restart neither skips nor adds a snapshot.
-    /// </summary>
-    private TimeSpan UntilNext(BackupFiles files, SnapshotScheduleConfig config)
+    /// <summary>Returns the times of the saved snapshots, newest first.</summary>
+    private static DateTime[] ListTimes(BackupFiles files)
     {
         try
         {
-            if (files.List() is not [(_, DateTime last), ..]) return TimeSpan.Zero;
-            TimeSpan left = last + config.Interval - _server.Time.GetUtcNow().UtcDateTime;
-            // Cap the wait, so that a file with a future timestamp cannot stall the schedule.
-            return left > config.Interval ? config.Interval : left;
+            return [.. files.List().Select(static file => file.Time)];
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // The save will hit the same error and report it.
-            return TimeSpan.Zero;
+            return [];
         }
+    }
+
+    /// <summary>
+    /// Reports the time of the newest file, so that the gauge survives a restart. Ignores files with a future timestamp, which would hide
+    /// a failing schedule.
+    /// </summary>
+    private void ReportLastSuccess(DateTime[] saved)
+    {
+        DateTime now = _server.Time.GetUtcNow().UtcDateTime;
+        DateTime newest = saved.FirstOrDefault(time => time <= now, DateTime.UnixEpoch);
+        _server.Metrics.SetGauge("snapshot.schedule.last_success", (newest - DateTime.UnixEpoch).TotalSeconds);
+    }
+
+    /// <summary>
+    /// Returns the time until the next snapshot is due. Based on the newest file, so a restart neither skips nor adds a snapshot.
+    /// </summary>
+    private TimeSpan UntilNext(DateTime[] saved, SnapshotScheduleConfig config)
+    {
+        if (saved is not [DateTime last, ..]) return TimeSpan.Zero;
+        TimeSpan left = last + config.Interval - _server.Time.GetUtcNow().UtcDateTime;
+        // Cap the wait, so that a file with a future timestamp cannot stall the schedule.
+        return left > config.Interval ? config.Interval : left;
     }
 
     private async Task<bool> IsChangedWithinAsync(TimeSpan wait, CancellationToken stop)
@@ -151,7 +171,6 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
 
         _server.Metrics.AddSample("snapshot.schedule.save", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
-        _server.Metrics.SetGauge("snapshot.schedule.last_success", _server.Time.GetUtcNow().ToUnixTimeSeconds());
         await _disk.RunAsync(() => Prune(files, config));
         return true;
     }

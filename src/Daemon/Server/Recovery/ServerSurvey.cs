@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -154,7 +155,7 @@ internal sealed class ServerSurvey(
     {
         RaftStatus status = server.Consensus.Status;
         bool isAuthorityDown = server.Acl.HasMesh && server.ConsistentReadReady && await authority.ActiveAsync() is null;
-        (long size, long free) = Disk(config.Node.DevMode ? "" : config.Node.DataDir);
+        (long size, long free) = DiskSpace.Measure(config.Node.DevMode ? "" : config.Node.DataDir);
         return new ServerReport
         {
             Version = ConsulVersion.Product,
@@ -172,21 +173,6 @@ internal sealed class ServerSurvey(
             AuthorityDown = isAuthorityDown,
             BackupError = backupError(),
         };
-    }
-
-    private static (long Size, long Free) Disk(string directory)
-    {
-        if (directory.Length == 0) return default;
-        try
-        {
-            var drive = new DriveInfo(directory);
-            return (drive.TotalSize, drive.AvailableFreeSpace);
-        }
-        catch (IOException)
-        {
-            // The disk cannot be queried. Any real problem will surface in the server's own writes.
-            return default;
-        }
     }
 
     private RpcServerAddress? AddressOf(string node, string address) =>
