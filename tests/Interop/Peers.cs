@@ -1,4 +1,5 @@
 using Consul.Fast.Interop.Tests.Dns;
+using Consul.Fast.Interop.Tests.Programs;
 using Consul.Fast.Interop.Tests.State;
 
 namespace Consul.Fast.Interop.Tests;
@@ -12,11 +13,10 @@ internal static class Peers
     public static bool Required => Environment.GetEnvironmentVariable(Variable) == "1";
 
     /// <summary>
-    /// Returns the reason to skip a test that needs the peer, or null if the test runs. A Consul agent and Consul's source are always
+    /// Returns the reason to skip a test that needs the peer, or null if the test runs. Peers that Debian does not package are always
     /// optional.
     /// </summary>
-    public static string? SkipReason(string peer) =>
-        Required && peer is not (ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name) ? null : Missing(peer);
+    public static string? SkipReason(string peer) => Required && !IsOptional(peer) ? null : Missing(peer);
 
     /// <summary>Returns the reason a peer is unavailable, or null if it is available.</summary>
     public static string? Missing(string peer) => peer switch
@@ -28,6 +28,11 @@ internal static class Peers
         ConsulAgent.Older => ConsulAgent.OlderMissing,
         PeerStateMachine.Name => PeerStateMachine.Missing,
         EarlierVersion.Name => EarlierVersion.Missing,
+        PeerProgram.Nomad or PeerProgram.Vault or PeerProgram.Traefik or PeerProgram.Nginx or PeerProgram.Prometheus =>
+            PeerProgram.Missing(peer),
         _ => DnsProgram.Missing(peer),
     };
+
+    private static bool IsOptional(string peer) =>
+        peer is ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name || PeerProgram.IsOptional(peer);
 }

@@ -1,0 +1,33 @@
+namespace Consul.Fast.Interop.Tests.Programs;
+
+/// <summary>Locates the third-party programs that run against a <see cref="SecuredCluster"/>.</summary>
+internal static class PeerProgram
+{
+    public const string Nomad = "nomad";
+    public const string Vault = "vault";
+    public const string Traefik = "traefik";
+    public const string Nginx = "nginx";
+    public const string Prometheus = "prometheus";
+
+    /// <summary>Names the folder with the programs that Debian does not package.</summary>
+    private const string Variable = "CONSUL_FAST_PEER_PROGRAMS";
+
+    private static string Folder => Environment.GetEnvironmentVariable(Variable) ?? "";
+
+    /// <summary>Returns true if the program is not in Debian and no folder was named for it.</summary>
+    public static bool IsOptional(string name) => name is Nomad or Vault or Traefik && Folder.Length == 0;
+
+    public static string Locate(string name) => name switch
+    {
+        Nginx => "/usr/sbin/nginx",
+        Prometheus => "/usr/bin/prometheus",
+        _ => Path.GetFullPath(Path.Combine(Folder, name), Checkout.Root()),
+    };
+
+    /// <summary>Returns the reason the program cannot run, or null if it can.</summary>
+    public static string? Missing(string name) =>
+        IsOptional(name) ? $"{Variable} does not name a folder with {name}"
+        : !File.Exists(Locate(name)) ? $"{Locate(name)} is not installed"
+        : !Environment.IsPrivilegedProcess ? $"{name} runs in a network namespace, which requires root"
+        : null;
+}
