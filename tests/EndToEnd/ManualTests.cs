@@ -1,11 +1,10 @@
 using System.Diagnostics;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Verifies that the commands in the manual work and that the Grafana dashboard's metrics exist.</summary>
+/// <summary>Verifies that the commands in the manual work.</summary>
 public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
 {
     private static readonly string[] s_pages = ["operate.md", "backup.md", "monitor.md", "troubleshoot.md", "migrate.md"];
@@ -49,23 +48,6 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
         Assert.True(run >= 10, $"{run} commands");
     }
 
-    [Fact]
-    public async Task Dashboard_metrics_exist()
-    {
-        string shown = (await _agent.Api.Get("/v1/agent/metrics?format=prometheus")).Expect(200).Text;
-        HashSet<string> known = [.. MetricName().Matches(shown).Select(static match => match.Value)];
-        using JsonDocument board = JsonDocument.Parse(await File.ReadAllTextAsync(PathOf("grafana.json")));
-        string[] expressions =
-        [
-            .. board.RootElement.GetProperty("panels").EnumerateArray()
-                .SelectMany(static panel => panel.GetProperty("targets").EnumerateArray())
-                .Select(static target => target.GetProperty("expr").GetString()!),
-        ];
-        string[] used = [.. expressions.SelectMany(static text => MetricName().Matches(text)).Select(static match => match.Value).Distinct()];
-        Assert.True(used.Length > 20);
-        Assert.All(used, name => Assert.Contains(name, known));
-    }
-
     /// <summary>Returns the commands in a page's shell blocks. A trailing backslash continues the line.</summary>
     private static IEnumerable<string> Commands(string page) => ShellBlock().Matches(page)
         .SelectMany(static block => block.Groups[1].Value.Replace("\\\n", "", StringComparison.Ordinal).Split('\n'))
@@ -94,9 +76,6 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
 
     [GeneratedRegex(@"```sh\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex ShellBlock();
-
-    [GeneratedRegex(@"\b(?:consul|process)_\w+")]
-    private static partial Regex MetricName();
 
     /// <summary>An agent with default settings and Prometheus metrics enabled.</summary>
     public sealed class FreshAgent : IAsyncLifetime

@@ -1,0 +1,70 @@
+# Alert rules for the jobs in prometheus.yml. The agents need telemetry.disable_hostname = true.
+groups:
+  - name: consul
+    rules:
+      # Starts from the target list, so that the alert also fires when every server is down.
+      - alert: ConsulNoLeader
+        expr: |
+          count by (datacenter) (up{job="consul-servers"})
+            unless on (datacenter) (consul_server_isLeader == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Datacenter {{ $labels.datacenter }} has no leader"
+          description: "No reachable server is the leader, so writes fail. Start the stopped servers, and run consul-fast doctor."
+
+      # Autopilot reports a healthy cluster again once it has removed a dead server, so the rule also counts the Raft peers.
+      - alert: ConsulServerMissing
+        expr: |
+          max by (datacenter) (consul_autopilot_healthy == 0)
+            or
+          max by (datacenter) (consul_raft_peers and consul_server_isLeader == 1)
+            < count by (datacenter) (up{job="consul-servers"})
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A server in datacenter {{ $labels.datacenter }} is unhealthy or has left the cluster"
+          description: "The cluster tolerates fewer failures than planned. Run consul-fast doctor to find the server."
+
+      - alert: ConsulTargetDown
+        expr: up{job=~"consul-servers|consul-clients"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Prometheus cannot scrape the agent at {{ $labels.instance }}"
+          description: "The agent is down, or the certificate or token is invalid. The Prometheus targets page shows the error."
+
+      - alert: ConsulBackupStale
+        expr: |
+          time() - consul_snapshot_schedule_last_success
+            > 2 * (consul_snapshot_schedule_interval > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The server at {{ $labels.instance }} has missed two scheduled snapshots"
+          description: "Search the server's log for \"scheduled snapshot failed\"."
+
+      # The second condition skips short-lived certificates that are renewed on time, such as those of auto_encrypt.
+      - alert: ConsulCertificateExpiring
+        expr: |
+          consul_agent_tls_cert_expiry < 7 * 24 * 3600
+            and consul_agent_tls_cert_expiry < 0.05 * consul_agent_tls_cert_lifetime
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate of the agent at {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Replace the certificate file. The agent reloads it without a restart."
+
+      - alert: ConsulDiskAlmostFull
+        expr: consul_server_disk_free_bytes / consul_server_disk_size_bytes < 0.1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The data directory of the server at {{ $labels.instance }} has {{ $value | humanizePercentage }} free space"
+          description: "The server cannot store writes once the disk is full. Free some space or enlarge the disk."

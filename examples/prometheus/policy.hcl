@@ -1,0 +1,4 @@
+# Lets Prometheus read the metrics of every agent.
+agent_prefix "" {
+  policy = "read"
+}
