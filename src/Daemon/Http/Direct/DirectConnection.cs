@@ -17,9 +17,7 @@ namespace Consul.Fast.Daemon.Http.Direct;
 internal sealed class DirectConnection(Socket socket, SocketConnectionContextFactory transports) : ConnectionContext
 {
     private ConnectionContext? _inner;
-#pragma warning disable CA2213 // A source without a timer has nothing to dispose, and Kestrel may abort a disposed connection.
     private CancellationTokenSource? _aborted;
-#pragma warning restore CA2213
     private IDuplexPipe? _transport;
     private IFeatureCollection? _features;
     private IDictionary<object, object?>? _items;
