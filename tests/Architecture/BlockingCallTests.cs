@@ -26,6 +26,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Checks/ScriptLauncher.cs", Waits)] = "threads of its own, which start the commands, and whoever ends them",
         [("src/Daemon/Http/SharedBytes.cs::Ready", Waits)] = "checked to be complete",
         [("src/Daemon/Http/BodyAwaitable.cs::GetResult", Waits)] = "an awaiter; called only after completion",
+        [("src/Daemon/Http/Http1Reader.cs", Waits)] = "checked to be complete, or called back",
         [("src/Daemon/Http/Routing/ParkedQuery.cs", Waits)] = "checked to be complete",
         [("src/Daemon/Http/Routing/BlockingRead.cs::RespondAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Http/HttpApplication.cs::ProcessRequestAsync", Waits)] = "checked to be complete",
