@@ -97,11 +97,11 @@ def grpc(etcd, seconds, method, message):
 
 
 def others(options, programs):
-    yield ["work", "CPU", "beside", "its CPU", "ours to its"]
+    yield ["work", "other server", "its CPU", "Consul.Fast's CPU, relative to it"]
     with cluster(programs[0], 1) as servers:
         def row(work, measure, name, its_measure):
             ours, its = middle(in_turn(options, measure, its_measure))
-            return [work, f"{ours[CPU]:.1f} µs", name, f"{its[CPU]:.1f} µs", f"{ours[CPU] / its[CPU]:.2f}"]
+            return [work, name, f"{its[CPU]:.1f} µs", f"{ours[CPU] / its[CPU]:.2f}"]
 
         read, write = [lambda flag=flag: bench(servers, options.seconds, flag) for flag in ("-work=get", "-work=put")]
         with Sender() as sender:
