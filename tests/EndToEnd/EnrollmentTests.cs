@@ -38,7 +38,9 @@ public sealed class EnrollmentTests : IDisposable
         (await client.Api.Put($"/v1/agent/reload?{ClosedCluster.Manager}")).Expect(200);
         (await client.Api.Get("/v1/agent/self")).Expect(403);
         string diagnosis = (await client.Run("doctor", $"-{ClosedCluster.Manager}")).Out;
-        Assert.Contains("only servers can list the keyring", diagnosis, StringComparison.Ordinal);
+        Assert.DoesNotContain("only servers can list the keyring", diagnosis, StringComparison.Ordinal);
+        Assert.Contains(ClosedCluster.GossipKey, (await client.Run("keyring", "-list", $"-{ClosedCluster.Manager}")).Out, StringComparison.Ordinal);
+        Assert.Contains("Reading keyring denied by ACLs", (await client.Run("keyring", "-list")).Error, StringComparison.Ordinal);
         Assert.DoesNotContain($"the certificate of {Node}", diagnosis, StringComparison.Ordinal);
         Answer self = await client.Api.Get($"/v1/agent/self?{ClosedCluster.Manager}");
         JsonElement settings = self.Json.GetProperty("DebugConfig");
@@ -112,6 +114,69 @@ public sealed class EnrollmentTests : IDisposable
         string[] recorded = [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/certificate-auto-encrypt.txt")).Select(static line => line.Trim())];
         Assert.Contains("Subject: CN = " + shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false), recorded);
         Assert.Contains(shown.Extensions["2.5.29.17"]!.Format(multiLine: false), recorded);
+    }
+
+    [Fact]
+    public async Task Auto_encrypt_client_restarts_without_servers_and_enrolls_in_a_rebuilt_cluster()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag, "-hcl=auto_encrypt { allow_tls = true }"] });
+        int https = Ports.Free();
+        using Agent client = ClosedCluster.Launch(
+            "cl-enc", _cluster.TrustFlag, $"-encrypt={ClosedCluster.GossipKey}", $"-retry-join={server.LanAddress}", "-retry-interval=1s",
+            $"-server-port={server.ServerPort}", $"-https-port={https}", $"-hcl=acl {{ tokens {{ agent = \"{ClosedCluster.Manager[6..]}\" }} }}",
+            $$"""-hcl=auto_encrypt { tls = true } check { name = "own" tcp = "127.0.0.1:{{https}}" interval = "1s" }""");
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        string file = Path.Combine(client.Folder, "data", "auto-encrypt.json");
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        await server.KillAsync();
+        await client.KillAsync();
+
+        // Even an expired certificate must not delay the start.
+        string valid = await File.ReadAllTextAsync(file);
+        JsonNode expired = JsonNode.Parse(valid)!;
+        using X509Certificate2 certificate = _cluster.Authority.Issue("expired", [], fromDays: -2, toDays: -1);
+        expired["Certificate"]!["CertPEM"] = certificate.ExportCertificatePem();
+        expired["Certificate"]!["PrivateKeyPEM"] = certificate.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
+        await StartWithoutServersAsync(expired.ToJsonString());
+        await client.KillAsync();
+        await StartWithoutServersAsync(valid);
+
+        // An empty data directory gives the cluster a new CA, which does not accept the restored certificate.
+        Directory.Delete(server.DataDir, recursive: true);
+        await server.RestartAsync();
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        Assert.NotEqual(valid, await File.ReadAllTextAsync(file));
+
+        async Task StartWithoutServersAsync(string persisted)
+        {
+            await File.WriteAllTextAsync(file, persisted);
+            client.Start();
+            await Until.True(() => client.Output.Contains("Consul agent running!"), "the start");
+            await Until.True(async () => (await client.Api.Get("/v1/agent/checks")).Text.Contains("passing", StringComparison.Ordinal), "the check");
+        }
+    }
+
+    [Fact]
+    public async Task Auto_config_client_follows_corrected_server_addresses()
+    {
+        using Agent first = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
+        string addresses = Path.Combine(first.Folder, "addresses.hcl");
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.TokenOf(Node));
+        await PointAtAsync(first);
+        using Agent client = ClosedCluster.Launch(Node, _cluster.TrustFlag, "-retry-interval=1s", $"-config-file={addresses}");
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        await client.KillAsync();
+        await first.KillAsync();
+
+        using Agent second = await Agent.StartAsync(new AgentOptions { NodeName = "n2", Flags = [_cluster.ServerFlag] });
+        await Until.True(async () => (await second.Api.Get("/v1/connect/ca/roots")).Text.Contains("RootCert", StringComparison.Ordinal), "the CA");
+        await PointAtAsync(second);
+        client.Start();
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+
+        Task PointAtAsync(Agent server) => File.WriteAllTextAsync(addresses, $$"""
+            auto_config { enabled = true intro_token_file = "{{_cluster.IntroFile(Node)}}" server_addresses = ["127.0.0.1:{{server.ServerPort}}"] }
+            """);
     }
 
     private async Task RestartAsync(Agent client, Action<JsonNode> changeCertificate)

@@ -51,8 +51,11 @@ internal sealed class AgentTls
     {
         lock (_gate)
         {
+            (AutoConfigCertificates?, bool) previous = (_given, _verifiesNames);
             (_given, _verifiesNames) = (given, verifiesNames);
-            return Reload(Cluster.Settings, Https.Settings);
+            string? error = Reload(Cluster.Settings, Https.Settings);
+            if (error is not null) (_given, _verifiesNames) = previous;
+            return error;
         }
     }
 

@@ -69,7 +69,7 @@ internal static class HostPort
         ? text.LastIndexOf(':') > text.LastIndexOf(']')
         : text.AsSpan().Count(':') == 1;
 
-    private static string WithPort(string host, int port) =>
+    public static string WithPort(string host, int port) =>
         host.AsSpan().ContainsAny(':', '%') ? $"[{host}]:{port}" : $"{host}:{port}";
 
     /// <summary>Splits a string into host and port. Returns the error, or null on success.</summary>

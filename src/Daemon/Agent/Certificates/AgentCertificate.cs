@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
 /// Manages a client agent's certificate when it is issued by the servers instead of loaded from files. Obtains the first certificate before
-/// the agent joins the cluster, and renews it before it expires. Startup blocks until the first certificate is issued.
+/// the agent joins the cluster, and renews it before it expires. Startup blocks only if there is no certificate from a previous run.
 /// </summary>
 /// <param name="knownServer">Returns a server known from the gossip pool, or null.</param>
 internal sealed class AgentCertificate(
@@ -21,22 +21,44 @@ internal sealed class AgentCertificate(
     private static readonly TimeSpan s_step = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(10);
 
+    /// <summary>Short, because the servers of a rebuilt cluster reject the restored certificate, and all RPCs fail meanwhile.</summary>
+    private static readonly TimeSpan s_maxReplaceBackoff = TimeSpan.FromSeconds(15);
+
     private readonly BackgroundTask _task = new("agent certificate renewal", time, logger);
     private IReadOnlyList<string> _authorities = [];
     private bool _verifiesNames;
+    private bool _isRestored;
     private ulong _index;
     private ulong _rootsIndex;
 
     private bool IsOver => tls.Cluster.Certificate is { } used && used.NotAfter.ToUniversalTime() < time.GetUtcNow().UtcDateTime;
 
     /// <inheritdoc cref="Enrollment.FirstAsync"/>
-    public async Task EnrollAsync(CancellationToken cancellation) =>
-        await TakeAsync(await enrollment.FirstAsync(tls.Cluster, cancellation));
+    public async Task EnrollAsync(CancellationToken cancellation)
+    {
+        _isRestored = await TryRestoreAsync();
+        if (!_isRestored) await TakeAsync(await enrollment.FirstAsync(tls.Cluster, cancellation));
+    }
 
     /// <summary>Starts renewing the certificate in the background.</summary>
     public void Start() => _task.Start([RenewAsync]);
 
     public ValueTask DisposeAsync() => _task.StopAsync();
+
+    private async Task<bool> TryRestoreAsync()
+    {
+        if (await enrollment.RestoreAsync() is not { } restored) return false;
+        try
+        {
+            await TakeAsync(restored);
+            return true;
+        }
+        catch (ConfigException ex)
+        {
+            CertificateLog.NotRestored(logger, ex.Message);
+            return false;
+        }
+    }
 
     private async Task TakeAsync(SignedResponse signed)
     {
@@ -57,7 +79,8 @@ internal sealed class AgentCertificate(
     }
 
     /// <summary>
-    /// Renews the certificate through the leaf cache, like a service certificate. If it expires without being renewed, enrolls again.
+    /// Renews the certificate through the leaf cache, like a service certificate. Enrolls again if the certificate has expired, or if it
+    /// was restored, because the cluster may have a new CA by now.
     /// </summary>
     private async Task RenewAsync(CancellationToken stopping)
     {
@@ -66,6 +89,12 @@ internal sealed class AgentCertificate(
         {
             try
             {
+                if (_isRestored)
+                {
+                    await TakeAsync(await enrollment.RetryAsync(tls.Cluster, knownServer, s_maxReplaceBackoff, stopping));
+                    _isRestored = false;
+                }
+
                 if (IsOver && (enrolledAt is not { } last || time.GetElapsedTime(last) >= s_step))
                 {
                     enrolledAt = time.GetTimestamp();

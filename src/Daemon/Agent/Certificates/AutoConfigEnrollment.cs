@@ -2,10 +2,12 @@ using System.Net;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -14,22 +16,30 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
 /// Implements <c>auto_config</c>: the agent exchanges an intro token for its configuration, ACL token and certificate. These are persisted,
-/// so the intro token is needed again only if the certificate expires.
+/// so the intro token is needed again only if the certificate expires or all server addresses are replaced.
 /// </summary>
 /// <param name="config">The local configuration, without the settings from the servers.</param>
 /// <param name="load">Loads the configuration, merged with the settings from the servers.</param>
 internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject, LoadedConfig> load, TimeProvider time, ILogger logger)
     : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, time, logger)
 {
+    /// <summary>The longest that unresponsive servers delay the start of an agent that has persisted settings.</summary>
+    private static readonly TimeSpan s_refreshTimeout = TimeSpan.FromSeconds(30);
+
     private readonly WorkQueue _files = new("auto-config");
     private readonly AutoConfigFile? _file = config.Node.DevMode ? null : new(config.Node.DataDir);
+
+    /// <summary>The <c>server_addresses</c> that the settings came from. A separate file, because Consul also reads the settings.</summary>
+    private readonly LineFile _origin = OpenOrigin(config, logger);
+
     private volatile AutoConfigResponse _given = new();
+    private IReadOnlyList<string> _moreJoinAddresses = [];
 
     /// <summary>Called with the old and the new agent token after the agent has enrolled again.</summary>
     public Func<string, string, Task>? TokenReplaced { get; set; }
 
     /// <summary>The latest settings from the servers, as a configuration source.</summary>
-    public ConfigObject Source => AutoConfigSource.Of(_given.Config);
+    public ConfigObject Source => AutoConfigSource.Of(_given.Config, _moreJoinAddresses);
 
     protected override string HostsKey => "auto_config.server_addresses";
 
@@ -45,11 +55,12 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         {
             CertificateLog.SettingsRead(Logger, _file.Path);
             _given = kept;
+            if (!await RefreshIfServersChangedAsync(_file.Path, cancellation)) _moreJoinAddresses = FindJoinAddresses(kept.Config!);
         }
         else
         {
             CertificateLog.AskingForSettings(Logger);
-            await base.FirstAsync(AgentTls.Load(Config, NullLogger.Instance).Cluster, cancellation);
+            await base.FirstAsync(LoadConfiguredTls(), cancellation);
         }
 
         LoadedConfig loaded = load(Source);
@@ -86,9 +97,75 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
             throw new ConfigException($"auto_config: the server {server} issued no certificate; set connect.enabled on the servers");
         string old = Token;
         await KeepAsync(given with { Certificate = certificate with { PrivateKeyPem = key } });
+        await SaveOriginAsync();
         if (TokenReplaced is { } replace) await replace(old, Token);
         return SignedOf(_given);
     }
+
+    /// <summary>
+    /// Requests the settings again if all server addresses were replaced, because the new servers may be another cluster. Adding or
+    /// removing some addresses does not trigger this: each request creates an ACL token.
+    /// </summary>
+    /// <returns>Whether the settings were replaced.</returns>
+    private async Task<bool> RefreshIfServersChangedAsync(string path, CancellationToken cancellation)
+    {
+        string[] origin = await _files.RunAsync(_origin.Read);
+        string[] configured = PlainAddresses();
+        if (origin.Length == 0 || origin.Intersect(configured).Any())
+        {
+            if (!origin.SequenceEqual(configured)) await SaveOriginAsync();
+            return false;
+        }
+
+        CertificateLog.ServersChanged(Logger);
+        using var timeout = new CancellationTokenSource(s_refreshTimeout, Time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
+        try
+        {
+            if (await TryAsync(LoadConfiguredTls(), known: null, limit.Token) is not null) return true;
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // Reported below. The next start tries again.
+        }
+
+        CertificateLog.SettingsNotRefreshed(Logger, path);
+        return false;
+    }
+
+    /// <summary>
+    /// Returns the hosts of <c>server_addresses</c> with the servers' gossip ports. The persisted join addresses are outdated if the
+    /// servers have moved, and the intro token, which could fetch new addresses, has usually expired.
+    /// </summary>
+    private string[] FindJoinAddresses(AutoConfigValues persisted) =>
+    [
+        .. from server in Split(PlainAddresses())
+           from joined in Split(persisted.Gossip?.RetryJoinLan ?? [])
+           select HostPort.WithPort(server.Host, joined.Port),
+    ];
+
+    private IEnumerable<(string Host, ushort Port)> Split(IEnumerable<string> addresses)
+    {
+        foreach (string address in addresses)
+        {
+            if (HostPort.Split(address, Config.Ports.Server, out string host, out ushort port) is null) yield return (host, port);
+        }
+    }
+
+    private static LineFile OpenOrigin(AgentConfig config, ILogger logger) => new(
+        config.Node.DevMode ? null : Path.Combine(config.Node.DataDir, "auto-config-servers"),
+        (path, ex) => CertificateLog.SettingsNotKept(logger, GoErrors.File("open", path, ex)));
+
+    /// <summary>The addresses without cloud auto-join strings, whose credentials must not be written to disk.</summary>
+    private string[] PlainAddresses() => [.. Config.AutoConfig.ServerAddresses.Where(static text => RetryJoin.ProviderFault(text) is null)];
+
+    private Task SaveOriginAsync()
+    {
+        _origin.Save(PlainAddresses());
+        return _origin.Flushed;
+    }
+
+    private TlsContext LoadConfiguredTls() => AgentTls.Load(Config, NullLogger.Instance).Cluster;
 
     /// <summary>
     /// Returns whether the persisted data belongs to this node. The token and certificate are useless if the agent has been renamed.

@@ -6,14 +6,15 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// <summary>Converts the settings from the servers to config file keys. Empty strings are treated as unset.</summary>
 internal static class AutoConfigSource
 {
-    public static ConfigObject Of(AutoConfigValues? given)
+    /// <param name="moreJoinAddresses">Addresses to join in addition to those that the servers sent.</param>
+    public static ConfigObject Of(AutoConfigValues? given, IReadOnlyList<string>? moreJoinAddresses = null)
     {
         var source = new ConfigObject();
         if (given is null) return source;
         source["datacenter"] = given.Datacenter;
         source["primary_datacenter"] = given.PrimaryDatacenter;
         source["node_name"] = given.NodeName;
-        source["retry_join"] = new List<object?>(given.Gossip?.RetryJoinLan ?? []);
+        source["retry_join"] = new List<object?>((given.Gossip?.RetryJoinLan ?? []).Union(moreJoinAddresses ?? []));
         if (given.Acl is { } acl)
         {
             source["acl"] = new ConfigObject

@@ -33,16 +33,28 @@ internal abstract class Enrollment(
 
     protected ILogger Logger => logger;
 
+    protected TimeProvider Time => time;
+
     /// <summary>Returns the initial certificate and its key. Retries until a server signs it.</summary>
     /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
     /// <exception cref="ConfigException">A server's reply is unusable, and retrying would not help.</exception>
-    public virtual async Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation)
+    public virtual Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) =>
+        RetryAsync(tls, static () => null, s_pauseMax, cancellation);
+
+    /// <summary>Returns a certificate from the previous run to use until the servers issue a new one, or null if there is none.</summary>
+    public virtual Task<SignedResponse?> RestoreAsync() => Task.FromResult<SignedResponse?>(null);
+
+    /// <summary>Retries until a server signs a certificate.</summary>
+    /// <param name="known">Returns a server from the gossip pool, or null.</param>
+    /// <inheritdoc cref="FirstAsync" path="/exception"/>
+    public async Task<SignedResponse> RetryAsync(
+        TlsContext tls, Func<IPEndPoint?> known, TimeSpan maxBackoff, CancellationToken cancellation)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), maxBackoff);
         TimeSpan pause = TimeSpan.Zero;
         while (true)
         {
-            if (await TryAsync(tls, known: null, cancellation) is { } signed) return signed;
+            if (await TryAsync(tls, known(), cancellation) is { } signed) return signed;
             CertificateLog.WillRetry(logger, kind, pause);
             await Task.Delay(pause * (1 + (Random.Shared.NextDouble() / 4)), time, cancellation);
             pause = backoff.Next();

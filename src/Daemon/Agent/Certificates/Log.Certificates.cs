@@ -41,4 +41,23 @@ internal static partial class CertificateLog
 
     [LoggerMessage(6431, LogLevel.Error, "failed to write auto-config data; the next start may need an intro token: error=\"{Error}\"")]
     public static partial void SettingsNotKept(ILogger logger, string error);
+
+    [LoggerMessage(6432, LogLevel.Information, "using the persisted certificate until a server issues a new one: path={Path}")]
+    public static partial void Restored(ILogger logger, string path);
+
+    [LoggerMessage(6433, LogLevel.Warning, "cannot use the persisted certificate, waiting for a server: reason=\"{Reason}\"")]
+    public static partial void NotRestored(ILogger logger, string reason);
+
+    [LoggerMessage(6434, LogLevel.Error, "failed to persist the certificate; the next start may wait for a server: error=\"{Error}\"")]
+    public static partial void NotPersisted(ILogger logger, string error);
+
+    [LoggerMessage(6435, LogLevel.Warning,
+        "no ca_file is set, so servers are verified with the persisted CAs; if the CA was replaced, set ca_file or remove {Path}")]
+    public static partial void TrustsPersistedCas(ILogger logger, string path);
+
+    [LoggerMessage(6436, LogLevel.Information, "auto_config.server_addresses has changed, requesting the configuration again")]
+    public static partial void ServersChanged(ILogger logger);
+
+    [LoggerMessage(6437, LogLevel.Warning, "no server sent a new configuration, using the persisted one: path={Path}")]
+    public static partial void SettingsNotRefreshed(ILogger logger, string path);
 }

@@ -7,10 +7,11 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>The file that persists a client agent's auto-config response, including secrets. Readable only by its owner.</summary>
-internal sealed class AutoConfigFile(string dataDirectory)
+/// <summary>The file that persists what the servers issued to a client agent, including secrets. Readable only by its owner.</summary>
+/// <param name="kind"><c>auto-config</c> or <c>auto-encrypt</c>. Both use the format of Consul's <c>auto-config.json</c>.</param>
+internal sealed class AutoConfigFile(string dataDirectory, string kind = "auto-config")
 {
-    public string Path { get; } = System.IO.Path.Combine(dataDirectory, "auto-config.json");
+    public string Path { get; } = System.IO.Path.Combine(dataDirectory, $"{kind}.json");
 
     /// <summary>Returns the persisted settings, roots, certificate and key, or null if the file does not exist.</summary>
     /// <exception cref="ConfigException">The file is unreadable or corrupt.</exception>
@@ -32,7 +33,7 @@ internal sealed class AutoConfigFile(string dataDirectory)
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
         {
-            throw new ConfigException($"failed to load persisted auto-config data: {GoErrors.File("open", Path, fault)}", fault);
+            throw new ConfigException($"failed to load persisted {kind} data: {GoErrors.File("open", Path, fault)}", fault);
         }
     }
 
@@ -51,5 +52,5 @@ internal sealed class AutoConfigFile(string dataDirectory)
     }
 
     private ConfigException Damaged(string cause) =>
-        new($"failed to decode persisted auto-config data: {cause}; remove {Path} to ask the servers again");
+        new($"failed to decode persisted {kind} data: {cause}; remove {Path} to ask the servers again");
 }
