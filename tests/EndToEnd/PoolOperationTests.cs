@@ -61,8 +61,9 @@ public sealed class PoolOperationTests
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [$"-encrypt={Old}"] });
         using Agent client = await ClientOf(server, $"-encrypt={Old}");
         Assert.Equal(Pools("installed", ("WAN", 1), ("dc1 (LAN)", 2))(Old), (await server.Run("keyring", "-list")).Out);
-        await Done(server, "-install", New, "Installing new");
-        await Done(server, "-use", New, "Changing primary");
+        Assert.Equal(Pools("installed", ("WAN", 1), ("dc1 (LAN)", 2))(Old), (await client.Run("keyring", "-list")).Out);
+        await Done(client, "-install", New, "Installing new");
+        await Done(client, "-use", New, "Changing primary");
         CommandResult refused = await server.Run("keyring", $"-remove={New}");
         Assert.Equal(1, refused.Exit);
         Assert.Equal(
@@ -70,7 +71,7 @@ public sealed class PoolOperationTests
                 + "\t* n1.dc1: Removing the primary key is not allowed\n\t* dc1 (LAN) error: 2/2 nodes reported failure\n"
                 + "\t* c1: Removing the primary key is not allowed\n\t* n1: Removing the primary key is not allowed\n\n)\n",
             refused.Error);
-        await Done(server, "-remove", Old, "Removing");
+        await Done(client, "-remove", Old, "Removing");
         string expected = Pools("installed primary", ("WAN", 1), ("dc1 (LAN)", 2))(New);
         Assert.Equal(expected, (await server.Run("keyring", "-list-primary", "-relay-factor=2")).Out);
 
@@ -81,7 +82,7 @@ public sealed class PoolOperationTests
     }
 
     [Fact]
-    public async Task Keyring_operations_require_encryption_and_a_server()
+    public async Task Keyring_operations_require_encryption()
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = await ClientOf(server);
@@ -90,11 +91,29 @@ public sealed class PoolOperationTests
             $"5 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n\t* n1.dc1: {Empty}\n"
                 + $"\t* dc1 (LAN) error: 2/2 nodes reported failure\n\t* c1: {Empty}\n\t* n1: {Empty}\n\n",
             (await server.Api.Get("/v1/operator/keyring")).Expect(500).Text);
-        const string NoServer = "keyring operations must run against a server node";
-        Assert.Equal(NoServer, (await client.Api.Get("/v1/operator/keyring")).Expect(500).Text);
         CommandResult run = await client.Run("keyring", $"-install={New}");
         Assert.Equal(1, run.Exit);
-        Assert.Equal($"error: Unexpected response code: 500 ({NoServer})\n", run.Error);
+        Assert.Contains("dc1 (LAN) error: 2/2 nodes reported failure", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Corrected_key_takes_effect_until_the_node_has_joined()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [$"-encrypt={New}"] });
+        using Agent client = Agent.Launch(new AgentOptions
+        {
+            Server = false,
+            Config = $$"""{"encrypt":"{{Old}}"}""",
+            Flags = ["-node=c1", "-bind=127.0.0.1", "-data-dir=data", $"-retry-join={server.LanAddress}"],
+        });
+        await Until.True(() => client.Output.Contains("No installed keys could decrypt the message"), "the failed join");
+        foreach (string key in (string[])[New, Old])
+        {
+            await client.KillAsync();
+            await File.WriteAllTextAsync(client.ConfigFile, $$"""{"encrypt":"{{key}}"}""");
+            await client.RestartAsync();
+            await Until.True(() => !File.Exists(Path.Combine(client.Folder, "data/serf/local.keyring.unconfirmed")), "the confirmed key");
+        }
     }
 
     private static async Task<Agent> ClientOf(Agent server, params string[] flags)

@@ -46,8 +46,8 @@ internal sealed class KeyringCommand : ClientCommand
           key, on all members without downtime. To rotate keys, install the new key, use
           it, then remove the old key.
 
-          Must be run against a server. Changes apply to both the LAN and WAN pools. The
-          exit code is 1 if any member fails or does not respond.
+          Changes apply to both the LAN and WAN pools. The exit code is 1 if any member
+          fails or does not respond.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -6,7 +6,5 @@ namespace Consul.Fast.Daemon.Client;
 internal sealed class RemoteMethods(ServerCaller caller) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        method.ClientError is { } error
-            ? _ => new ValueTask<RpcResult<TReply>>(RpcResult<TReply>.Fail(error))
-            : request => caller.CallAsync(method, request);
+        request => caller.CallAsync(method, request);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -21,6 +22,7 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly WanFlooder? _flooder;
     private readonly PoolKeyring? _lanKeys;
     private readonly PoolKeyring? _wanKeys;
+    private readonly UnconfirmedKey? _unconfirmedKey;
     private readonly ILogger _logger;
     private readonly ILogger _lanLogger;
     private readonly ILogger _wanLogger;
@@ -43,10 +45,13 @@ internal sealed class GossipPools : IAsyncDisposable
         WanEvents = new PoolEvents(_wanLogger, wanBorder);
         Announcements = new ConsulEvents(_logger);
         LanEvents.UserEventFired += Announcements.OnUserEvent;
+        _unconfirmedKey = KeyringPaths.AreUsed(config) ? new UnconfirmedKey(config, _logger) : null;
+        LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
         _wan = new OwnPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
         LanEvents.MemberChanged += _flooder.OnMemberEvent;
+        WanEvents.MemberChanged += change => ConfirmKey(change, _wan);
     }
 
     public OwnPool Lan => _lan;
@@ -171,6 +176,12 @@ internal sealed class GossipPools : IAsyncDisposable
         }
 
         await Cluster.Known.Flushed;
+        if (_unconfirmedKey is not null) await _unconfirmedKey.Flushed;
+    }
+
+    private void ConfirmKey(MemberEvent change, OwnPool pool)
+    {
+        if (change.Kind == MemberEventKind.Join && change.Member.Name != pool.Local.Name) _unconfirmedKey?.Confirm();
     }
 
     private async Task<int> StartAsync(OwnPool pool, GossipNodeOptions options, ILogger logger, string what)

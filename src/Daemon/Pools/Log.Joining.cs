@@ -63,4 +63,7 @@ internal static partial class LogJoining
 
     [LoggerMessage(5877, LogLevel.Error, "Failed to write keyring file: file={File} error={Error}")]
     public static partial void KeyringNotWritten(this ILogger logger, string file, string error);
+
+    [LoggerMessage(5878, LogLevel.Information, "replacing the keyring with the key provided with -encrypt: this node has never joined")]
+    public static partial void UnconfirmedKeyReplaced(this ILogger logger);
 }

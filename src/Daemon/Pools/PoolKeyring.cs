@@ -24,7 +24,7 @@ internal sealed class PoolKeyring : IAsyncDisposable
 
     /// <summary>
     /// Loads the keyrings of both pools from the keyring files, creating missing files from the configured key. A keyring is null if its
-    /// pool is not encrypted. Only servers have a WAN pool.
+    /// pool is not encrypted. Only servers have a WAN pool. The files take precedence, except for an <see cref="UnconfirmedKey"/>.
     /// </summary>
     /// <exception cref="ConfigException">The configured key or a keyring file is unusable.</exception>
     public static (PoolKeyring? Lan, PoolKeyring? Wan) Load(AgentConfig config, TimeProvider time, ILogger logger)
@@ -40,6 +40,7 @@ internal sealed class PoolKeyring : IAsyncDisposable
 
         string lanPath = KeyringPaths.Lan(config);
         string wanPath = KeyringPaths.Wan(config);
+        if (text.Length > 0) PrepareMarker(config, text, logger);
         bool newLan = text.Length > 0 && CreateMissing(lanPath, text);
         bool newWan = text.Length > 0 && hasWan && CreateMissing(wanPath, text);
         Keyring? lan = Read(lanPath);
@@ -58,11 +59,33 @@ internal sealed class PoolKeyring : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _file?.DisposeAsync() ?? default;
 
+    /// <exception cref="ConfigException">The configured key is unusable.</exception>
+    public static void CheckKey(string text)
+    {
+        if (text.Length > 0) _ = Decode(text);
+    }
+
+    private static GossipKey Decode(string text) => KeyringFile.Decode(text, out string fault) ?? throw Refused($"Invalid key: {fault}");
+
+    private static void PrepareMarker(AgentConfig config, string text, ILogger logger)
+    {
+        // An invalid key is an error only if a file must be created from it.
+        if (KeyringFile.Decode(text, out _) is not { } key) return;
+        try
+        {
+            new UnconfirmedKey(config, logger).Prepare(key);
+        }
+        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        {
+            throw Refused(GoErrors.File("open", KeyringPaths.Lan(config), ex));
+        }
+    }
+
     /// <returns>Whether the file was missing and has been created.</returns>
     private static bool CreateMissing(string path, string text)
     {
         if (Path.Exists(path)) return false;
-        GossipKey key = KeyringFile.Decode(text, out string fault) ?? throw Refused($"Invalid key: {fault}");
+        GossipKey key = Decode(text);
         try
         {
             KeyringFile.Create(path, key);

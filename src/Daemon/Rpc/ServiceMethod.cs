@@ -18,9 +18,6 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     /// <summary>The ACL requirements of the method.</summary>
     public abstract IMethodAccess Permission { get; }
 
-    /// <summary>The error that client agents return instead of sending the RPC; null if they send it.</summary>
-    public string? ClientError { get; init; }
-
     /// <summary>Whether a fenced server still serves the method, because it diagnoses or recovers the cluster.</summary>
     public bool IsServedWhileFenced { get; init; }
 

@@ -42,9 +42,41 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public void File_overrides_the_configured_key_with_a_warning()
+    public void Corrected_key_replaces_the_keyring_of_a_node_that_never_joined()
     {
         Load($"encrypt = \"{First}\"");
+        Load();
+        (PoolKeyring? lan, PoolKeyring? wan) = Load($"encrypt = \"{Second}\"");
+        Assert.Equal([Second], Keys(lan));
+        Assert.Equal([Second], Keys(wan));
+        Assert.Contains("this node has never joined", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Equal([First], Keys(Load($"encrypt = \"{First}\"").Lan));
+    }
+
+    [Fact]
+    public void Keyring_from_an_older_version_is_never_replaced()
+    {
+        Write(LanFile, $"[\"{First}\"]");
+        Load($"encrypt = \"{First}\"");
+        Assert.Equal([First], Keys(Load($"encrypt = \"{Second}\"").Lan));
+    }
+
+    [Fact]
+    public void Keyring_that_was_rotated_without_other_members_is_not_replaced()
+    {
+        Load($"encrypt = \"{First}\"");
+        Write(LanFile, $"[\"{Second}\"]");
+        Assert.Equal([Second], Keys(Load($"encrypt = \"{First}\"").Lan));
+        Assert.Equal([Second], Keys(Load("encrypt = \"AQEBAQEBAQEBAQEBAQEBAQ==\"").Lan));
+    }
+
+    [Fact]
+    public async Task File_of_a_node_that_joined_overrides_the_configured_key_with_a_warning()
+    {
+        Load($"encrypt = \"{First}\"");
+        var key = new UnconfirmedKey(Configure(), _log);
+        key.Confirm();
+        await key.Flushed;
         (PoolKeyring? lan, PoolKeyring? wan) = Load($"encrypt = \"{Second}\"");
         Assert.Equal([First], Keys(lan));
         Assert.Equal([First], Keys(wan));
@@ -171,10 +203,12 @@ public sealed class PoolKeyringTests : IDisposable
         Assert.NotNull(new FileInfo(LanFile).LinkTarget);
     }
 
-    private (PoolKeyring? Lan, PoolKeyring? Wan) Load(params string[] settings)
+    private (PoolKeyring? Lan, PoolKeyring? Wan) Load(params string[] settings) => PoolKeyring.Load(Configure(settings), TimeProvider.System, _log);
+
+    private AgentConfig Configure(params string[] settings)
     {
         AgentConfig config = ConfigSetup.Server(settings).Config;
-        return PoolKeyring.Load(config with { Node = config.Node with { DataDir = _folder } }, TimeProvider.System, _log);
+        return config with { Node = config.Node with { DataDir = _folder } };
     }
 
     private static string[] Keys(PoolKeyring? ring) => [.. ring!.Keys.Keys.Select(static key => key.ToBase64())];

@@ -9,6 +9,7 @@ internal static class InternalMethods
 {
     public const string KeyringReadDenied = "Reading keyring denied by ACLs";
 
+    /// <summary>The error of client agents that run Consul 1.10 or an older version, which do not forward keyring operations.</summary>
     private const string KeyringNeedsServer = "keyring operations must run against a server node";
 
     public static readonly ServiceMethod<NodeSpecificRequest, NodeInfo?> NodeInfo = new(
@@ -67,8 +68,6 @@ internal static class InternalMethods
     {
         Access = new("keyring:read or keyring:write") { IsByService = true },
         HasEffect = true,
-        // Only servers are in all pools.
-        ClientError = KeyringNeedsServer,
     };
 
     public static bool IsKeyringReadDenied(string error) => error.Contains(KeyringReadDenied, StringComparison.Ordinal);
