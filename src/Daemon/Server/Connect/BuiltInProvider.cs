@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -11,6 +12,11 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// Consul's built-in CA provider. Its keys are in the replicated state, under an ID derived from the configured private key and root
 /// certificate. Changing other settings keeps the same keys; changing the key creates a new provider. Thread safe.
 /// </summary>
+/// <remarks>
+/// The ID omits the key type, because Consul 1.10 and older versions of Consul.Fast must find the keys when they become the leader. A root
+/// with a new key type is therefore generated under a staging ID, and moved once it is active. Later Consul versions store their keys under
+/// that staging ID, so the keys in their snapshots are moved too.
+/// </remarks>
 internal sealed class BuiltInProvider
 {
     public const string Name = "consul";
@@ -21,12 +27,13 @@ internal sealed class BuiltInProvider
     private readonly string _clusterId;
     private volatile Signer? _signer;
 
-    private BuiltInProvider(ConnectContext context, ProviderSettings settings, string clusterId)
+    private BuiltInProvider(ConnectContext context, ProviderSettings settings, string clusterId, bool isStaged = false)
     {
         _context = context;
         _clusterId = clusterId;
         Settings = settings;
-        string seed = $"{settings.PrivateKey},{settings.RootCertificate},{(context.IsPrimary ? "true" : "false")}";
+        string keyType = isStaged ? string.Create(CultureInfo.InvariantCulture, $"{settings.KeyType},{settings.KeyBits},") : "";
+        string seed = $"{settings.PrivateKey},{settings.RootCertificate},{keyType}{(context.IsPrimary ? "true" : "false")}";
         Id = CertificateText.Hex(SHA256.HashData(Encoding.UTF8.GetBytes(seed)));
     }
 
@@ -38,6 +45,9 @@ internal sealed class BuiltInProvider
     /// This datacenter's signing certificate in PEM: the root, or an intermediate signed by the primary. Empty until one exists.
     /// </summary>
     public string SigningCertificate => _context.IsPrimary ? Stored?.RootCert ?? "" : Stored?.IntermediateCert ?? "";
+
+    /// <summary>A provider with the same settings that stores its keys under the staging ID.</summary>
+    public BuiltInProvider Staged => new(_context, Settings, _clusterId, isStaged: true);
 
     private CAConsulProviderState? Stored => _context.State.CaProviderState(Id);
 
@@ -63,6 +73,15 @@ internal sealed class BuiltInProvider
         if (error is null && old is not null) error = await DeleteAsync(context, oldId);
         return error is null ? provider : RpcResult<BuiltInProvider>.Fail(error);
     }
+
+    /// <summary>Stores an empty provider state, so that the next root gets a new key.</summary>
+    public ValueTask<string?> ResetAsync() => StoreAsync(new CAConsulProviderState { Id = Id });
+
+    public bool HasRoot(CARoot root) => Stored is { } stored && stored.RootCert.TrimEnd() == root.RootCert.TrimEnd();
+
+    /// <summary>Replaces this provider's keys and certificates with those of another provider.</summary>
+    public async ValueTask<string?> CopyFromAsync(BuiltInProvider source) =>
+        source.Stored is { } stored ? await StoreAsync(stored with { Id = Id }) : NotInitialized;
 
     /// <summary>Returns the root certificate in PEM, generating it and its key if necessary.</summary>
     public async ValueTask<RpcResult<string>> EnsureRootAsync()

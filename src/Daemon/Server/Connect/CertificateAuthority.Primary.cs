@@ -18,6 +18,7 @@ internal sealed partial class CertificateAuthority
         if (BuiltInProvider.Refuse(configuration.Provider) is { } unknown) return unknown;
         RpcResult<BuiltInProvider> provider = await BuiltInProvider.ConfigureAsync(context, configuration.Config, configuration.ClusterId);
         if (provider.Error is { } misconfigured) return Misconfigured + misconfigured;
+        if (await MoveStagedKeyAsync(term, provider.Value) is { } unmoved) return unmoved;
         RpcResult<CARoot> made = await EnsureRootAsync(provider.Value, configuration);
         if (made.Error is { } unmade) return unmade;
         CARoot root = made.Value;
@@ -50,6 +51,12 @@ internal sealed partial class CertificateAuthority
         RpcResult<BuiltInProvider> configured = await BuiltInProvider.ConfigureAsync(context, asked.Config, asked.ClusterId);
         if (configured.Error is { } misconfigured) return Misconfigured + misconfigured;
         BuiltInProvider provider = configured.Value;
+        if (context.IsPrimary)
+        {
+            if (await MoveStagedKeyAsync(term, provider) is { } unmoved) return unmoved;
+            if (NeedsNewRootKey(term, provider)) return await RotateKeyTypeAsync(term, provider, asked);
+        }
+
         string? oldId = term.Active?.Provider.Id;
         string? error = context.IsPrimary
             ? await RotateAsync(term, provider, asked) : await ReconfigureSecondaryAsync(term, provider, asked);
@@ -57,6 +64,34 @@ internal sealed partial class CertificateAuthority
         string? unused = error is null ? oldId : provider.Id;
         if (unused is not null && unused != term.Active?.Provider.Id) await ForgetAsync(unused);
         return error;
+    }
+
+    private static bool ChangesKeyType(AuthorityTerm term, BuiltInProvider next) => term.Active?.Provider.Settings is { } current
+        && (current.KeyType, current.KeyBits) != (next.Settings.KeyType, next.Settings.KeyBits);
+
+    /// <summary>Returns whether a generated root key must be replaced. The key type does not apply to a configured key.</summary>
+    private static bool NeedsNewRootKey(AuthorityTerm term, BuiltInProvider next) =>
+        ChangesKeyType(term, next) && next.Settings.PrivateKey.Length == 0 && next.SigningCertificate.Length > 0
+        && term.Active is { Root: var root }
+        && (root.PrivateKeyType != next.Settings.KeyType || root.PrivateKeyBits != next.Settings.KeyBits);
+
+    /// <summary>Rotates to a root with a new key type. The old key stays in place until the new root is active.</summary>
+    private async ValueTask<string?> RotateKeyTypeAsync(AuthorityTerm term, BuiltInProvider provider, CAConfiguration asked)
+    {
+        BuiltInProvider staged = provider.Staged;
+        // After an error the staged key is retained, because the rotation may still commit. The next attempt overwrites it.
+        return await staged.ResetAsync() ?? await RotateAsync(term, staged, asked) ?? await MoveStagedKeyAsync(term, provider);
+    }
+
+    /// <summary>If the active root's key is under the staging ID, moves it to the provider's ID. A new leader resumes this step.</summary>
+    private async ValueTask<string?> MoveStagedKeyAsync(AuthorityTerm term, BuiltInProvider provider)
+    {
+        BuiltInProvider staged = provider.Staged;
+        if (context.State.ActiveCaRoot is not { } root || !staged.HasRoot(root)) return null;
+        if (await provider.CopyFromAsync(staged) is { } error) return error;
+        term.Active = new ActiveAuthority(provider, root);
+        await ForgetAsync(staged.Id);
+        return null;
     }
 
     private async ValueTask ForgetAsync(string providerId)

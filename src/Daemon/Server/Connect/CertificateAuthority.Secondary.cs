@@ -75,7 +75,7 @@ internal sealed partial class CertificateAuthority
     }
 
     private async ValueTask<string?> ReconfigureSecondaryAsync(AuthorityTerm term, BuiltInProvider provider, CAConfiguration asked) =>
-        await SignUnderPrimaryAsync(term, provider, asked, isRenewal: false) is { } error
+        await SignUnderPrimaryAsync(term, provider, asked, isRenewal: ChangesKeyType(term, provider)) is { } error
             ? "Error updating secondary datacenter CA config: " + error : null;
 
     /// <param name="change">A configuration to store along with the roots, or null to keep the current configuration.</param>

@@ -59,7 +59,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         }
     }
 
-    /// <summary>Applies a new CA configuration. A new key rotates the root, and the old root cross-signs the new root.</summary>
+    /// <summary>Applies a new CA configuration. A new key or key type rotates the root, which the old root cross-signs.</summary>
     /// <returns>An error message, or null on success.</returns>
     public async ValueTask<string?> SetConfigurationAsync(CARequest request)
     {

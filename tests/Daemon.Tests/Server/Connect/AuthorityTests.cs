@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -129,10 +131,84 @@ public sealed class AuthorityTests : IAsyncLifetime
     {
         CARoot root = _server.Store.Current.ActiveCaRoot!;
         Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h"}}"""));
-        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h","PrivateKeyType":"rsa","PrivateKeyBits":2048}}"""));
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h","PrivateKeyType":"ec","PrivateKeyBits":256}}"""));
         Assert.Equal(root, _server.Store.Current.ActiveCaRoot);
         IssuedCert cert = await SignAsync("web");
         Assert.Equal(TimeSpan.FromHours(36), cert.ValidBefore.ToUtc() - cert.ValidAfter.ToUtc());
+    }
+
+    [Theory]
+    [InlineData("rsa", 2048)]
+    [InlineData("ec", 384)]
+    public async Task New_key_type_rotates_the_root(string type, int bits)
+    {
+        CARoot old = _server.Store.Current.ActiveCaRoot!;
+        string providerId = (await _authority.ActiveAsync())!.Provider.Id;
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKeyType":"{{{type}}}","PrivateKeyBits":{{{bits}}}}}"""));
+        CARoot active = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((type, bits), (active.PrivateKeyType, (int)active.PrivateKeyBits));
+        IssuedCert cert = await SignAsync("web");
+        Assert.True(Holds(cert, active) && Holds(cert, old));
+
+        // The new key is where Consul 1.10 looks for it, and nowhere else.
+        Assert.Equal(active.RootCert, _server.Store.Current.CaProviderState(providerId)!.RootCert);
+        Assert.Null(_server.Store.Current.CaProviderState((await _authority.ActiveAsync())!.Provider.Staged.Id));
+
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{}}"""));
+        Assert.Equal(3, _server.Store.Current.CaRoots(null).Value.Count);
+        Assert.True(Holds(await SignAsync("web"), active));
+    }
+
+    [Fact]
+    public async Task Key_type_does_not_replace_a_configured_key()
+    {
+        string key = NewKey();
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{key}}}}}"""));
+        CARoot root = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{key}}},"PrivateKeyBits":384}}"""));
+        Assert.Equal(root, _server.Store.Current.ActiveCaRoot);
+    }
+
+    [Theory]
+    [InlineData(1, 256)]
+    [InlineData(2, 256)]
+    [InlineData(3, 256)]
+    [InlineData(4, 256)]
+    [InlineData(5, 384)]
+    [InlineData(6, 384)]
+    public async Task Next_leader_can_sign_after_an_interrupted_key_type_change(int commits, int bits)
+    {
+        int last = _server.Raft.Proposals + commits;
+        void LoseLeadership()
+        {
+            if (_server.Raft.Proposals + 1 == last) _server.Raft.Role = RaftRole.Follower;
+            else _server.Raft.Meanwhile = LoseLeadership;
+        }
+
+        _server.Raft.Meanwhile = LoseLeadership;
+        var configuration = new CAConfiguration { Provider = "consul", Config = new FreeMap([new("PrivateKeyBits", 384L)]) };
+        await _authority.SetConfigurationAsync(new CARequest { Op = CARequest.SetConfig, Configuration = configuration });
+        Assert.Equal(last, _server.Raft.Proposals);
+
+        _server.Raft.Role = RaftRole.Leader;
+        await _authority.StopAsync();
+        Assert.Null(await _authority.StartAsync(CancellationToken.None));
+        CARoot active = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal(bits, (int)active.PrivateKeyBits);
+        Assert.True(Holds(await SignAsync("web"), active));
+    }
+
+    [Fact]
+    public async Task Key_stored_by_a_later_Consul_version_is_used()
+    {
+        string id = (await _authority.ActiveAsync())!.Provider.Id;
+        CAConsulProviderState moved = _server.Store.Current.CaProviderState(id)! with { Id = CertificateText.Hex(SHA256.HashData(",,ec,256,true"u8)) };
+        await _authority.StopAsync();
+        var context = new ConnectContext(_server, _server.Commands, Others: null!, new ConnectOptions { Initial = InitialAuthority.Of(new ConnectConfig()) });
+        await context.ApplyAsync(new CARequest { Op = CARequest.SetProviderState, ProviderState = moved });
+        await context.ApplyAsync(new CARequest { Op = CARequest.DeleteProviderState, ProviderState = new CAConsulProviderState { Id = id } });
+        Assert.Null(await _authority.StartAsync(CancellationToken.None));
+        Assert.True(Holds(await SignAsync("web"), _server.Store.Current.ActiveCaRoot!));
     }
 
     [Fact]
