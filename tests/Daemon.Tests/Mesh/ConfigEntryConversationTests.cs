@@ -8,7 +8,11 @@ public sealed class ConfigEntryConversationTests
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 13);
         Assert.Equal(30, await mesh.ReplayAsync("http-config-entries"));
-        Assert.Equal(88, await mesh.ReplayAsync("http-config-entries-errors"));
+        Assert.Equal(88, await mesh.ReplayAsync("http-config-entries-errors", rewrite: WithValidFilter));
         Assert.Equal(35, await mesh.ReplayAsync("http-gateway-entries"));
     }
+
+    /// <summary>Consul 1.10 stores a malformed filter. The write must still happen, because later responses contain its index.</summary>
+    private static MeshExchange WithValidFilter(MeshExchange recorded) =>
+        recorded with { Body = recorded.Body?.Replace("\"Filter\":\"((\"", "\"Filter\":\"a == b\"", StringComparison.Ordinal) };
 }

@@ -41,11 +41,13 @@ internal sealed class RecordedMesh : IAsyncDisposable
     /// <summary>Replays the requests in a file.</summary>
     /// <param name="isAsked">Selects the requests to replay. Null selects all of them.</param>
     /// <param name="equalized">Removes the parts of a response that are allowed to differ.</param>
+    /// <param name="rewrite">Changes a recorded request that is deliberately handled differently.</param>
     /// <returns>The number of requests replayed.</returns>
-    public async Task<int> ReplayAsync(string file, Func<MeshExchange, bool>? isAsked = null, Func<string, string>? equalized = null)
+    public async Task<int> ReplayAsync(
+        string file, Func<MeshExchange, bool>? isAsked = null, Func<string, string>? equalized = null, Func<MeshExchange, MeshExchange>? rewrite = null)
     {
         int asked = 0;
-        foreach (MeshExchange recorded in MeshExchange.Read(file))
+        foreach (MeshExchange recorded in MeshExchange.Read(file).Select(each => rewrite?.Invoke(each) ?? each))
         {
             if (isAsked is not null && !isAsked(recorded)) continue;
             if (recorded.Method != "GET") FollowToNextChange();

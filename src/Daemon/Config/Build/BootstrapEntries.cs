@@ -21,6 +21,8 @@ internal static class BootstrapEntries
             {
                 entry = ConfigEntryRules.Normalize(entry);
                 fault = ConfigEntryRules.Check(entry);
+                // Only a warning, because servers with such a file must keep starting.
+                if (SubsetFilters.Check(entry) is { } malformed) reader.Warnings.Add($"{Key}[{i}]: {malformed}");
                 entries.Add(entry);
             }
 

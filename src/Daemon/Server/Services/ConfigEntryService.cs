@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -46,7 +47,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             ConfigEntryMethods.ResolveServiceConfig,
             request => ResolveAsync(request).MeasuredAsync(_resolved, Stopwatch.GetTimestamp()));
 
-    /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check.</summary>
+    /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check, except for filter syntax.</summary>
     private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
@@ -54,6 +55,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (ConfigEntryRules.Check(entry) is { } fault) return RpcResult<bool>.Fail(fault);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Doubtful(logger, warning);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (SubsetFilters.Check(entry) is { } malformed) return RpcResult<bool>.Fail(malformed);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return true;
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
