@@ -46,7 +46,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Equal(500, (await _agent.Api.Get("/v1/catalog/services?datacenter=elsewhere")).Status);
         Assert.Equal((400, "Bad request: query parameter \"peer\": cluster peering is not supported"), await AskAsync("/v1/health/service/filtered?peer=x"));
         Assert.Equal(
-            (400, "Bad request: Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature"),
+            (400, "Bad request: Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature: partition \"x\" does not exist, use \"default\""),
             await AskAsync("/v1/catalog/nodes?partition=x"));
         Assert.Equal(200, (await _agent.Api.Get("/v1/catalog/nodes?partition=default")).Status);
         Assert.Equal("[]", (await _agent.Api.Get("/v1/peerings")).Text);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -131,18 +132,19 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    private bool RejectsPartitionOrPeer()
+    /// <summary>Like <see cref="RejectsNamespace"/>, for endpoints on which Consul ignores the namespace.</summary>
+    public bool RejectsPartitionOrPeer()
     {
-        if (RequestHeaders["X-Consul-Partition"] is [{ Length: > 0 } header] && header != "default")
+        if (RequestHeaders["X-Consul-Partition"] is [var header] && Unsupported.CheckPartition(header) is { } headerError)
         {
-            BadRequest("Invalid header: \"X-Consul-Partition\" - Partitions are a Consul Enterprise feature");
+            BadRequest($"Invalid header: \"X-Consul-Partition\" - {headerError}");
             return true;
         }
 
         if (_query.Count == 0) return false;
-        if (_query.Get("partition") is { Length: > 0 } partition && partition != "default")
+        if (Unsupported.CheckPartition(_query.Get("partition")) is { } queryError)
         {
-            BadRequest("Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature");
+            BadRequest($"Invalid query parameter: \"partition\" - {queryError}");
             return true;
         }
 

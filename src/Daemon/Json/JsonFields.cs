@@ -64,6 +64,17 @@ internal sealed class JsonFields
         return this;
     }
 
+    /// <summary>Rejects a partition other than the default partition, even though other unknown fields are ignored.</summary>
+    public JsonFields RejectOtherPartitions()
+    {
+        for (int i = 0; i < _properties.Count; i++)
+        {
+            if (UnknownField.CheckPartition(_properties[i]) is { } error) Fail(i, error);
+        }
+
+        return this;
+    }
+
     /// <summary>Rejects durations that are neither a string nor a number.</summary>
     public JsonFields StrictDurations()
     {

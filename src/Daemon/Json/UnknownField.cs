@@ -10,10 +10,10 @@ internal static class UnknownField
     /// <summary>Returns the error for an unknown field, or null if the field only requests the default behavior.</summary>
     public static string? Fault(JsonProperty field)
     {
+        if (IsPartition(field)) return CheckPartition(field);
         string fault = $"json: unknown field {GoText.Quote(field.Name)}";
         string? reason = field.Name.ToLowerInvariant() switch
         {
-            "partition" or "destinationpartition" => Unsupported.Partitions,
             "peer" or "peername" or "destinationpeer" or "samenessgroup" => Unsupported.Peering,
             "templatedpolicies" or "bindvars" => Unsupported.TemplatedPolicies,
             "osservice" => Unsupported.OsService,
@@ -25,9 +25,17 @@ internal static class UnknownField
         {
             JsonValueKind.Null => true,
             JsonValueKind.Array => field.Value.GetArrayLength() == 0,
-            JsonValueKind.String => field.Value.ValueEquals("") || (reason == Unsupported.Partitions && field.Value.ValueEquals("default")),
+            JsonValueKind.String => field.Value.ValueEquals(""),
             _ => false,
         };
         return asksNothing ? null : $"{fault} - {reason}";
     }
+
+    /// <summary>Returns the error if the field names a partition other than the default partition, otherwise null.</summary>
+    public static string? CheckPartition(JsonProperty field) =>
+        IsPartition(field) && Unsupported.CheckPartition(field.Value.ToString()) is { } error
+            ? $"json: unknown field {GoText.Quote(field.Name)} - {error}" : null;
+
+    private static bool IsPartition(JsonProperty field) =>
+        field.Name.ToLowerInvariant() is "partition" or "sourcepartition" or "destinationpartition" or "destination_partition";
 }

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.GoCompat;
+
 namespace Consul.Fast.Daemon.Text;
 
 /// <summary>Error messages for unsupported features of later Consul versions, shared by configuration files, the API and the CLI.</summary>
@@ -11,4 +13,8 @@ internal static class Unsupported
     public const string SeveralPorts = "several ports need Consul 1.22; register one service per port";
     public const string Locality = "localities are not stored; use meta";
     public const string TemplatedPolicies = "templated policies are not supported; use policies, or service and node identities";
+
+    /// <summary>Returns the error for a partition name, or null if the name is empty or <c>default</c>.</summary>
+    public static string? CheckPartition(string? name) =>
+        name is null or "" or "default" ? null : $"{Partitions}: partition {GoText.Quote(name)} does not exist, use \"default\"";
 }

@@ -63,6 +63,10 @@ public sealed class KeyTableTests
         ["acl_default_policy"] = "\"deny\"",
         ["limits.request_limits.mode"] = "\"enforce\"",
         ["raft_logstore.backend"] = "\"wal\"",
+        ["partition"] = "\"default\"",
+        ["check.partition"] = "\"default\"",
+        ["service.partition"] = "\"default\"",
+        ["service.proxy.upstreams[].destination_partition"] = "\"default\"",
         ["default_intention_policy"] = "\"allow\"",
     };
 

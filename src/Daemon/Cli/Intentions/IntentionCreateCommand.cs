@@ -135,7 +135,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
                 context.Error.WriteLine($"Warning: {path}: ignoring the text after the first intention: {error}");
             }
 
-            JsonFields fields = new JsonFields(root, "api.Intention").Lenient();
+            JsonFields fields = new JsonFields(root, "api.Intention").Lenient().RejectOtherPartitions();
             Intention intention = Read(fields);
             if (fields.Finish() is { } fault) return ([], fault);
             if (fields.Any("Permissions") is { ValueKind: JsonValueKind.Array } permissions && permissions.GetArrayLength() > 0)

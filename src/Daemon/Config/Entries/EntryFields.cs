@@ -2,6 +2,7 @@ using System.Globalization;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -34,6 +35,7 @@ internal sealed class EntryFields
     {
         var fields = new EntryFields(source, path, faults);
         T value = read(fields);
+        fields.CheckPartition();
         for (int i = 0; i < fields._read.Length; i++)
         {
             if (!fields._read[i]) faults.AddUnknown(fields.PathOf(source.Pairs[i].Key));
@@ -185,6 +187,13 @@ internal sealed class EntryFields
         if (found < 0) return null;
         _read[found] = true;
         return _source.Pairs[found].Value;
+    }
+
+    /// <summary>Entries for later Consul versions name a partition at the top level and in references to other services.</summary>
+    private void CheckPartition()
+    {
+        const string Name = "Partition";
+        if (Unsupported.CheckPartition(Text(Name, Name)) is { } error) _faults.Add($"'{PathOf(Name)}': {error}");
     }
 
     private string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";

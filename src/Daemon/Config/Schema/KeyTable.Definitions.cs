@@ -16,6 +16,12 @@ internal static partial class KeyTable
 
             // Consul accepts this key but never reads it.
             OfDefinition("service.proxy.expose.port", KeyType.Int),
+
+            // SourceDecoder accepts only the default partition.
+            OfDefinition("check.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
+            OfDefinition("service.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
+            OfDefinition("service.proxy.upstreams[].destination_partition", KeyType.String, alias: "destinationpartition")
+                with { Effect = KeyEffect.Ignored },
         }
         .Concat(KeyCollector.Below("check", DefinitionReader.CheckType))
         .Concat(KeyCollector.Below("service", DefinitionReader.ServiceDefinition))

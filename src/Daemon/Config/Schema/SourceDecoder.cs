@@ -64,6 +64,7 @@ internal sealed class SourceDecoder
 
     private object? DecodeValue(object value, SchemaNode node, string path) => node.Key.Type switch
     {
+        KeyType.String when node.Name is "partition" or "destination_partition" => Partition(value, path),
         KeyType.String or KeyType.Duration => Text(value, path),
         KeyType.Bool => Bool(value, path),
         KeyType.Int => Integer(value, path, "int"),
@@ -80,6 +81,13 @@ internal sealed class SourceDecoder
     };
 
     private object? Text(object value, string path) => Only(value) is string text ? text : Mismatch(value, path, "string");
+
+    private object? Partition(object value, string path)
+    {
+        object? name = Text(value, path);
+        if (Unsupported.CheckPartition(name as string) is { } error) _faults.Add($"'{path}': {error}");
+        return name;
+    }
 
     private object? Bool(object value, string path) => Only(value) is bool flag ? flag : Mismatch(value, path, "bool");
 

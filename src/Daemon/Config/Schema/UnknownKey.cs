@@ -39,7 +39,6 @@ internal static class UnknownKey
         ["service.ports"] = Unsupported.SeveralPorts,
         ["service.locality"] = Unsupported.Locality,
         ["upstreams.destination_peer"] = Unsupported.Peering,
-        ["upstreams.destination_partition"] = Unsupported.Partitions,
         ["tls.http"] = Nomad,
         ["tls.rpc"] = Nomad,
         ["tls.verify_https_client"] = Nomad,

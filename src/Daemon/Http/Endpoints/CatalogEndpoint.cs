@@ -78,6 +78,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
 
     private async ValueTask RegisterAsync(HttpExchange exchange)
     {
+        if (exchange.RejectsPartitionOrPeer()) return;
         if (!CatalogInput.TryReadRegister(await exchange.ReadBodyAsync(), out RegisterRequest request, out string error))
         {
             exchange.Text(StatusCodes.Status400BadRequest, DecodeFailed + error);

@@ -32,7 +32,7 @@ internal static class SessionInput
     {
         session = defaults;
         if (!JsonInput.TryParse(body, out JsonElement root, out error)) return false;
-        JsonFields fields = new JsonFields(root, "Session").Lenient();
+        JsonFields fields = new JsonFields(root, "Session").Lenient().RejectOtherPartitions();
         session = new Session
         {
             Node = fields.Has("Node") ? fields.String("Node") : defaults.Node,

@@ -16,6 +16,7 @@ internal sealed class TxnEndpoint(RpcServices services)
 
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
+        if (exchange.RejectsPartitionOrPeer()) return;
         long limit = Math.Max(exchange.Options.Limits.TxnMaxRequestLength, exchange.Options.Limits.KvMaxValueSize);
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync(new BodyLimit(limit, "txn_max_req_len"));
         var input = new TxnInput(exchange.Options.Limits.KvMaxValueSize, exchange.Options.Datacenter);
