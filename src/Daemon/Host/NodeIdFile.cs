@@ -11,6 +11,7 @@ namespace Consul.Fast.Daemon.Host;
 internal static class NodeIdFile
 {
     private const string Name = "node-id";
+    private const string InvalidSetting = "specified NodeID is invalid";
     private static readonly string[] HostIdFiles =
         ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", "/proc/sys/kernel/random/boot_id"];
 
@@ -22,13 +23,19 @@ internal static class NodeIdFile
     {
         try
         {
-            return node.Id.Length > 0 ? Parse(node.Id, "specified NodeID is invalid") : Stored(node);
+            return node.Id.Length > 0 ? Parse(node.Id, InvalidSetting) : Stored(node);
         }
         catch (Exception e) when (GoErrors.IsFileFault(e))
         {
             string file = Path.Combine(node.DataDir, Name);
             throw new ConfigException($"failed to setup node ID: {GoErrors.File("open", file, e)}", e);
         }
+    }
+
+    /// <exception cref="ConfigException">The configured ID is not a UUID.</exception>
+    public static void CheckConfigured(NodeConfig node)
+    {
+        if (node.Id.Length > 0) _ = Parse(node.Id, InvalidSetting);
     }
 
     private static string Stored(NodeConfig node)

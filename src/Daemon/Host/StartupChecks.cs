@@ -1,14 +1,21 @@
 using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Dns;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Enrollment;
+using Consul.Fast.Daemon.Telemetry.Logging;
+using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Daemon.Watch;
+using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Configuration checks that run at agent startup, but not when the configuration is merely loaded.</summary>
+/// <summary>Configuration checks that run at startup and in <c>validate</c>, but not when the configuration is merely loaded.</summary>
 internal static class StartupChecks
 {
     private const int MinProtocol = 2;
@@ -17,11 +24,7 @@ internal static class StartupChecks
     /// <exception cref="ConfigException">The agent cannot run with this configuration.</exception>
     public static void Check(AgentConfig config)
     {
-        if (config.Acl.DefaultPolicy is not ("allow" or "deny"))
-        {
-            throw new ConfigException($"unexpected ACL default policy value of \"{config.Acl.DefaultPolicy}\"");
-        }
-
+        CheckAclPolicies(config.Acl);
         CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
@@ -29,6 +32,56 @@ internal static class StartupChecks
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (config.Server.Enabled) ServerStorage.CheckOwner(config);
+    }
+
+    /// <summary>Runs the checks of startup and of the agent's components, without creating files or opening sockets.</summary>
+    /// <returns>Errors in the settings, and warnings about TLS files, which may be provisioned after the configuration.</returns>
+    public static ConfigPreflight Rehearse(AgentConfig config)
+    {
+        Action[] checks =
+        [
+            () => AgentLogging.Parse(config.Logging),
+            () => CheckAclPolicies(config.Acl),
+            () => CheckProtocol(config.Node.Protocol),
+            () => NodeIdFile.CheckConfigured(config.Node),
+            () => MetricSinks.CheckAddresses(config.Telemetry),
+            () => PoolKeyring.CheckKey(config.Gossip.EncryptKey),
+            () => _ = new DnsSettings(config),
+            () => AgentWatches.Read(config),
+            () => CheckTlsVersion(config.Tls),
+            () => CheckTlsVersion(config.Tls.ForHttps()),
+        ];
+        string[] errors = [.. checks.Select(FindError).OfType<string>().Distinct()];
+        if (errors.Length > 0 || FindError(() => AgentTls.Load(config, NullLogger.Instance)) is not { } tls) return new(errors, []);
+        return NamesFiles(config.Tls) || NamesFiles(config.Tls.ForHttps())
+            ? new([], [$"the agent cannot start with the current TLS files: {tls}"]) : new([tls], []);
+    }
+
+    private static string? FindError(Action check)
+    {
+        try
+        {
+            check();
+            return null;
+        }
+        catch (ConfigException ex)
+        {
+            return ex.Message;
+        }
+    }
+
+    private static bool NamesFiles(TlsConfig tls) => tls.CaFile.Length + tls.CaPath.Length + tls.CertFile.Length + tls.KeyFile.Length > 0;
+
+    private static void CheckTlsVersion(TlsConfig tls) =>
+        _ = TlsContext.TryLoad(new TlsSettings { MinVersion = tls.MinVersion }, NullLogger.Instance, out string? error)
+            ?? throw new ConfigException(error!);
+
+    private static void CheckAclPolicies(AclConfig acl)
+    {
+        if (acl.DefaultPolicy is not ("allow" or "deny"))
+            throw new ConfigException($"unexpected ACL default policy value of \"{acl.DefaultPolicy}\"");
+        if (acl.DownPolicy is not ("allow" or "deny" or "extend-cache" or "async-cache"))
+            throw new ConfigException($"invalid ACL down policy \"{acl.DownPolicy}\": use allow, deny, extend-cache or async-cache");
     }
 
     /// <summary>The runtime loads OpenSSL for the first hash or certificate, and aborts the process if it is missing.</summary>

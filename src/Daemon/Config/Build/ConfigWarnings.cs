@@ -37,6 +37,11 @@ internal static class ConfigWarnings
                 + "see https://www.hashicorp.com/blog/protecting-consul-from-rce-risk-in-specific-configurations/");
         }
 
+        if (config.Autopilot.LastContactThreshold < TimeSpan.Zero)
+        {
+            warnings.Add("autopilot.last_contact_threshold is negative: autopilot will consider all servers unhealthy");
+        }
+
         if (config.AutoEncrypt.AllowTls && !config.Tls.VerifyIncoming && !config.Tls.VerifyIncomingRpc)
         {
             warnings.Add(

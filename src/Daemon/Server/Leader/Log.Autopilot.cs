@@ -75,4 +75,7 @@ internal static partial class AutopilotLog
         "Two nodes are in bootstrap mode. Only one node should be in bootstrap mode, not adding Raft peer.: "
         + "node_to_add={Node} other={Other}")]
     public static partial void TwoBootstrapServers(ILogger logger, string node, string other);
+
+    [LoggerMessage(5479, LogLevel.Warning, "LastContactThreshold is negative: autopilot will consider all servers unhealthy")]
+    public static partial void NegativeThreshold(ILogger logger);
 }

@@ -2,6 +2,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -20,6 +21,8 @@ internal sealed partial class OperatorService
 
     private async ValueTask<RpcResult<bool>> AutopilotSetConfigurationAsync(AutopilotRequest request)
     {
+        // Only a warning, because Consul accepts any duration.
+        if (request.Configuration.LastContactThresholdNs < 0) AutopilotLog.NegativeThreshold(logger);
         ProposalResult result = await commands.ProposeAsync(request);
         return ProposalError.Of(result) is { } error
             ? RpcResult<bool>.Fail(ApplyPrefix + error)

@@ -54,18 +54,9 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     public static AgentLogging Create(LoggingConfig config, Stream standardOutput, TimeProvider? time = null)
     {
         time ??= TimeProvider.System;
-        if (!LogLevels.TryParse(config.Level, out LogLevel level)) throw new ConfigException(LogLevels.Invalid(config.Level));
+        (LogLevel level, int? facility) = Parse(config);
         List<ILogOutput> outputs = [new StreamLogOutput(standardOutput)];
-        if (config.Syslog)
-        {
-            if (!SyslogFacility.TryParse(config.SyslogFacility, out int facility))
-            {
-                throw new ConfigException($"Syslog setup did not succeed: invalid syslog facility: {config.SyslogFacility}");
-            }
-
-            outputs.Add(new SyslogOutput(facility));
-        }
-
+        if (facility is not null) outputs.Add(new SyslogOutput(facility.Value));
         if (config.File.Length > 0)
         {
             try
@@ -79,6 +70,17 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
         }
 
         return new AgentLogging(level, config.Json, outputs, time);
+    }
+
+    /// <summary>Returns the log level, and the syslog facility if syslog is enabled.</summary>
+    /// <exception cref="ConfigException">The level or the facility is unknown.</exception>
+    public static (LogLevel Level, int? Facility) Parse(LoggingConfig config)
+    {
+        if (!LogLevels.TryParse(config.Level, out LogLevel level)) throw new ConfigException(LogLevels.Invalid(config.Level));
+        if (!config.Syslog) return (level, null);
+        return SyslogFacility.TryParse(config.SyslogFacility, out int facility)
+            ? (level, facility)
+            : throw new ConfigException($"Syslog setup did not succeed: invalid syslog facility: {config.SyslogFacility}");
     }
 
     /// <summary>Starts writing to the outputs. Until then, lines are buffered in memory.</summary>

@@ -25,6 +25,12 @@ internal sealed class MetricSinks : IAsyncDisposable
 
     public IReadOnlyList<StatsdSink> All => _sinks;
 
+    /// <exception cref="ConfigException">An address is not <c>host:port</c>.</exception>
+    public static void CheckAddresses(TelemetryConfig config)
+    {
+        foreach (string address in (string[])[config.StatsdAddress, config.StatsiteAddress, config.DogstatsdAddress]) _ = Parse(address);
+    }
+
     public async ValueTask DisposeAsync() => await Task.WhenAll(_sinks.Select(static sink => sink.DisposeAsync().AsTask()));
 
     private static (string Host, int Port)? Parse(string address)

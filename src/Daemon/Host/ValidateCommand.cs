@@ -1,9 +1,10 @@
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 
-namespace Consul.Fast.Daemon.Cli;
+namespace Consul.Fast.Daemon.Host;
 
 /// <summary><c>consul validate</c>: validates configuration files as an agent would, without starting an agent.</summary>
 internal sealed class ValidateCommand : FlagCommand
@@ -43,10 +44,11 @@ internal sealed class ValidateCommand : FlagCommand
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
-            ConfigPreflight late = ConfigPreflight.Of(loaded.Config);
-            if (late.Errors.Count > 0) return context.Fail($"Config validation failed: {ErrorList.Format(late.Errors)}");
+            ConfigPreflight startup = StartupChecks.Rehearse(loaded.Config), late = ConfigPreflight.Of(loaded.Config);
+            string[] errors = [.. startup.Errors, .. late.Errors];
+            if (errors.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(errors)}");
             if (_quiet.Value) return ExitCode.Success;
-            string[] warnings = [.. loaded.Warnings, .. late.Warnings, .. EffectNotes.Of(loaded)];
+            string[] warnings = [.. loaded.Warnings, .. startup.Warnings, .. late.Warnings, .. EffectNotes.Of(loaded)];
             foreach (string warning in warnings) context.Error.WriteLine(warning);
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;
