@@ -82,10 +82,42 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
         var head = new SnapshotRequest(target, request.Token, request.AllowStale, operation);
         SnapshotRequestCodec.Write(new MsgPackWriter(connection.Output), head);
         await connection.Output.FlushAsync(request.Cancellation);
-        await archive.CopyToAsync(connection.Stream, CopyBytes, request.Cancellation);
-        await connection.ShutdownSendAsync();
-        byte[]? response = await MsgPackStream.ReadValueAsync(connection.Input, ResponseBytesMax, request.Cancellation);
-        return response is null ? null : Read(response);
+        // Read while sending, because a server rejects a restore without reading the rest of the snapshot.
+        Task<byte[]?> reading = MsgPackStream.ReadValueAsync(connection.Input, ResponseBytesMax, request.Cancellation).AsTask();
+        try
+        {
+            await UploadAsync(connection, archive, reading, request.Cancellation);
+        }
+        catch (Exception exception)
+        {
+            // The server is still waiting for the snapshot, so only closing the connection ends the read.
+            connection.Abort(CloseReason.FromException(exception));
+            await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        return await reading is { } response ? Read(response) : null;
+    }
+
+    /// <summary>Sends the snapshot until it ends, the server responds, or the connection breaks.</summary>
+    /// <param name="reading">Reads the response. It also reports a broken connection.</param>
+    private static async Task UploadAsync(TcpConnection connection, Stream archive, Task reading, CancellationToken cancellation)
+    {
+        byte[] buffer = new byte[CopyBytes];
+        while (!reading.IsCompleted && await archive.ReadAsync(buffer, cancellation) is > 0 and int count)
+        {
+            try
+            {
+                await connection.Stream.WriteAsync(buffer.AsMemory(0, count), cancellation);
+            }
+            catch (IOException)
+            {
+                // The server has closed the connection, and its response may say why.
+                return;
+            }
+        }
+
+        if (!reading.IsCompleted) await connection.ShutdownSendAsync();
     }
 
     private static RpcResult<IReadOnlyList<string>>? Read(byte[] response)

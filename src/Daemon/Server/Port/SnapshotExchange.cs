@@ -14,6 +14,8 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
 
     private const int CopyBytes = 64 * 1024;
 
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Serves one connection. EOF on the connection marks the end of the snapshot.</summary>
     /// <param name="cancellation">Cancelled when the server stops.</param>
     public async Task ServeAsync(TcpConnection connection, CancellationToken cancellation)
@@ -79,6 +81,26 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
             ? RpcResult<IReadOnlyList<string>>.Fail(refused)
             : await snapshots.RestoreAsync(Query(request, cancellation), connection.Input.AsStream(leaveOpen: true));
         await RespondAsync(connection, restored, cancellation);
+        if (restored.Error is not null) await DrainAsync(connection, cancellation);
+    }
+
+    /// <summary>
+    /// Discards the rest of a rejected snapshot. Closing with unread data resets the connection, and a caller that is still sending then
+    /// reports a broken pipe instead of the error.
+    /// </summary>
+    private static async Task DrainAsync(TcpConnection connection, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(s_drainTimeout);
+        try
+        {
+            await connection.ShutdownSendAsync();
+            await connection.Input.CopyToAsync(Stream.Null, timeout.Token);
+        }
+        catch (Exception exception) when (CloseReason.IsLoss(exception))
+        {
+            // The response has been sent, so the caller either has it or is gone.
+        }
     }
 
     /// <summary>Rejects an empty datacenter. Unlike in other requests, it does not default to the local datacenter.</summary>

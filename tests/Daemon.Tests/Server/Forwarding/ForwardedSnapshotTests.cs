@@ -1,5 +1,7 @@
+using System.IO.Pipelines;
 using System.Text;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
@@ -96,6 +98,28 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
         _leader.Raft.VerifyError = "not now";
         Assert.Equal((500, "not now"), Both(await _follower.GetAsync("/v1/snapshot")));
         Assert.Equal((500, "stale not allowed for restore"), Both(await _follower.PutAsync("/v1/snapshot?stale", "x")));
+    }
+
+    [Fact]
+    public async Task Denied_restore_reports_the_denial_although_the_snapshot_never_ends()
+    {
+        await using TestServer leader = await TestServer.StartAsync(access: new() { Enabled = true, DefaultPolicy = "deny" });
+        await using TestPort port = TestPort.Open(leader);
+        _follower.Raft.KnownLeader = _follower.Know("n3", port.Address);
+        await using FileStream endless = File.OpenRead("/dev/zero");
+        var request = new DcSpecificRequest { Datacenter = "dc1", Token = Guid.NewGuid().ToString() };
+        Assert.Equal("ACL not found", (await _follower.Services.Snapshots.RestoreAsync(request, endless).AsTask().WaitAsync(Until.Deadline)).Error);
+    }
+
+    [Fact]
+    public async Task Restore_ends_when_the_snapshot_cannot_be_read()
+    {
+        var source = new Pipe();
+        await source.Writer.CompleteAsync(new IOException("the client went away"));
+        var request = new DcSpecificRequest { Datacenter = "dc1" };
+        Assert.Equal(
+            "the client went away",
+            (await _follower.Services.Snapshots.RestoreAsync(request, source.Reader.AsStream()).AsTask().WaitAsync(Until.Deadline)).Error);
     }
 
     [Fact]
