@@ -26,14 +26,16 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
     /// <param name="wanted">The requested access: read, write or, for keys, list.</param>
     public AccessExplanation Explain(AccessResource resource, AccessLevel wanted, string name)
     {
+        // Mesh access follows the operator rule unless a policy denies it.
+        if (resource == AccessResource.Mesh && !sources.Any(static source => source.Rules.DeniesMesh)) resource = AccessResource.Operator;
         bool isAllowed = IsAllowed(sources.Select(static source => source.Rules), resource, wanted, name);
         DecidingRule[] deciding = IsPlain(resource) ? [.. Settings(resource)] : [.. Matching(resource, wanted, name, isAllowed)];
         return new AccessExplanation(isAllowed, deciding, isAllowed ? null : Remedy(resource, wanted, name));
     }
 
     /// <summary>Returns true for resources whose rules have no name.</summary>
-    private static bool IsPlain(AccessResource resource) =>
-        resource is AccessResource.Acl or AccessResource.Keyring or AccessResource.Operator;
+    public static bool IsPlain(AccessResource resource) =>
+        resource is AccessResource.Acl or AccessResource.Keyring or AccessResource.Mesh or AccessResource.Operator;
 
     private bool IsAllowed(IEnumerable<AccessRules> rules, AccessResource resource, AccessLevel wanted, string name)
     {
@@ -59,6 +61,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
     {
         AccessResource.Acl => rules.Acl,
         AccessResource.Keyring => rules.Keyring,
+        AccessResource.Mesh => rules.DeniesMesh ? AccessLevel.Deny : AccessLevel.None,
         _ => rules.Operator,
     };
 
@@ -105,7 +108,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         {
             AccessResource.Acl => new AccessRules { Acl = wanted },
             AccessResource.Keyring => new AccessRules { Keyring = wanted },
-            AccessResource.Operator => new AccessRules { Operator = wanted },
+            AccessResource.Operator or AccessResource.Mesh => new AccessRules { Operator = wanted },
             AccessResource.Intention when name == "*" =>
                 Named(new AccessRule(AccessResource.Service, IsPrefix: true, "", AccessLevel.Read, wanted)),
             AccessResource.Intention => Named(new AccessRule(AccessResource.Service, IsPrefix: false, name, AccessLevel.Read, wanted)),

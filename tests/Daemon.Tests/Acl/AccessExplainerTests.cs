@@ -24,6 +24,16 @@ public sealed class AccessExplainerTests
         Assert.Equal(remedy, explained.Remedy);
     }
 
+    [Theory]
+    [InlineData("operator = \"write\"", true, "operator = \"write\"", null)]
+    [InlineData("operator = \"read\"", false, "operator = \"read\"", "operator = \"write\"")]
+    [InlineData("operator = \"write\" mesh = \"deny\"", false, "mesh = \"deny\"", null)]
+    public void Mesh_follows_the_operator_rule_unless_it_is_denied(string rules, bool isAllowed, string deciding, string? remedy)
+    {
+        AccessExplanation explained = new AccessExplainer([Source("a", rules)], Authorizer.DenyAll).Explain(AccessResource.Mesh, AccessLevel.Write, "");
+        Assert.Equal((isAllowed, deciding, remedy), (explained.IsAllowed, Assert.Single(explained.Rules).Text, explained.Remedy));
+    }
+
     /// <summary>For random rules, the suggested rule does grant access, and the default policy decides when no rule matches.</summary>
     [Fact]
     public void Explanations_hold_for_random_rules()

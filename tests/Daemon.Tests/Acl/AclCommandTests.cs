@@ -84,6 +84,7 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
     [InlineData("Error! Missing TOKEN argument", "set-agent-token", "default")]
     [InlineData("Error translating rules: Failed to parse rules: At 1:11: object expected closing RBRACE got: EOF", "translate-rules", "key \"a\" {")]
     [InlineData("Invalid access level for service resource: list", "explain", "service:list", "web")]
+    [InlineData("Too many arguments: mesh rules do not take a name", "explain", "mesh:write", "x")]
     [InlineData("Missing NAME argument: key rules require a name", "explain", "key:read")]
     public async Task Usage_errors_are_reported(string error, params string[] arguments) =>
         Assert.Equal(new CliRun(1, "", error + "\n"), await RunAsync(arguments));

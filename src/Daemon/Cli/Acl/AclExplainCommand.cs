@@ -37,8 +37,9 @@ internal sealed class AclExplainCommand : ClientCommand
           Shows whether a token is allowed an operation, which policy rule determines
           the result, and which rule would allow it. Requires a token with acl:read.
 
-          RESOURCE is one of acl, agent, event, intention, key, keyring, node, operator,
-          query, service or session. LEVEL is read, write or, for keys only, list.
+          RESOURCE is one of acl, agent, event, intention, key, keyring, mesh, node,
+          operator, query, service or session. LEVEL is read, write or, for keys only,
+          list.
 
               $ consul-fast acl explain -id 4be56c77 key:write app/config
               $ consul-fast acl explain -secret 3f1c... service:read web
@@ -77,11 +78,13 @@ internal sealed class AclExplainCommand : ClientCommand
         if (TooMany(arguments, 2) is { } tooMany) return tooMany;
         string[] words = arguments[0].Split(':');
         if (words.Length != 2) return $"Invalid argument {GoText.Quote(arguments[0])}: specify a resource and an access level, {Example}";
-        if (AclQuestions.ResourceOf(words[0]) is not { } found) return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
+        // The HTTP API has no mesh resource, as in Consul 1.10, but policies can deny it and denials name it.
+        if ((words[0] == "mesh" ? AccessResource.Mesh : AclQuestions.ResourceOf(words[0])) is not { } found)
+            return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
         (resource, level) = (found, AccessLevels.Parse(words[1]));
         if (level is AccessLevel.None or AccessLevel.Deny || (level == AccessLevel.List && found != AccessResource.Key))
             return $"Invalid access level for {words[0]} resource: {words[1]}";
-        bool hasName = found is not (AccessResource.Acl or AccessResource.Keyring or AccessResource.Operator);
+        bool hasName = !AccessExplainer.IsPlain(found);
         if (hasName && arguments.Length == 1) return $"Missing NAME argument: {words[0]} rules require a name";
         if (!hasName && arguments.Length == 2) return $"Too many arguments: {words[0]} rules do not take a name";
         question = new AclQuestion(words[0], arguments.ElementAtOrDefault(1) ?? "", words[1]);
