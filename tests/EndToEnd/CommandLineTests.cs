@@ -129,6 +129,6 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     {
         CommandResult result = await CommandResult.Of(["kv", "get", "-http-addr=127.0.0.1:1", "x"]);
         Assert.Equal(new CommandResult(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/kv/x\": "
-            + "dial tcp 127.0.0.1:1: connect: connection refused\n"), result);
+            + "dial tcp 127.0.0.1:1: connect: connection refused (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)\n"), result);
     }
 }

@@ -81,7 +81,7 @@ public sealed class HttpsTests : IAsyncLifetime
         Assert.Contains("x509: certificate is valid for server.dc1.consul, localhost, not other", misnamed.Error);
         address["CONSUL_HTTP_SSL_VERIFY"] = "false";
         Assert.Equal(0, (await CommandResult.Of(["info", .. pair], address, _folder)).Exit);
-        Assert.Contains("the agent may demand a client certificate", (await CommandResult.Of(["info"], address, _folder)).Error);
+        Assert.Contains("the agent may require a client certificate", (await CommandResult.Of(["info"], address, _folder)).Error);
         await Until.True(() => _agent.Output.Contains("tls: client didn't provide a certificate"), "the reason in the log");
     }
 
@@ -143,7 +143,7 @@ public sealed class HttpsTests : IAsyncLifetime
         await File.WriteAllTextAsync(_agent.ConfigFile, config.ToJsonString());
         Assert.Contains("Check is not valid", (await _agent.Api.Put("/v1/agent/reload", "")).Expect(500).Text);
         CommandResult anonymous = await CommandResult.Of(["info", $"-http-addr=https://127.0.0.1:{_port}", $"-ca-file={PathOf(Authority)}"]);
-        Assert.Contains("the agent may demand a client certificate", anonymous.Error);
+        Assert.Contains("the agent may require a client certificate", anonymous.Error);
     }
 
     private async Task MakeAsync(params string[] words)

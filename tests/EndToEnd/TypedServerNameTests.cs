@@ -50,7 +50,7 @@ public sealed class TypedServerNameTests : IDisposable
         Assert.EndsWith(": x509: cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs\n", (await Run()).Error);
         using var stranger = new TestAuthority();
         File.WriteAllText(_authorityFile, stranger.Pem);
-        Assert.EndsWith(": x509: certificate signed by unknown authority\n", (await Run("-tls-server-name=svc.example")).Error);
+        Assert.Contains(": x509: certificate signed by unknown authority (set -ca-file", (await Run("-tls-server-name=svc.example")).Error);
     }
 
     [Fact]

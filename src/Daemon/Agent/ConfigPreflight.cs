@@ -5,12 +5,13 @@ using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>Problems in a loadable configuration that the agent, the catalog or the CA would reject later.</summary>
 /// <param name="Errors">Problems that keep the agent from starting, or that Consul's validation rejects too.</param>
-/// <param name="Warnings">Problems that do not prevent startup, as in Consul.</param>
+/// <param name="Warnings">Problems that Consul's validation accepts.</param>
 internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings)
 {
     /// <exception cref="ConfigException">The CA's cluster ID is invalid.</exception>
@@ -28,7 +29,22 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
 
         if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
         if (InitialTokens.Check(config.Acl) is { } initial) errors.Add(initial);
+        if (FindTlsError(config) is { } tls) warnings.Add($"the agent cannot start on this host with these TLS settings: {tls}");
         return new ConfigPreflight(errors, warnings);
+    }
+
+    /// <summary>A TLS error is only a warning, because a configuration is often validated on a host without the certificates.</summary>
+    private static string? FindTlsError(AgentConfig config)
+    {
+        try
+        {
+            _ = AgentTls.Load(config, NullLogger.Instance);
+            return null;
+        }
+        catch (ConfigException ex)
+        {
+            return ex.Message;
+        }
     }
 
     /// <summary>Returns the services, each followed by the sidecar that the agent would create for it.</summary>

@@ -53,6 +53,7 @@ internal sealed class MembersCommand : ClientCommand
 
         Member[] members = [.. all.Where(member => status!.IsMatch(member.Status))
             .OrderBy(static member => member.Segment, StringComparer.Ordinal).ThenBy(static member => member.Name, StringComparer.Ordinal)];
+        if (all.Length == 0) AclHint.Write(context, reply, "node:read", isNeverEmpty: !_wan.Value && _filter.Value.Length == 0);
         if (members.Length == 0) return ExitCode.NoMatch;
         List<string[]> rows = [_detailed.Value
             ? ["Node", "Address", "Status", "Tags"]

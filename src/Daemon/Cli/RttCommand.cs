@@ -54,8 +54,13 @@ internal sealed class RttCommand : ClientCommand
         Reply reply = await client.GetAsync(_wan.Value ? "/v1/coordinate/datacenters" : "/v1/coordinate/nodes");
         if (!reply.TryRead(root => Find(root, first, second), out Pair? found, out string error))
             return context.Fail(CoordinatesFailed + error);
-        if (found.First is null) return context.Fail($"Could not find a coordinate for node {GoText.Quote(first)}");
-        if (found.Second is null) return context.Fail($"Could not find a coordinate for node {GoText.Quote(second)}");
+        if (found.First is null || found.Second is null)
+        {
+            context.Error.WriteLine($"Could not find a coordinate for node {GoText.Quote(found.First is null ? first : second)}");
+            if (!_wan.Value) AclHint.Write(context, reply, "node:read");
+            return ExitCode.Error;
+        }
+
         double milliseconds = CoordinateDistance.Seconds(found.First, found.Second) * 1000;
         string text = milliseconds.ToString("F3", CultureInfo.InvariantCulture);
         context.Out.WriteLine($"Estimated {first} <-> {second} rtt: {text} ms (using {(_wan.Value ? "WAN" : "LAN")} coordinates)");

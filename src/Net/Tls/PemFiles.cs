@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.Tls;
@@ -50,9 +51,12 @@ internal sealed class PemFiles(TlsSettings settings)
     {
         certificate = null;
         if (settings.Given is { Certificate.Length: > 0 } given) error = Join(given.Certificate, given.Key, out certificate, others);
-        else if (!TryRead(settings.CertFile, out string certText, out error)) error += Correct("cert_file");
-        else if (!TryRead(settings.KeyFile, out string keyText, out error)) error += Correct("key_file");
-        else error = Join(certText, keyText, out certificate, others);
+        else if (TryRead(settings.CertFile, "cert_file", out string certText, out error)
+            && TryRead(settings.KeyFile, "key_file", out string keyText, out error))
+        {
+            error = Join(certText, keyText, out certificate, others);
+        }
+
         if (error is null) return true;
         error = $"Failed to load cert/key pair: {error}";
         return false;
@@ -109,9 +113,9 @@ internal sealed class PemFiles(TlsSettings settings)
 
     private bool TryAddAuthorities(string path, string key, X509Certificate2Collection authorities, out string? error)
     {
-        if (!TryRead(path, out string text, out string? cause))
+        if (!TryRead(path, key, out string text, out string? cause))
         {
-            error = $"Error loading from {path}: {cause}{Correct(key)}";
+            error = $"Error loading from {path}: {cause}";
             return false;
         }
 
@@ -171,7 +175,7 @@ internal sealed class PemFiles(TlsSettings settings)
         }
     }
 
-    private static bool TryRead(string path, out string text, out string? error)
+    private bool TryRead(string path, string key, out string text, out string? error)
     {
         text = "";
         error = null;
@@ -182,7 +186,7 @@ internal sealed class PemFiles(TlsSettings settings)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            error = $"open {path}: {FileErrorText.Of(exception)}";
+            error = GoErrors.File("open", path, exception) + FileRemedy.Describe(exception, path, Key(key));
             return false;
         }
     }

@@ -19,7 +19,7 @@ public sealed class AgentAddressTests
     public async Task Unreachable_address_is_shown_in_the_error_as_given(string address, string shown, string reason)
     {
         CliRun run = await CliRun.Of(["kv", "get", "x"], new() { ["CONSUL_HTTP_ADDR"] = address });
-        Assert.Equal(new CliRun(1, "", $"Error querying Consul agent: Get \"{shown}/v1/kv/x\": {reason}\n"), run);
+        Assert.Equal(new CliRun(1, "", $"Error querying Consul agent: Get \"{shown}/v1/kv/x\": {reason}{CliRun.AddressHint}\n"), run);
     }
 
     [Fact]

@@ -7,6 +7,9 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 /// <summary>The result of one in-process CLI invocation.</summary>
 internal sealed record CliRun(int Exit, string Out, string Error)
 {
+    /// <summary>The end of the error when the agent's address cannot be dialed.</summary>
+    public const string AddressHint = " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)";
+
     public static Task<CliRun> Of(params string[] args) => Of(args, []);
 
     /// <param name="commands">The available commands, or null for all of the binary's commands.</param>

@@ -21,7 +21,7 @@ public sealed class ClientSettingsTests
             Environment = static _ => "",
         };
         ClientSettings settings = new ClientFlags(new FlagSet(), ClientFlagSets.Client).Resolve(context);
-        Assert.Equal(new ClientSettings { Address = "127.0.0.1:8500" }, settings);
+        Assert.Equal(new ClientSettings { Address = "127.0.0.1:8500", AddressHint = CliRun.AddressHint }, settings);
     }
 
     [Theory]

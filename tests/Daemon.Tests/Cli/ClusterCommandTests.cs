@@ -136,11 +136,11 @@ public sealed class ClusterCommandTests
     public async Task Unreachable_agent_and_invalid_settings_are_reported()
     {
         Assert.Equal("Error listing datacenters: Get \"http://127.0.0.1:1/v1/catalog/datacenters\": "
-            + "dial tcp 127.0.0.1:1: connect: connection refused\n", (await CliRun.Of("catalog", "datacenters", "-http-addr=127.0.0.1:1")).Error);
+            + $"dial tcp 127.0.0.1:1: connect: connection refused{CliRun.AddressHint}\n", (await CliRun.Of("catalog", "datacenters", "-http-addr=127.0.0.1:1")).Error);
         Assert.Equal("Error connecting to Consul agent: Unknown protocol scheme: zz\n", (await CliRun.Of("info", "-http-addr=zz://x")).Error);
         Assert.Equal("Error connecting to Consul agent: Error loading token file: open /no/f: no such file or directory\n",
             (await CliRun.Of("info", "-token-file=/no/f")).Error);
-        Assert.Equal("Error connecting to Consul agent: Error loading CA File: open /no/f: no such file or directory\n",
+        Assert.Equal("Error connecting to Consul agent: Error loading CA File: open /no/f: no such file or directory (correct -ca-file or CONSUL_CACERT)\n",
             (await CliRun.Of("info", "-ca-file=/no/f")).Error);
         Assert.Equal("Error initializing client: Unknown protocol scheme: zz\n",
             (await CliRun.Of(["operator", "raft", "list-peers"], new() { ["CONSUL_HTTP_ADDR"] = "zz://x" })).Error);

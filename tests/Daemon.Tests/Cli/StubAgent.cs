@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -8,8 +9,8 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 internal sealed class StubAgent : IDisposable
 {
     private readonly HttpListener _listener = new();
-    private readonly Dictionary<string, (int Status, string Body)> _answers = [];
-    private readonly Dictionary<string, ulong> _indexes = [];
+    private readonly ConcurrentDictionary<string, (int Status, string Body)> _answers = [];
+    private readonly ConcurrentDictionary<string, ulong> _indexes = [];
 
     public StubAgent()
     {
@@ -32,6 +33,9 @@ internal sealed class StubAgent : IDisposable
 
     /// <summary>The response for requests that have no canned response.</summary>
     public (int Status, string Body) Otherwise { get; init; } = (404, "");
+
+    /// <summary>Headers to add to every response.</summary>
+    public Dictionary<string, string> Headers { get; } = [];
 
     /// <param name="status">The HTTP status code, or 0 to make the request hang.</param>
     public StubAgent Answer(string call, string body, int status = 200, ulong index = 0)
@@ -64,6 +68,7 @@ internal sealed class StubAgent : IDisposable
 
                 context.Response.StatusCode = status;
                 if (_indexes.GetValueOrDefault(call) is > 0 and var index) context.Response.AddHeader("X-Consul-Index", $"{index}");
+                foreach ((string name, string value) in Headers) context.Response.AddHeader(name, value);
                 context.Response.Close(Encoding.UTF8.GetBytes(body), willBlock: false);
             }
         }

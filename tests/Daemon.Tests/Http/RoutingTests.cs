@@ -87,6 +87,9 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/agent/self/", "not a recognized HTTP API endpoint")]
     [InlineData("/v1/none", "not a recognized HTTP API endpoint")]
     [InlineData("/V1/kv/a", "if attempting to use the HTTP API, ensure the path starts with '/v1/'")]
+    [InlineData("/uix", "if attempting to use the HTTP API, ensure the path starts with '/v1/'")]
+    [InlineData("/ui", "the web UI is disabled on this agent. Set ui_config.enabled = true or pass -ui, and restart the agent")]
+    [InlineData("/ui/dc1/services", "the web UI is disabled on this agent. Set ui_config.enabled = true or pass -ui, and restart the agent")]
     [InlineData("/x", "if attempting to use the HTTP API, ensure the path starts with '/v1/'")]
     public async Task Unknown_path_is_not_found_and_says_why(string target, string reason)
     {

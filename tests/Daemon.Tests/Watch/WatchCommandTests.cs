@@ -66,6 +66,6 @@ public sealed class WatchCommandTests : IDisposable
     [Fact]
     public async Task Unreachable_agent_is_reported_immediately() => Assert.Equal(
         new CliRun(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/status/leader\": "
-            + "dial tcp 127.0.0.1:1: connect: connection refused\n"),
+            + $"dial tcp 127.0.0.1:1: connect: connection refused{CliRun.AddressHint}\n"),
         await CliRun.Of("watch", "-type=nodes", "-http-addr=127.0.0.1:1"));
 }

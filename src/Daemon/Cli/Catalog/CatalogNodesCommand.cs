@@ -49,6 +49,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
 
         if (rows.Count == 1) context.Error.WriteLine("No nodes match the given query - try expanding your search.");
         else context.Out.WriteLine(TextTable.Columns(rows));
+        if (rows.Count == 1) AclHint.Write(context, reply, ofService ? "node:read and service:read" : "node:read");
         return ExitCode.Success;
     }
 

@@ -51,6 +51,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
 
         if (services.Count == 0) context.Error.WriteLine("No services match the given query - try expanding your search.");
         else context.Out.WriteLine(_tags.Value ? TagTable(services) : string.Join('\n', services.Keys));
+        if (services.Count == 0) AclHint.Write(context, reply, ofNode ? "node:read and service:read" : "service:read");
         return ExitCode.Success;
     }
 

@@ -42,8 +42,8 @@ internal abstract class CertificateCommand : FlagCommand
         if (key.Length == 0) throw new CertificateException("Please provide the key");
         certificate = certificate.Replace(DomainMark, domain, StringComparison.Ordinal);
         key = key.Replace(DomainMark, domain, StringComparison.Ordinal);
-        string certificatePem = CertificatePair.Read(certificate, "CA");
-        string keyPem = CertificatePair.Read(key, "CA key");
+        string certificatePem = CertificatePair.Read(certificate, "CA", "-ca, or create a CA with \"tls ca create\"");
+        string keyPem = CertificatePair.Read(key, "CA key", "-key");
         if (warning is not null) context.Out.WriteLine(warning);
         SigningAuthority authority = SigningAuthority.Read(certificatePem, keyPem);
         context.Out.WriteLine($"==> Using {certificate} and {key}");

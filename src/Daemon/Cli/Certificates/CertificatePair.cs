@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
@@ -49,8 +50,9 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
         context.Out.WriteLine($"==> Saved {KeyPath}");
     }
 
+    /// <param name="setting">The flag or argument that names the file.</param>
     /// <exception cref="CertificateException">The file cannot be read.</exception>
-    public static string Read(string path, string what)
+    public static string Read(string path, string what, string setting)
     {
         try
         {
@@ -58,7 +60,8 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
         {
-            throw new CertificateException($"Error reading {what}: {GoErrors.File("open", path, fault)}");
+            throw new CertificateException(
+                $"Error reading {what}: {GoErrors.File("open", path, fault)}{FileRemedy.Describe(fault, path, setting)}");
         }
     }
 

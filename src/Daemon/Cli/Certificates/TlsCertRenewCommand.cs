@@ -53,7 +53,7 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
         if (arguments.Length != 1) throw new CertificateException("Please provide exactly one certificate file to renew");
         string path = arguments[0];
         using X509Certificate2 old = SigningAuthority.ReadCertificate(
-            CertificatePair.Read(path, "certificate"), $"failed to parse {path}: ");
+            CertificatePair.Read(path, "certificate", "the CERTIFICATE argument"), $"failed to parse {path}: ");
         if (old.Extensions.OfType<X509BasicConstraintsExtension>().Any(static one => one.CertificateAuthority))
         {
             throw new CertificateException($"{path} is a CA certificate; only the certificates that it signs can be renewed");
@@ -70,7 +70,7 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
     private SigningKey ReadKey(X509Certificate2 certificate, string name)
     {
         string path = _oldKey.Value.Length > 0 ? _oldKey.Value : $"{name}-key{Extension}";
-        SigningKey key = SigningKey.Read(CertificatePair.Read(path, "key"));
+        SigningKey key = SigningKey.Read(CertificatePair.Read(path, "key", "-old-key"));
         return key.BelongsTo(certificate) ? key : throw new CertificateException($"{path} does not match the certificate");
     }
 

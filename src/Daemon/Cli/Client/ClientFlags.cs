@@ -57,10 +57,16 @@ internal sealed class ClientFlags
     /// <summary>The datacenter to query, or empty for the agent's datacenter.</summary>
     public string Datacenter => _datacenter?.Value ?? "";
 
+    /// <summary>The given flags that another command needs to reach the same agent. Omits <c>-token</c>, which is a secret.</summary>
+    public IEnumerable<(string Name, string Value)> ConnectionFlags =>
+        new[] { _address, _caFile, _caPath, _clientCert, _clientKey, _tlsServerName, _tokenFile }
+            .Where(static flag => flag.Value.Length > 0).Select(static flag => (flag.Name, flag.Value));
+
     /// <summary>Merges the flags and environment variables into client settings.</summary>
     public ClientSettings Resolve(CommandContext context) => new()
     {
         Address = Pick(_address, "CONSUL_HTTP_ADDR", context) is { Length: > 0 } address ? address : "127.0.0.1:8500",
+        AddressHint = " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)",
         Ssl = Switch("CONSUL_HTTP_SSL", false, context),
         SslVerify = Switch("CONSUL_HTTP_SSL_VERIFY", true, context),
         Token = Pick(_token, "CONSUL_HTTP_TOKEN", context),

@@ -5,6 +5,8 @@ internal sealed record ClientSettings
 {
     /// <summary><c>host:port</c>, or with a scheme: <c>http://</c>, <c>https://</c>, <c>unix://</c>.</summary>
     public required string Address { get; init; }
+    /// <summary>Appended to the error when the address cannot be dialed, to say where the address is set.</summary>
+    public string AddressHint { get; init; } = "";
     public bool Ssl { get; init; }
     public bool SslVerify { get; init; } = true;
     public string Token { get; init; } = "";

@@ -11,6 +11,10 @@ namespace Consul.Fast.Daemon.Cli.Client;
 /// <summary>The client's TLS configuration, loaded from PEM files.</summary>
 internal sealed class ClientTls
 {
+    private const string CaFileSetting = "-ca-file or CONSUL_CACERT";
+    private const string CertificateSetting = "-client-cert or CONSUL_CLIENT_CERT";
+    private const string KeySetting = "-client-key or CONSUL_CLIENT_KEY";
+
     private readonly string _serverName;
     private readonly bool _verify;
 
@@ -74,7 +78,7 @@ internal sealed class ClientTls
             {
                 X509ChainStatusFlags.NotTimeValid => "x509: certificate has expired or is not yet valid",
                 X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
-                _ => "x509: certificate signed by unknown authority",
+                _ => $"x509: certificate signed by unknown authority (set {CaFileSetting} to the cluster's CA certificate)",
             };
         }
 
@@ -98,6 +102,7 @@ internal sealed class ClientTls
         bool single = settings.CaFile.Length > 0;
         string path = single ? settings.CaFile : settings.CaPath;
         string prefix = single ? "Error loading CA File: " : "Error loading CA Directory: ";
+        string setting = single ? CaFileSetting : "-ca-path or CONSUL_CAPATH";
         try
         {
             string[] files = single ? [settings.CaFile] : Directory.GetFiles(settings.CaPath);
@@ -109,18 +114,18 @@ internal sealed class ClientTls
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
         {
-            error = prefix + GoErrors.File("open", path, fault);
+            error = prefix + GoErrors.File("open", path, fault) + FileRemedy.Describe(fault, path, setting);
             return false;
         }
         catch (CryptographicException)
         {
-            error = $"{prefix}Couldn't parse PEM in: {path}";
+            error = $"{prefix}Couldn't parse PEM in: {path} (correct {setting})";
             return false;
         }
 
         if (roots.Count == 0)
         {
-            error = $"{prefix}Couldn't parse PEM in: {path}";
+            error = $"{prefix}Couldn't parse PEM in: {path} (correct {setting})";
             return false;
         }
 
@@ -134,7 +139,7 @@ internal sealed class ClientTls
         if (settings.ClientCert.Length == 0 && settings.ClientKey.Length == 0) return true;
         if (settings.ClientCert.Length == 0 || settings.ClientKey.Length == 0)
         {
-            error = "both client cert and client key must be provided";
+            error = $"both client cert and client key must be provided (set {CertificateSetting}, and {KeySetting})";
             return false;
         }
 
@@ -151,7 +156,8 @@ internal sealed class ClientTls
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
         {
-            error = GoErrors.File("open", path, fault);
+            string setting = path == settings.ClientCert ? CertificateSetting : KeySetting;
+            error = GoErrors.File("open", path, fault) + FileRemedy.Describe(fault, path, setting);
         }
         catch (Exception fault) when (fault is CryptographicException or ArgumentException)
         {

@@ -23,7 +23,6 @@ internal sealed class ConsulClient : IDisposable
     private static readonly TimeSpan PatienceWhenInterrupted = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
-    private readonly ClientSettings _settings;
     private readonly AgentAddress _address;
     private readonly ClientTls _tls;
     private readonly string _token;
@@ -31,7 +30,7 @@ internal sealed class ConsulClient : IDisposable
     private ConsulClient(ClientSettings settings, SocketsHttpHandler handler, AgentAddress address, ClientTls tls, string token)
     {
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        _settings = settings;
+        Settings = settings;
         _address = address;
         _tls = tls;
         _token = token;
@@ -42,6 +41,8 @@ internal sealed class ConsulClient : IDisposable
     /// out, so that a hung agent cannot prevent the command from exiting.
     /// </summary>
     public CancellationToken Interrupted { get; set; }
+
+    public ClientSettings Settings { get; }
 
     /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
@@ -108,7 +109,8 @@ internal sealed class ConsulClient : IDisposable
             response.Headers.TryGetValues(RulesReview.Header, out IEnumerable<string>? rulesWarnings);
             return Reply.Answer(
                 (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
-                HeaderOf(response, "X-Consul-Default-Acl-Policy"), rulesWarnings);
+                HeaderOf(response, "X-Consul-Default-Acl-Policy"), rulesWarnings,
+                isFilteredByAcls: HeaderOf(response, "X-Consul-Results-Filtered-By-ACLs") == "true", isAnonymous: _token.Length == 0);
         }
         catch (HttpRequestException fault)
         {
@@ -149,7 +151,7 @@ internal sealed class ConsulClient : IDisposable
         Uri uri = _address.UriOf("/");
         (string host, string port) = _address.Dialled(uri.Host, uri.Port);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(_settings.SecureConnectTimeout);
+        limit.CancelAfter(Settings.SecureConnectTimeout);
         try
         {
             Stream stream = _address.SocketPath is { } path
@@ -195,13 +197,13 @@ internal sealed class ConsulClient : IDisposable
 
     private HttpRequestMessage Request(HttpMethod method, string path, QueryText query, HttpContent? body)
     {
-        query.AddIf(_settings.Datacenter.Length > 0, "dc", _settings.Datacenter);
-        query.AddIf(_settings.Namespace.Length > 0, "ns", _settings.Namespace);
+        query.AddIf(Settings.Datacenter.Length > 0, "dc", Settings.Datacenter);
+        query.AddIf(Settings.Namespace.Length > 0, "ns", Settings.Namespace);
         var request = new HttpRequestMessage(method, _address.UriOf($"{path}{query}")) { Content = body };
         if (_token.Length > 0) request.Headers.TryAddWithoutValidation("X-Consul-Token", _token);
-        if (_settings.BasicAuth.Length > 0)
+        if (Settings.BasicAuth.Length > 0)
         {
-            string pair = _settings.BasicAuth.Contains(':', StringComparison.Ordinal) ? _settings.BasicAuth : _settings.BasicAuth + ":";
+            string pair = Settings.BasicAuth.Contains(':', StringComparison.Ordinal) ? Settings.BasicAuth : Settings.BasicAuth + ":";
             request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(pair)));
         }
 
@@ -221,11 +223,11 @@ internal sealed class ConsulClient : IDisposable
     {
         // With TLS 1.3, a rejected client certificate shows up as a closed connection.
         (HttpRequestError.ResponseEnded, _, _) when _address.Scheme == "https" =>
-            "EOF (the agent may demand a client certificate, or not accept this one)",
+            "EOF (the agent may require a client certificate, or reject this one; set -client-cert and -client-key)",
         (HttpRequestError.ResponseEnded, _, _) => "EOF",
         (HttpRequestError.InvalidResponse, _, _) => "malformed HTTP response; does this port speak HTTP?",
-        (_, DialException dial, _) => dial.Message,
-        (_, SocketException socket, _) when _address.SocketPath is { } path => GoErrors.Dial("unix", path, socket),
+        (_, DialException dial, _) => dial.Message + Settings.AddressHint,
+        (_, SocketException socket, _) when _address.SocketPath is { } path => GoErrors.Dial("unix", path, socket) + Settings.AddressHint,
         _ when _tls.Refusal is { } refusal => refusal,
         (_, AuthenticationException, _) => "tls: handshake failed; the port does not use TLS, or the client certificate is not accepted",
         (_, _, SocketException socket) => GoErrors.Socket(socket),

@@ -31,6 +31,14 @@ internal sealed class Reply
     /// <summary>The agent's default ACL policy, which applies when no rule matches.</summary>
     public string DefaultPolicy { get; init; } = "";
 
+    public bool DeniesByDefault => DefaultPolicy == "deny";
+
+    /// <summary>Whether the agent reports that ACLs hid some results. It never reports this for the anonymous token.</summary>
+    public bool IsFilteredByAcls { get; private init; }
+
+    /// <summary>Whether the request was sent without a token.</summary>
+    public bool IsAnonymous { get; private init; }
+
     /// <summary>The agent's warnings about the ACL rules that the request wrote.</summary>
     public IReadOnlyList<string> RulesWarnings { get; private init; } = [];
 
@@ -42,13 +50,15 @@ internal sealed class Reply
 
     public static Reply Answer(
         int status, byte[] body, ulong index = 0, string contentHash = "", string defaultPolicy = "",
-        IEnumerable<string>? rulesWarnings = null) =>
+        IEnumerable<string>? rulesWarnings = null, bool isFilteredByAcls = false, bool isAnonymous = false) =>
         new(status, body, status == 200 ? null : UnexpectedStatus(status, body))
         {
             Index = index,
             ContentHash = contentHash,
             DefaultPolicy = defaultPolicy,
             RulesWarnings = [.. rulesWarnings ?? []],
+            IsFilteredByAcls = isFilteredByAcls,
+            IsAnonymous = isAnonymous,
         };
 
     public static Reply Unreachable(string error) => new(0, [], error);

@@ -35,6 +35,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
         if (!reply.TryRead(static entries => entries.Items().Select(NameOf).ToList(), out List<string>? names, out string error))
             return context.Fail($"Error listing config entries for kind {GoText.Quote(Kind)}: {error}");
         foreach (string name in names) context.Out.WriteLine(TerminalText.Escape(name));
+        if (names.Count == 0) AclHint.Write(context, reply, Kind == ConfigEntryKinds.ServiceIntentions ? "intention:read" : "service:read");
         return ExitCode.Success;
     }
 

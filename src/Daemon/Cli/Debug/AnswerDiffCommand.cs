@@ -48,7 +48,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
     {
         if (arguments.Length != 2) return context.Fail($"Two addresses are needed (expected 2 arguments, got {arguments.Length})");
         if (_limit.Value < 0) return context.Fail("Invalid limit: it must not be negative");
-        ClientSettings settings = Shared.Resolve(context);
+        ClientSettings settings = Shared.Resolve(context) with { AddressHint = "" };
         ClientSettings other = settings with { Address = arguments[1] };
         if (_otherToken.Value.Length > 0) other = other with { Token = _otherToken.Value, TokenFile = "" };
         if (!ConsulClient.TryCreate(settings with { Address = arguments[0] }, out ConsulClient? first, out string error))

@@ -68,7 +68,8 @@ internal sealed class ClusterDirectory(string root)
     }
 
     /// <exception cref="CertificateException">A file cannot be read.</exception>
-    public IssuedCertificate ReadCa() => new(CertificatePair.Read(CaFile, "CA"), CertificatePair.Read(CaKeyFile, "CA key"));
+    public IssuedCertificate ReadCa() =>
+        new(CertificatePair.Read(CaFile, "CA", "-dir"), CertificatePair.Read(CaKeyFile, "CA key", "-dir"));
 
     /// <summary>Returns the datacenter and the HTTPS URLs of the initial servers.</summary>
     /// <exception cref="CommandException">The file is missing or malformed.</exception>

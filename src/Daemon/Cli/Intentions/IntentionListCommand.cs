@@ -30,6 +30,7 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
         if (rows!.Length == 0)
         {
             context.Error.WriteLine("There are no intentions.");
+            AclHint.Write(context, reply, "intention:read");
             return ExitCode.NoMatch;
         }
 

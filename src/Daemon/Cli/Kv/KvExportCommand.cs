@@ -33,6 +33,8 @@ internal sealed class KvExportCommand : KvCommand
 
         Write(pairs, context.RawOut);
         context.Out.WriteLine();
+        // A partial export is reported too, because it could be mistaken for a complete backup.
+        if (pairs.Length == 0 || reply.IsFilteredByAcls) AclHint.Write(context, reply, "key:read");
         return ExitCode.Success;
     }
 

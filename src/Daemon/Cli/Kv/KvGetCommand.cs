@@ -50,7 +50,9 @@ internal sealed class KvGetCommand : KvCommand
         Reply reply = await client.GetAsync(PathOf(key), query);
         if (reply.Status == 404)
         {
-            return _keys.Value || _recurse.Value ? ExitCode.Success : context.Fail($"Error! No key exists at: {key}");
+            if (!_keys.Value && !_recurse.Value) return context.Fail($"Error! No key exists at: {key}");
+            AclHint.Write(context, reply, "key:read");
+            return ExitCode.Success;
         }
 
         return _keys.Value ? WriteNames(reply, context) : WritePairs(reply, key, context);
@@ -64,6 +66,7 @@ internal sealed class KvGetCommand : KvCommand
         }
 
         foreach (string name in names) WriteKey(name, "\n", context);
+        if (names.Length == 0) AclHint.Write(context, reply, "key:read");
         return ExitCode.Success;
     }
 

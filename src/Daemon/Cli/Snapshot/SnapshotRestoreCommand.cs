@@ -7,6 +7,11 @@ namespace Consul.Fast.Daemon.Cli.Snapshot;
 /// <summary><c>consul snapshot restore</c>: replaces the servers' state with a snapshot.</summary>
 internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Server)
 {
+    private const string TokenHint = "Restoring requires a token that has acl:write in the running cluster, not in the snapshot. "
+        + "Pass it with -token or CONSUL_HTTP_TOKEN.";
+
+    private static readonly TimeSpan s_authorizeTimeout = TimeSpan.FromSeconds(10);
+
     public override string Name => "snapshot restore";
 
     public override string Synopsis => "Restores snapshot of Consul server state";
@@ -15,7 +20,8 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         Usage: consul-fast snapshot restore [options] FILE
 
           Restores an atomic, point-in-time snapshot of the state of the Consul servers.
-          Everything that is not in the snapshot is lost.
+          Everything that is not in the snapshot is lost. With ACLs, the token requires
+          acl:write in the running cluster.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -30,7 +36,8 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
             using var body = new StreamContent(archive);
             Reply reply = await context.ShowAsync(
                 client.PutAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), body), () => StatusOf(archive));
-            if (reply.Error is not null) return context.Fail($"Error restoring snapshot: {reply.Error}");
+            if (reply.Error is { } error)
+                return context.Fail($"Error restoring snapshot: {await ExplainAsync(client, reply.Status, error)}");
             foreach (string skipped in Encoding.UTF8.GetString(reply.Body).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 context.Error.WriteLine($"Warning: {skipped}");
         }
@@ -42,6 +49,37 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         context.Out.WriteLine("Restored snapshot");
         return ExitCode.Success;
     }
+
+    /// <summary>Returns the error, followed by its fix if one is known.</summary>
+    private static async Task<string> ExplainAsync(ConsulClient client, int status, string error)
+    {
+        // An agent closes the connection a few seconds after it has denied a request, so a long upload never receives the denial.
+        if (status == 0 && await IsDeniedAsync(client)) return $"{RpcErrors.PermissionDenied} ({error})\n{TokenHint}";
+        if (RpcErrors.IsAclDenied(error)) return $"{error}\n{TokenHint}";
+        return IsUnreadableSnapshot(error) ? $"{error}\nNothing was restored. Check the file with \"snapshot verify\"." : error;
+    }
+
+    private static async Task<bool> IsDeniedAsync(ConsulClient client)
+    {
+        using var timeout = new CancellationTokenSource(s_authorizeTimeout);
+        using var body = new StringContent("""[{"Resource":"acl","Access":"write"}]""");
+        try
+        {
+            Reply reply = await client.SendAsync(HttpMethod.Post, "/v1/internal/acl/authorize", null, body, timeout.Token);
+            return reply.TryRead(
+                static root => root.Items().Select(static each => each.Flag("Allow")).ToArray(), out bool[]? allowed, out _)
+                ? allowed is [false] : reply.Status == 403;
+        }
+        catch (OperationCanceledException)
+        {
+            // The agent is unresponsive, which the original error already shows.
+            return false;
+        }
+    }
+
+    private static bool IsUnreadableSnapshot(string error) =>
+        error.Contains("failed to decompress snapshot", StringComparison.Ordinal)
+        || error.Contains("failed to read snapshot file", StringComparison.Ordinal);
 
     private static string StatusOf(FileStream archive)
     {

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
@@ -15,11 +16,7 @@ internal static class RootEndpoint
     {
         if (!exchange.ArgumentIsEmpty)
         {
-            exchange.Text(
-                StatusCodes.Status404NotFound,
-                exchange.PathStartsWith("/v1/")
-                    ? "Invalid URL path: not a recognized HTTP API endpoint"
-                    : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'");
+            exchange.Text(StatusCodes.Status404NotFound, ExplainUnknownPath(exchange));
         }
         else if (exchange.Options.UiPath is { } ui)
         {
@@ -32,5 +29,14 @@ internal static class RootEndpoint
         }
 
         return default;
+    }
+
+    private static string ExplainUnknownPath(HttpExchange exchange)
+    {
+        if (exchange.PathStartsWith("/v1/")) return "Invalid URL path: not a recognized HTTP API endpoint";
+        UiConfig ui = exchange.Options.Ui;
+        return !ui.IsServed && $"/{exchange.Argument}/".StartsWith(ui.ContentPath, StringComparison.Ordinal)
+            ? "Invalid URL path: the web UI is disabled on this agent. Set ui_config.enabled = true or pass -ui, and restart the agent"
+            : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'";
     }
 }
