@@ -52,11 +52,11 @@ public sealed class RecoverTests
         Assert.Equal(["s1"], (await ServerGroup.ConfigurationAsync(left)).Keys);
         Assert.DoesNotContain("s2", (await left.Run("members")).Out, StringComparison.Ordinal);
         await Until.True(
-            async () => (await lost[0].Run("doctor")).Out.Contains("CRITICAL  quorum: s2 was given up", StringComparison.Ordinal), "it knows why");
+            async () => (await lost[0].Run("doctor")).Out.Contains("CRITICAL  quorum: s2 was abandoned", StringComparison.Ordinal), "it knows why");
         await Until.True(
-            async () => (await left.Run("doctor")).Out.Contains("CRITICAL  quorum: s3 was given up", StringComparison.Ordinal),
+            async () => (await left.Run("doctor")).Out.Contains("CRITICAL  quorum: s3 was abandoned", StringComparison.Ordinal),
             "the survivor reports them");
-        Assert.DoesNotContain("s1 was given up", (await left.Run("doctor")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("s1 was abandoned", (await left.Run("doctor")).Out, StringComparison.Ordinal);
 
         // An abandoned server can rejoin once its data is wiped.
         foreach (Agent server in lost) await group.KillAsync(server);

@@ -110,6 +110,9 @@ internal sealed class Authorizer
         ? _keys?.GrantsAll(AccessLevel.Read) ?? _isOpen
         : _tables[(int)resource]?.GrantsAll(AccessLevel.Read) ?? _isOpen;
 
+    /// <summary>Returns whether any node, service or session might be readable. False means that none is.</summary>
+    public bool MayReadAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Read) == true;
+
     /// <summary>Returns whether any node, service or session might be writable. False means that none is.</summary>
     public bool MayWriteAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Write) == true;
 

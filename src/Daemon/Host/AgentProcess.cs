@@ -211,7 +211,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
     [
         .. _server is null ? [_client!.Stats] : ServerStats.Of(_server, _config), .. await _pools.StatsAsync(),
-        .. SettingStats.Of(_config),
+        .. SettingStats.Of(_config), .. _join.GetStats(),
     ];
 
     private Task<string?> ReloadTlsAsync(AgentConfig config) => ConfigFileQueue.Shared.RunAsync(() => _tls.Reload(config));

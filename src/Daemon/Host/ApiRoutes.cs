@@ -51,6 +51,7 @@ internal static class ApiRoutes
         new AgentConnectEndpoint(kept.Cache, kept.Leaves, context.Config.Connect.Enabled).Map(routes);
         new SnapshotEndpoint(services.Snapshots).Map(routes);
         new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, rights, context.Time).Map(routes);
+        new DnsAccessEndpoint(tokens, rights).Map(routes);
         RefusedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Watch, rights).Map(routes);
         BodyGate.AddTo(routes, callers);

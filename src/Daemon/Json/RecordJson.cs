@@ -24,7 +24,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(ServiceIntentionsConfigEntry), typeof(MeshEntry), typeof(CompiledDiscoveryChain))]
 [JsonWriters(typeof(ServerCondition))]
 [JsonWriters(typeof(Intention), typeof(IntentionQueryCheckResponse), typeof(GatewayService), typeof(TopologySummary))]
-[JsonWriters(typeof(FederationState))]
+[JsonWriters(typeof(FederationState), typeof(DnsAccess))]
 [JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport))]
 internal static partial class RecordJson
 {

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
@@ -80,6 +81,10 @@ internal sealed class ClusterJoin(
             logger.JoinedWanAtStart(await OrThrow(JoinWanAsync(config.Join.StartWan, cancellation)).ConfigureAwait(false));
         }
     }
+
+    /// <summary>Returns the <c>join</c> stats group, which says why the agent has not met another agent. Omitted once it has.</summary>
+    public IEnumerable<StatGroup> GetStats() => _hasPeer.Task.IsCompleted || lan.LastFailures is not { Count: > 0 } failures
+        ? [] : [new StatGroup("join", [new("last_error", string.Join("; ", failures))])];
 
     /// <summary>Joins a pool through one agent. Returns the error, or null on success.</summary>
     public async Task<string?> JoinAsync(string address, bool inWan, CancellationToken cancellation)

@@ -19,7 +19,12 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
 {
     private const string Left = "Serf can't Join after Leave or Shutdown";
 
+    private volatile string[] _lastFailures = [];
+
     public string Name => name;
+
+    /// <summary>The errors of the addresses that failed in the last join, even if another address succeeded.</summary>
+    public IReadOnlyList<string> LastFailures => _lastFailures;
 
     /// <summary>Tries all addresses. The join succeeds if at least one responds.</summary>
     public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
@@ -46,6 +51,7 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
         }
 
         string[] failures = [.. Failures(resolved, report.Failures)];
+        _lastFailures = failures;
         if (report.Joined > 0 || texts.Count == 0) return new JoinOutcome(report.Joined, null);
         // After a leave, the pool rejects the whole join, so there are no per-address errors.
         bool wasLeft = report.Failures.Any(static failure => failure.Reason.Equals(Left, StringComparison.OrdinalIgnoreCase));

@@ -1,24 +1,34 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Doctor;
+
 namespace Consul.Fast.Daemon.Tests.Cli;
 
 public sealed class DoctorCommandTests
 {
     private const string Report = """
-        "Report":{"Version":"0.1.0","Clock":1,"DiskBytes":100000000000,"DiskFreeBytes":50000000000,"CertificateEnd":0,"Leader":"10.0.0.1:8300"}
+        "Report":{"Version":"0.1.0","DiskBytes":100000000000,"DiskFreeBytes":50000000000,"CertificateEnd":9000000000,"Leader":"10.0.0.1:8300"}
+        """;
+
+    private const string Secured = """
+        "VerifyIncoming":true,"VerifyOutgoing":true,"VerifyServerHostname":true,"EncryptVerifyIncoming":true,"EncryptVerifyOutgoing":true,
+        "ACLsEnabled":true,"ACLDefaultPolicy":"deny","DNSAddrs":["udp://127.0.0.1:8600"]
+        """;
+
+    private const string FailingService = """
+        [{"Node":"n2","Services":[{"ID":"api-1"}],"Checks":[{"CheckID":"serfHealth","Status":"passing"},
+        {"CheckID":"c","Name":"port","Status":"critical","ServiceID":"api-1","ServiceName":"api","Type":"tcp","Output":"refused\nmore"}]}]
         """;
 
     [Fact]
     public async Task Each_server_problem_is_reported_with_its_fix()
     {
         const string Sick = """
-            "Report":{"Version":"0.2.0","Clock":1,"DiskBytes":100000000000,"DiskFreeBytes":50000,"CertificateEnd":1700000000,"Leader":"10.0.0.1:8300"}
+            {"ID":"s2","Node":"s2","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"ClockAhead":-90000000000,
+            "Report":{"Version":"0.2.0","DiskBytes":100000000000,"DiskFreeBytes":50000,"CertificateEnd":1700000000,"Leader":"10.0.0.1:8300"}}
             """;
-        string[] servers =
-        [
-            """{"ID":"a","Node":"s1","Status":"alive","InRaft":true,"Voter":true,"Answers":true,""" + Report,
-            """{"ID":"b","Node":"s2","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"ClockAhead":-90000000000,""" + Sick,
-            """{"ID":"c","Node":"s3","Status":"failed","InRaft":true,"Voter":true,"Answers":false,"Error":"refused" """,
-        ];
-        using StubAgent agent = Healthy($"[{string.Join("},", servers)}}}]");
+        const string Dead = """{"ID":"c","Node":"s3","Status":"failed","InRaft":true,"Voter":true,"Answers":false,"Error":"refused"}""";
+        using StubAgent agent = CreateAgent(Server("s1"), Sick, Dead);
         CliRun run = await agent.Run("doctor");
         Assert.Equal((2, ""), (run.Exit, run.Error));
         Assert.Equal(
@@ -32,7 +42,7 @@ public sealed class DoctorCommandTests
             WARNING   clocks: the clock of s2 is 1m30s behind the queried server
                       $ timedatectl set-ntp true
             WARNING   versions: the servers run different versions: s1 0.1.0, s2 0.2.0. Finish the upgrade
-            OK        gossip keys, services, settings
+            OK        acls, dns, gossip keys, membership, services, settings
 
             """,
             run.Out);
@@ -43,44 +53,164 @@ public sealed class DoctorCommandTests
     [InlineData("false", "CRITICAL  quorum: the cluster is not bootstrapped yet")]
     public async Task Non_voters_are_reported(string isFormed, string finding)
     {
-        using StubAgent agent = Healthy($$"""
-            [{"ID":"a","Node":"s1","Status":"alive","InRaft":{{isFormed}},"Voter":{{isFormed}},"Answers":true,{{Report}} },
-            {"ID":"b","Node":"s2","Status":"alive","InRaft":{{isFormed}},"Voter":false,"Answers":true,{{Report}} }]
-            """);
+        using StubAgent agent = CreateAgent(
+            $$"""{"ID":"s1","Node":"s1","Status":"alive","InRaft":{{isFormed}},"Voter":{{isFormed}},"Answers":true,{{Report}} }""",
+            $$"""{"ID":"s2","Node":"s2","Status":"alive","InRaft":{{isFormed}},"Voter":false,"Answers":true,{{Report}} }""");
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
         Assert.StartsWith(finding, run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("recover", run.Out, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Gossip_key_problems_and_dead_services_are_reported()
+    [Theory]
+    [InlineData(new[] { 3, 3 }, "CRITICAL  quorum: the cluster has 2 of the 3 servers in bootstrap_expect (left or failed: gone); one more")]
+    [InlineData(new[] { 5, 5, 5, 0 }, "WARNING   quorum: the cluster has 4 of the 5 servers in bootstrap_expect (left or failed: gone). Start")]
+    [InlineData(new[] { 3, 3, 3 }, "OK        membership, quorum")]
+    [InlineData(new[] { 3, 5, 5 }, "OK        membership, quorum")]
+    public async Task Removed_server_is_found_through_bootstrap_expect(int[] expectations, string expected)
     {
-        using StubAgent agent = Healthy("[]")
-            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"s1"},"Stats":{"serf_lan":{"encrypted":"true"}}}""")
-            .Answer("GET /v1/operator/keyring", """[{"WAN":false,"Datacenter":"dc1","NumNodes":3,"Keys":{"x=":3,"secret=":2},"PrimaryKeys":{"x=":2,"secret=":1}}]""")
-            .Answer("GET /v1/internal/ui/nodes?stale=", """
-                [{"Node":"n1","Address":"10.0.0.1","Services":[{"ID":"web"},{"ID":"db"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
-                {"Node":"n2","Address":"10.0.0.2","Services":[{"ID":"api"}],"Checks":[{"CheckID":"serfHealth","Status":"passing"},
-                {"CheckID":"c","Name":"port","Status":"critical","ServiceID":"api","Type":"tcp","Output":"dial tcp: refused\nmore"}]},
-                {"Node":"n3","Address":"10.0.0.3","Services":[{"ID":"old"}],"Checks":[]},
-                {"Node":"n4","Address":"10.0.0.3","Meta":{"external-node":"true"},"Services":[{"ID":"cloud"}],"Checks":[]}]
+        using StubAgent agent = CreateAgent([.. expectations.Select(static (expect, i) => Server($"s{i}", expect))])
+            .Answer("GET /v1/agent/members", """
+                [{"Name":"s0","Status":1,"Tags":{"role":"consul"}},{"Name":"gone","Status":3,"Tags":{"role":"consul"}},
+                {"Name":"client","Status":4,"Tags":{"role":"node"}}]
                 """);
+        Assert.StartsWith(expected, (await agent.Run("doctor", "-only=cluster")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Voter_in_an_outdated_configuration_does_not_count()
+    {
+        using StubAgent agent = CreateAgent(Server("s1"), Server("s2"), Server("back"));
+        Assert.StartsWith(
+            "WARNING   quorum: back is not a voter in the leader's Raft configuration", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Gossip_key_problems_are_reported_without_the_keys()
+    {
+        using StubAgent agent = CreateAgent(Server("s1"))
+            .Answer("GET /v1/operator/keyring", """[{"WAN":false,"Datacenter":"dc1","NumNodes":3,"Keys":{"x=":3,"secret=":2},"PrimaryKeys":{"x=":2,"secret=":1}}]""");
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
         Assert.Contains("CRITICAL  gossip keys: a key is installed on only 2 of 3 members of the dc1 LAN pool", run.Out, StringComparison.Ordinal);
         Assert.Contains("use 2 different primary keys", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", run.Out, StringComparison.Ordinal);
-        Assert.Contains("the agent on n1 has failed, but 2 services are still registered", run.Out, StringComparison.Ordinal);
-        Assert.Contains("api on n2 is critical; failing check \"port\": dial tcp: refused\n", run.Out, StringComparison.Ordinal);
-        Assert.Contains("n3 has no agent and no checks", run.Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("n4", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Unhealthy_services_are_reported_without_advice_to_delete_them()
+    {
+        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/internal/ui/nodes?stale=", FailingService[..^1] + """
+            ,{"Node":"n1","Services":[{"ID":"web"},{"ID":"db"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
+            {"Node":"n3","Services":[{"ID":"postgres"}],"Checks":[]},
+            {"Node":"n4","Meta":{"external-node":"true"},"Services":[{"ID":"cloud"}],"Checks":[]},
+            {"Node":"s1","Services":[{"ID":"a"}],"Checks":[{"CheckID":"_service_maintenance:a","Status":"critical","ServiceID":"a","Notes":"disk"}]}]
+            """);
+        CliRun run = await CliRun.Of("doctor", "-only=services", $"-http-addr={agent.Address}");
+        Assert.Equal(
+            $"""
+            CRITICAL  services: the agent on n1 has failed, so its 2 services are excluded from DNS and health queries. Restart the agent, or restore the network to it
+                      $ curl 'http://{agent.Address}/v1/health/node/n1?pretty='
+            WARNING   services: api-1 on n2 is critical; failing check "port": refused
+                      $ curl 'http://{agent.Address}/v1/health/checks/api?pretty='
+            WARNING   services: n3 has no agent and no checks, so its service postgres is always reported as healthy. If this is intended, register the node with the metadata external-node=true
+                      $ curl 'http://{agent.Address}/v1/catalog/node/n3?pretty='
+            WARNING   services: a on s1 is in maintenance mode (disk). When the work is done, disable it on s1
+                      $ consul-fast maint -http-addr={agent.Address} -disable -service=a
+
+            """,
+            run.Out);
+    }
+
+    [Fact]
+    public void Remedies_use_the_given_connection_settings_and_never_the_token()
+    {
+        var settings = new ClientSettings
+        {
+            Address = "https://10.0.0.1:8501/api",
+            CaFile = "my ca.pem",
+            TlsServerName = "localhost",
+            Token = "secret",
+            Datacenter = "dc2",
+        };
+        var remedies = new Remedies("consul", [("ca-file", "my ca.pem")], settings);
+        Assert.Equal(
+            "curl --cacert 'my ca.pem' --connect-to ::10.0.0.1:8501 -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" 'https://localhost/api/v1/x?dc=dc2&pretty='",
+            remedies.FormatCurl("/v1/x"));
+        Assert.Equal("consul snapshot save -ca-file='my ca.pem' -datacenter=dc2 a.snap", remedies.FormatForDatacenter("snapshot save", "a.snap"));
+        Assert.Equal(
+            "curl --unix-socket /run/a.sock -H \"X-Consul-Token: $(cat t)\" 'http://localhost/v1/x?pretty='",
+            new Remedies("consul", [], new ClientSettings { Address = "unix:///run/a.sock", TokenFile = "t" }).FormatCurl("/v1/x"));
+    }
+
+    [Fact]
+    public async Task Disabled_protections_are_advisories_and_not_listed_as_healthy()
+    {
+        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(config: "", stats: """ "serf_lan":{"encrypted":"false"} """));
+        CliRun run = await agent.Run("doctor");
+        Assert.Equal(0, run.Exit);
+        Assert.Contains("ADVISORY  certificates: s1 does not use TLS for RPCs", run.Out, StringComparison.Ordinal);
+        Assert.Contains("ADVISORY  gossip keys: gossip is not encrypted on s1", run.Out, StringComparison.Ordinal);
+        Assert.Contains("ADVISORY  acls: ACLs are disabled on s1", run.Out, StringComparison.Ordinal);
+        Assert.EndsWith("OK        clocks, disks, membership, quorum, services, settings, versions\n", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("\"VerifyIncoming\":true", "\"VerifyIncoming\":false", "certificates: s1 accepts RPCs without a client certificate")]
+    [InlineData("Hostname\":true", "Hostname\":false", "certificates: s1 accepts any agent's certificate as a server certificate")]
+    [InlineData("EncryptVerifyIncoming\":true", "EncryptVerifyIncoming\":false", "gossip keys: s1 allows unencrypted gossip")]
+    [InlineData("deny", "allow", "acls: s1 allows requests that match no rule")]
+    public async Task Partly_enabled_protection_is_an_advisory(string secure, string insecure, string finding)
+    {
+        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(Secured.Replace(secure, insecure, StringComparison.Ordinal)));
+        Assert.StartsWith($"ADVISORY  {finding}", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("\"join\":{\"last_error\":\"No installed keys could decrypt the message\"}", "", "its gossip key differs")]
+    [InlineData("\"join\":{\"last_error\":\"Remote state is encrypted and encryption is not configured\"}", "", "the agent has no key")]
+    [InlineData("\"join\":{\"last_error\":\"Encryption is configured but remote state is not encrypted\"}", "", "or is not a gossip port")]
+    [InlineData("\"join\":{\"last_error\":\"Member 's2' part of wrong datacenter 'dc2'\"}", "", "belongs to another datacenter")]
+    [InlineData("\"join\":{\"last_error\":\"connection refused\"}", "", "connection refused. Check the addresses in retry_join")]
+    [InlineData("\"serf_lan\":{\"members\":\"4\"}", "", "no server in it is alive")]
+    [InlineData("", "\"RetryJoinLAN\":[\"provider=aws\"]", "provider aws is not supported")]
+    [InlineData("", "", "Set retry_join")]
+    public async Task Client_without_servers_is_told_the_cause(string stats, string config, string cause)
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (500, "No known Consul servers") }.Answer("GET /v1/agent/self", Self(config, stats));
+        CliRun run = await agent.Run("doctor", "-only=cluster");
+        Assert.Equal(2, run.Exit);
+        Assert.StartsWith("CRITICAL  membership: ", run.Out, StringComparison.Ordinal);
+        Assert.Contains(cause, run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("No known Consul servers", "the agent knows no server. The usual causes")]
+    [InlineData("rpc error making call: EOF", "the agent cannot send RPCs to the servers")]
+    public async Task Client_that_cannot_resolve_the_token_is_still_diagnosed(string error, string finding)
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Answer("GET /v1/status/leader", error, status: 500);
+        Assert.StartsWith($"CRITICAL  membership: {finding}", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("anonymous", "true", "none", "none", 2, "WARNING   dns: ACLs block DNS lookups on s1: the anonymous token cannot read nodes and services")]
+    [InlineData("dns", "false", "none", "none", 2, "WARNING   dns: DNS lookups on s1 fail, because the dns token does not exist")]
+    [InlineData("default", "true", "some", "all", 0, "ADVISORY  dns: DNS on s1 omits the nodes that the default token cannot read")]
+    public async Task Dns_token_without_access_is_reported(string token, string isValid, string nodes, string services, int exit, string finding)
+    {
+        using StubAgent agent = CreateAgent(Server("s1"))
+            .Answer("GET /v1/internal/dns/access", $$"""{"Token":"{{token}}","IsValid":{{isValid}},"Nodes":"{{nodes}}","Services":"{{services}}"}""");
+        CliRun run = await agent.Run("doctor");
+        Assert.Equal(exit, run.Exit);
+        Assert.StartsWith(finding, run.Out, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Consul_servers_are_checked_through_autopilot_state()
     {
-        using StubAgent agent = Healthy("").Answer("GET /v1/operator/servers", "", status: 404)
+        using StubAgent agent = CreateAgent().Answer("GET /v1/operator/servers", "", status: 404)
+            .Answer("GET /v1/agent/members", """[{"Name":"s1","Status":1,"Tags":{"role":"consul","expect":"3"}}]""")
             .Answer("GET /v1/operator/autopilot/state", """
                 {"Servers":{"a":{"Name":"s1","Healthy":true,"NodeStatus":"alive","Version":"1.10.12"},
                 "b":{"Name":"s2","Healthy":false,"NodeStatus":"failed","Version":"1.10.12"}}}
@@ -88,25 +218,96 @@ public sealed class DoctorCommandTests
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
         Assert.Contains("CRITICAL  quorum: s2 is unhealthy (gossip status: failed)\n", run.Out, StringComparison.Ordinal);
-        Assert.Contains("UNSEEN    certificates, clocks, disks: not reported by servers running Consul", run.Out, StringComparison.Ordinal);
+        Assert.Contains("CRITICAL  quorum: the cluster has 2 of the 3 servers", run.Out, StringComparison.Ordinal);
+        Assert.Contains("UNKNOWN   backups, certificates, clocks, disks: not reported by servers running Consul", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Cluster_check_passes_while_some_servers_still_run_Consul()
+    {
+        string consul = $$"""
+            {"ID":"s2","Node":"s2","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"Error":"{{RpcErrors.UnknownMethod("Operator.ServerReport")}}"}
+            """;
+        using StubAgent agent = CreateAgent(Server("s1"), consul).Answer("GET /v1/operator/autopilot/state", """
+            {"Servers":{"a":{"Name":"s1","Healthy":true,"Status":"leader"},"b":{"Name":"s2","Healthy":true,"Status":"voter"}}}
+            """);
+        Assert.Equal(new CliRun(0, "OK        membership, quorum\n", ""), await agent.Run("doctor", "-only=cluster"));
     }
 
     [Fact]
     public async Task Checks_denied_by_acls_are_reported_and_affect_the_exit_code()
     {
-        using StubAgent agent = new StubAgent { Otherwise = (403, "Permission denied") }.Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"");
+        using StubAgent agent = new StubAgent { Otherwise = (403, "Permission denied") }
+            .Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"").Answer("GET /v1/internal/ui/nodes?stale=", "[]");
+        agent.Headers["X-Consul-Default-Acl-Policy"] = "deny";
         CliRun run = await agent.Run("doctor");
         Assert.Equal(1, run.Exit);
-        Assert.Contains(
-            "UNSEEN    certificates, clocks, disks, quorum, versions: Unexpected response code: 403 (Permission denied) (requires operator:read)\n", run.Out, StringComparison.Ordinal);
-        Assert.Contains("UNSEEN    services: ", run.Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("OK", run.Out, StringComparison.Ordinal);
+        Assert.Contains("quorum, versions: Unexpected response code: 403 (Permission denied) (requires operator:read)\n", run.Out, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "UNKNOWN   services: ACLs hide nodes or services from this token (requires node:read and service:read)\nOK        membership\n",
+            run.Out, StringComparison.Ordinal);
     }
 
-    private static StubAgent Healthy(string servers) => new StubAgent()
+    [Fact]
+    public async Task Cluster_check_ignores_failing_services_and_needs_only_operator_read()
+    {
+        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/internal/ui/nodes?stale=", FailingService)
+            .Answer("GET /v1/agent/self", "Permission denied", status: 403);
+        Assert.Equal(2, (await agent.Run("doctor")).Exit);
+        Assert.Equal(new CliRun(0, "OK        membership, quorum\n", ""), await agent.Run("doctor", "-wait", "-only=cluster"));
+    }
+
+    [Fact]
+    public async Task Wait_retries_until_the_problem_is_gone()
+    {
+        using StubAgent agent = CreateAgent(Server("s1", 2)).Answer("GET /v1/agent/members", "[]");
+        Task<CliRun> waiting = agent.Run("doctor", "-wait", "-only=cluster", "-format=json");
+        await Until.True(() => agent.Requests.Count > 3, () => "the first attempt has listed the servers");
+        agent.Answer("GET /v1/operator/servers", $"[{Server("s1", 2)},{Server("s2", 2)}]");
+        CliRun run = await waiting.WaitAsync(Until.Deadline);
+        Assert.Equal(0, run.Exit);
+        Assert.StartsWith("Waiting: the cluster has 1 of the 2 servers", run.Error, StringComparison.Ordinal);
+        using JsonDocument report = JsonDocument.Parse(run.Out);
+        Assert.Equal(0, report.RootElement.GetProperty("Findings").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task Wait_times_out_on_an_unresponsive_agent()
+    {
+        using var agent = new StubAgent { Otherwise = (0, "") };
+        Assert.Equal(
+            new CliRun(1, "UNKNOWN   everything: the checks did not finish before the timeout\n", "Timed out after 50ms\n"),
+            await agent.Run("doctor", "-wait", "-timeout=50ms"));
+    }
+
+    [Theory]
+    [InlineData("-only=disk", "Unknown area for -only: disk. Use one or more of cluster, acls, ")]
+    [InlineData("-timeout=1s", "-timeout requires -wait")]
+    [InlineData("-wait -timeout=-1s", "-timeout must not be negative")]
+    public async Task Invalid_flags_are_rejected(string flags, string error)
+    {
+        using var agent = new StubAgent();
+        CliRun run = await agent.Run(["doctor", .. flags.Split(' ')]);
+        Assert.Equal((1, ""), (run.Exit, run.Out));
+        Assert.StartsWith(error, run.Error, StringComparison.Ordinal);
+    }
+
+    private static string Server(string name, int expect = 0) =>
+        $$"""{"ID":"{{name}}","Node":"{{name}}","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"BootstrapExpect":{{expect}},{{Report}} }""";
+
+    private static string Self(string config = Secured, string stats = """ "serf_lan":{"encrypted":"true"} """) =>
+        $$"""{"Config":{"NodeName":"s1","Server":true},"DebugConfig":{ {{config}} },"Stats":{ {{stats}} } }""";
+
+    /// <summary>Creates a secured agent that has no problems apart from those of the given servers.</summary>
+    private static StubAgent CreateAgent(params string[] servers) => new StubAgent()
         .Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"")
-        .Answer("GET /v1/operator/servers", servers)
-        .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"s1"},"Stats":{"serf_lan":{"encrypted":"false"}}}""")
+        .Answer("GET /v1/operator/servers", $"[{string.Join(',', servers)}]")
+        .Answer("GET /v1/operator/raft/configuration", """
+            {"Servers":[{"ID":"s0","Voter":true},{"ID":"s1","Voter":true},{"ID":"s2","Voter":true},{"ID":"s3","Voter":true},{"ID":"back"}]}
+            """)
+        .Answer("GET /v1/operator/keyring", "[]")
+        .Answer("GET /v1/agent/self", Self())
         .Answer("GET /v1/agent/metrics", """{"Gauges":[]}""")
+        .Answer("GET /v1/internal/dns/access", """{"Token":"dns","IsValid":true,"Nodes":"all","Services":"all"}""")
         .Answer("GET /v1/internal/ui/nodes?stale=", "[]");
 }

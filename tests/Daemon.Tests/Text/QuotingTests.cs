@@ -40,7 +40,7 @@ public sealed partial class QuotingTests
         using StubAgent agent = new StubAgent().Answer("GET /v1/internal/ui/nodes?stale=", """
             [{"Node":"-prune","Services":[{"ID":"a"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
             {"Node":"n2","Address":"::1","Services":[{"ID":"a"}],"Checks":[
-              {"CheckID":"c","Status":"critical","ServiceID":"web;echo ran;:","Output":"\u001b[2Jdown"},
+              {"CheckID":"c","Status":"critical","ServiceID":"web","ServiceName":"web;echo ran;:","Output":"\u001b[2Jdown"},
               {"CheckID":"_service_maintenance:x","Status":"critical","ServiceID":"x\n$ echo ran"}]},
             {"Node":"it's \"old\"","Services":[{"ID":"a"}],"Checks":[]}]
             """);
@@ -50,10 +50,10 @@ public sealed partial class QuotingTests
             .Where(static line => line.StartsWith("$ ", StringComparison.Ordinal)).Select(static line => "printf '%s|' " + line[2..]);
         Assert.Equal(
             [
-                "consul-fast", "force-leave", "--", "-prune",
-                "consul-fast", "services", "deregister", "-id=web;echo ran;:", "-http-addr=[::1]:8500",
-                "consul-fast", "maint", "-disable", "-service=x\n$ echo ran", "-http-addr=[::1]:8500",
-                "curl", "-X", "PUT", "-d", """{"Node":"it's \"old\""}""", "http://127.0.0.1:8500/v1/catalog/deregister",
+                "curl", $"http://{agent.Address}/v1/health/node/-prune?pretty=",
+                "curl", $"http://{agent.Address}/v1/health/checks/web;echo%20ran;:?pretty=",
+                "consul-fast", "maint", "-disable", "-service=x\n$ echo ran",
+                "curl", $"http://{agent.Address}/v1/catalog/node/it%27s%20%22old%22?pretty=",
             ],
             await RunInShellAsync(string.Join('\n', commands)));
     }

@@ -4,70 +4,55 @@ using Consul.Fast.Daemon.Cli.Client;
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary>Checks the queried agent: its settings, the registrations that the catalog rejects, and its TLS certificate.</summary>
-internal static class AgentExamination
+internal sealed class AgentExamination(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
-    public static async Task RunAsync(ConsulClient client, Diagnosis diagnosis)
+    public async Task RunAsync(AgentInfo agent)
     {
-        Reply self = await client.GetAsync("/v1/agent/self");
-        if (self.TryRead(static root => Settings.Read(root), out Settings? settings, out string error))
+        diagnosis.MarkChecked(Areas.Settings);
+        foreach (string key in agent.IgnoredSettings)
         {
-            diagnosis.Look("settings");
-            foreach (string key in settings.WithoutEffect)
-            {
-                string message = $"{key} on {settings.Node} has no effect; remove it from the configuration";
-                diagnosis.Warn("settings", message, "consul-fast validate /etc/consul.d");
-            }
-
-            foreach (string key in settings.WaitForRestart)
-            {
-                string message = $"{key} on {settings.Node} was changed and requires a restart to take effect";
-                diagnosis.Warn("settings", message, "systemctl restart consul-fast");
-            }
-
-            foreach ((string what, string reason) in settings.Refused)
-                diagnosis.Critical("services", $"{settings.Node} cannot sync {what} to the catalog: {reason}", RemedyFor(what, reason));
-        }
-        else
-        {
-            diagnosis.CannotSee("settings", error, "agent:read");
+            string message = $"{key} on {agent.Node} has no effect; remove it from the configuration";
+            diagnosis.AddWarning(Areas.Settings, message, remedies.FormatLocal("validate /etc/consul.d"));
         }
 
+        foreach (string key in agent.SettingsAwaitingRestart)
+        {
+            string message = $"{key} on {agent.Node} was changed and requires a restart to take effect";
+            diagnosis.AddWarning(Areas.Settings, message, "systemctl restart consul-fast");
+        }
+
+        foreach ((string name, string reason) in agent.Rejections)
+            diagnosis.AddCritical(Areas.Services, $"{agent.Node} cannot sync {name} to the catalog: {reason}", FindRemedy(name, reason));
+        if (diagnosis.IsSelected(Areas.Certificates)) await CheckCertificateAsync(agent);
+    }
+
+    private async Task CheckCertificateAsync(AgentInfo agent)
+    {
         Reply metrics = await client.GetAsync("/v1/agent/metrics");
-        if (!metrics.TryRead(ReadEnd, out double[]? ends, out error)) diagnosis.CannotSee("certificates of this agent", error);
-        string node = settings?.Node ?? "this agent";
-        foreach (double seconds in ends ?? [])
+        if (!metrics.TryRead(ReadSecondsUntilExpiry, out double[]? lifetimes, out string error))
+            diagnosis.MarkUnknown([Areas.Certificates], $"{agent.Node}: {error}");
+        foreach (double seconds in lifetimes ?? [])
         {
-            if (settings is not { RenewsCertificate: true })
-                ServerExamination.LookAtCertificate(node, DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis);
+            if (!agent.RenewsCertificate)
+            {
+                CertificateExpiry.Check(agent.Node, DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis, remedies);
+            }
             else if (seconds <= 0)
-                diagnosis.Critical("certificates", $"the certificate of {node} has expired and was not renewed", "consul-fast monitor");
+            {
+                string message = $"the certificate of {agent.Node} has expired and was not renewed";
+                diagnosis.AddCritical(Areas.Certificates, message, remedies.FormatForAgent("monitor"));
+            }
         }
     }
 
-    private static string RemedyFor(string what, string reason) =>
+    private string FindRemedy(string registration, string reason) =>
         !RpcErrors.IsAclDenied(reason) ? ""
-        : what is "node" or "everything" ? "consul-fast acl set-agent-token agent TOKEN"
-        : "consul-fast services register -token=TOKEN FILE";
+        : registration is "node" or "everything" ? remedies.FormatForAgent("acl set-agent-token", "agent TOKEN")
+        : remedies.FormatForAgent("services register", "-token=TOKEN FILE");
 
-    private static double[] ReadEnd(JsonElement root) =>
+    private static double[] ReadSecondsUntilExpiry(JsonElement root) =>
     [
         .. root.Items("Gauges").Where(static gauge => gauge.Text("Name").EndsWith("agent.tls.cert.expiry", StringComparison.Ordinal))
             .Select(static gauge => gauge.Field("Value").Real()).Take(1),
     ];
-
-    private sealed record Settings(
-        string Node, string[] WithoutEffect, string[] WaitForRestart, (string What, string Reason)[] Refused, bool RenewsCertificate)
-    {
-        public static Settings Read(JsonElement root)
-        {
-            JsonElement stats = root.Field("Stats").Field("configuration");
-            JsonElement config = root.Field("DebugConfig");
-            return new Settings(
-                root.Field("Config").Text("NodeName"), List(stats, "without_effect"), List(stats, "wait_for_restart"),
-                [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))],
-                config.Flag("AutoEncryptTLS") || config.Field("AutoConfig").Flag("Enabled"));
-        }
-
-        private static string[] List(JsonElement stats, string name) => stats.Text(name).Split(", ", StringSplitOptions.RemoveEmptyEntries);
-    }
 }

@@ -6,7 +6,8 @@ using Consul.Fast.Daemon.Text;
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary>Collects the findings of all checks, and the areas that could not be checked.</summary>
-internal sealed class Diagnosis
+/// <param name="selected">The areas to report. Results for other areas are discarded.</param>
+internal sealed class Diagnosis(IReadOnlySet<string> selected)
 {
     /// <summary>
     /// The maximum number of findings printed per area. When many services fail for the same reason, the first few are enough.
@@ -14,54 +15,83 @@ internal sealed class Diagnosis
     private const int ShownInArea = 10;
 
     private readonly List<Finding> _findings = [];
-    private readonly List<(string Area, string Reason)> _unseen = [];
-    private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
+    private readonly List<DoctorGap> _unknown = [];
+    private readonly List<DoctorGap> _skipped = [];
+    private readonly SortedSet<string> _checked = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _incomplete = new(StringComparer.Ordinal);
 
-    /// <summary>The exit code: 2 if there are findings, otherwise 1 if an area could not be checked, otherwise 0.</summary>
-    public int Exit => _findings.Count > 0 ? ExitCode.Findings : _unseen.Count > 0 ? ExitCode.Error : ExitCode.Success;
+    /// <summary>The exit code: 2 if there are problems, otherwise 1 if an area could not be checked, otherwise 0.</summary>
+    public int Exit => _findings.Exists(static each => each.Severity != Severity.Advisory) ? ExitCode.Findings
+        : _unknown.Count > 0 ? ExitCode.Error : ExitCode.Success;
 
-    /// <summary>Records that an area was checked.</summary>
-    public void Look(string area) => _seen.Add(area);
+    /// <summary>The main reason for a nonzero exit code, on one line; empty if the exit code is 0.</summary>
+    public string Summary => TerminalText.Escape(
+        _findings.Where(static each => each.Severity != Severity.Advisory).MinBy(static each => each.Severity)?.Message
+        ?? _unknown.FirstOrDefault()?.Reason ?? "");
 
-    public void Critical(string area, string message, string remedy = "") => _findings.Add(new Finding(area, true, message, remedy));
+    public bool IsSelected(params string[] areas) => areas.Any(selected.Contains);
 
-    public void Warn(string area, string message, string remedy = "") => _findings.Add(new Finding(area, false, message, remedy));
+    public void MarkChecked(params string[] areas) => _checked.UnionWith(areas.Where(selected.Contains));
 
-    public void CannotSee(string area, string reason) => _unseen.Add((area, reason));
+    public void AddCritical(string area, string message, string remedy = "") => Add(new Finding(area, Severity.Critical, message, remedy));
 
-    /// <param name="rights">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
-    public void CannotSee(string area, string error, string rights) =>
-        CannotSee(area, RpcErrors.IsAclDenied(error) || InternalMethods.IsKeyringReadDenied(error)
-            ? $"{error} (requires {rights})" : error);
+    public void AddWarning(string area, string message, string remedy = "") => Add(new Finding(area, Severity.Warning, message, remedy));
+
+    public void AddAdvisory(string area, string message, string remedy = "") => Add(new Finding(area, Severity.Advisory, message, remedy));
+
+    public void Add(Finding finding)
+    {
+        if (selected.Contains(finding.Area)) _findings.Add(finding);
+    }
+
+    /// <summary>Records that areas could not be checked, or could be checked only in part.</summary>
+    public void MarkUnknown(string[] areas, string reason)
+    {
+        string[] affected = [.. areas.Where(selected.Contains).Order(StringComparer.Ordinal)];
+        if (affected.Length == 0) return;
+        _incomplete.UnionWith(affected);
+        _unknown.Add(new DoctorGap(affected.Length == Areas.All.Length ? "everything" : string.Join(", ", affected), reason.TrimEnd()));
+    }
+
+    /// <param name="permissions">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
+    public void MarkUnknown(string[] areas, string error, string permissions) => MarkUnknown(
+        areas,
+        RpcErrors.IsAclDenied(error) || InternalMethods.IsKeyringReadDenied(error) ? $"{error} (requires {permissions})" : error);
+
+    /// <summary>Records that a check does not apply to this kind of agent. Does not affect the exit code.</summary>
+    public void MarkSkipped(string area, string reason)
+    {
+        if (selected.Contains(area)) _skipped.Add(new DoctorGap(area, reason));
+    }
 
     public string ToText()
     {
         var text = new StringBuilder();
-        IEnumerable<Finding> worstFirst = _findings.OrderByDescending(static each => each.IsCritical);
-        foreach (IGrouping<string, Finding> area in worstFirst.GroupBy(static each => each.Area))
+        foreach (IGrouping<(Severity, string), Finding> group in
+            _findings.OrderBy(static each => each.Severity).GroupBy(static each => (each.Severity, each.Area)))
         {
-            foreach (Finding finding in area.Take(ShownInArea))
+            foreach (Finding finding in group.Take(ShownInArea))
             {
-                text.Append($"{finding.Severity.ToUpperInvariant(),-8}  {finding.Area}: {TerminalText.Escape(finding.Message)}\n");
+                text.Append($"{finding.Label.ToUpperInvariant(),-8}  {finding.Area}: {TerminalText.Escape(finding.Message)}\n");
                 if (finding.Remedy.Length > 0) text.Append($"          $ {finding.Remedy}\n");
             }
 
-            int more = area.Count() - ShownInArea;
+            int more = group.Count() - ShownInArea;
             if (more > 0) text.Append($"          {more} more in this area; use -format=json to list all findings\n");
         }
 
-        foreach ((string area, string reason) in _unseen) text.Append($"UNSEEN    {area}: {TerminalText.Escape(reason.TrimEnd())}\n");
-        string[] fine = [.. _seen.Where(area => !_findings.Exists(each => each.Area == area))];
-        if (fine.Length > 0) text.Append($"OK        {string.Join(", ", fine)}\n");
+        foreach (DoctorGap gap in _unknown) text.Append($"UNKNOWN   {gap.Area}: {TerminalText.Escape(gap.Reason)}\n");
+        foreach (DoctorGap gap in _skipped) text.Append($"SKIPPED   {gap.Area}: {gap.Reason}\n");
+        string[] healthy = [.. _checked.Except(_incomplete).Except(_findings.Select(static each => each.Area))];
+        if (healthy.Length > 0) text.Append($"OK        {string.Join(", ", healthy)}\n");
         return text.ToString().TrimEnd('\n');
     }
 
     public string ToJson()
     {
         var report = new DoctorReport(
-            [.. _findings.Select(static each => new DoctorFinding(each.Area, each.Severity, each.Message, each.Remedy))],
-            [.. _unseen.Select(static each => new DoctorGap(each.Area, each.Reason))],
-            [.. _seen]);
+            [.. _findings.Select(static each => new DoctorFinding(each.Area, each.Label, each.Message, each.Remedy))],
+            _unknown, _skipped, [.. _checked]);
         return CliJson.Text(writer => RecordJson.Write(writer, report));
     }
 }

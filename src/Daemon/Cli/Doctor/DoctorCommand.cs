@@ -1,15 +1,28 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
 /// <summary><c>consul doctor</c>: diagnoses cluster problems and suggests commands to fix them.</summary>
 internal sealed class DoctorCommand : ClientCommand
 {
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
+
     private readonly Flag<string> _format;
+    private readonly Flag<string> _only;
+    private readonly Flag<long> _timeout;
+    private readonly Flag<bool> _wait;
 
     public DoctorCommand()
-        : base(ClientFlagSets.Server) => _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+        : base(ClientFlagSets.Server)
+    {
+        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
+        _only = Flags.String(
+            "only", $"Comma-separated `areas` to check: {Areas.Choices}. cluster means membership and quorum. All areas by default.");
+        _timeout = Flags.Duration("timeout", "How long -wait retries before it fails. 0 waits indefinitely.", 5 * GoDuration.Minute);
+        _wait = Flags.Bool("wait", "Retry every second until no problem remains, even while the agent is unreachable.");
+    }
 
     public override string Name => "doctor";
 
@@ -18,40 +31,72 @@ internal sealed class DoctorCommand : ClientCommand
     protected override string Usage => """
         Usage: consul-fast doctor [options]
 
-          Checks a running cluster through one of its agents: quorum and unreachable
-          servers, disk space, clock skew, certificates, gossip keys, versions and stale
-          service registrations. Also reports this agent's ignored settings and any of
-          its registrations that the catalog rejects. Where possible, each finding
-          includes a command that fixes the problem.
+          Checks a running cluster through one of its agents: quorum, missing servers,
+          disk space, backups, clock skew, certificates, gossip keys, versions and
+          unhealthy services. On that agent, it also checks membership, security
+          settings, the DNS token, ignored settings and rejected registrations. Where
+          possible, a finding includes a command that fixes or explains the problem.
 
-          The exit code is 0 if no problems were found, 2 if there are findings, and 1
-          if there are no findings but some checks could not be run (shown as UNSEEN).
+          The exit code is 2 if a finding is CRITICAL or a WARNING, otherwise 1 if a
+          check could not run (UNKNOWN), and otherwise 0. An ADVISORY, such as missing
+          TLS, does not affect the exit code.
+
+          With ACLs, the token requires read access to operator, keyring, and all
+          agents, nodes and services. For -only=cluster, operator:read is enough.
 
               $ consul-fast doctor
               $ consul-fast doctor -http-addr=10.0.0.1:8500 -format=json
+
+          During a rolling upgrade, wait until the next server may be restarted:
+
+              $ consul-fast doctor -wait -only=cluster -timeout=10m
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (TooMany(arguments, 0) is { } tooMany) return context.Fail(tooMany);
         if (_format.Value is not ("pretty" or "json")) return context.Fail($"Unknown format: {_format.Value}");
+        if (!Areas.TryParse(_only.Value, out HashSet<string> areas, out string error)) return context.Fail(error);
+        if (_timeout.IsSet && !_wait.Value) return context.Fail("-timeout requires -wait");
+        if (_timeout.Value < 0) return context.Fail("-timeout must not be negative");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        var diagnosis = new Diagnosis();
-        Reply leader = await client.GetAsync("/v1/status/leader");
-        if (leader.Status == 0)
-        {
-            diagnosis.CannotSee("everything", $"cannot reach the agent: {leader.Error}");
-        }
-        else
-        {
-            await ServerExamination.RunAsync(client, diagnosis);
-            await AgentExamination.RunAsync(client, diagnosis);
-            await KeyringExamination.RunAsync(client, diagnosis);
-            await ServiceExamination.RunAsync(client, diagnosis);
-        }
-
-        context.Out.WriteLine(_format.Value == "json" ? diagnosis.ToJson() : diagnosis.ToText());
+        var remedies = new Remedies(context.Program, Shared.ConnectionFlags, client.Settings);
+        Diagnosis diagnosis = _wait.Value ? await WaitAsync(ExamineAsync, areas, context) : await ExamineAsync(context.Cancellation);
+        string report = _format.Value == "json" ? diagnosis.ToJson() : diagnosis.ToText();
+        context.Out.WriteLine(report.Length > 0 ? report : "No problems found");
         return diagnosis.Exit;
+
+        async Task<Diagnosis> ExamineAsync(CancellationToken cancellation)
+        {
+            var result = new Diagnosis(areas);
+            await Examinations.RunAsync(new DoctorClient(client, Shared.Datacenter, cancellation), result, remedies);
+            return result;
+        }
+    }
+
+    /// <summary>Retries until a diagnosis has no problems or the timeout expires. Returns the last complete diagnosis.</summary>
+    private async Task<Diagnosis> WaitAsync(Func<CancellationToken, Task<Diagnosis>> examine, HashSet<string> areas, CommandContext context)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);
+        if (_timeout.Value > 0) deadline.CancelAfter((int)Math.Min(_timeout.Value / GoDuration.Millisecond, int.MaxValue));
+        var last = new Diagnosis(areas);
+        last.MarkUnknown(Areas.All, "the checks did not finish before the timeout");
+        try
+        {
+            while (true)
+            {
+                Diagnosis next = await examine(deadline.Token);
+                if (next.Exit == ExitCode.Success) return next;
+                if (next.Summary != last.Summary) context.Error.WriteLine($"Waiting: {next.Summary}");
+                last = next;
+                await Task.Delay(s_retryInterval, deadline.Token);
+            }
+        }
+        catch (OperationCanceledException) when (!context.Cancellation.IsCancellationRequested)
+        {
+            context.Error.WriteLine($"Timed out after {GoDuration.Format(_timeout.Value)}");
+            return last;
+        }
     }
 }

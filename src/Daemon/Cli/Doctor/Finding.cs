@@ -1,12 +1,27 @@
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>A current or impending problem.</summary>
-/// <param name="Area">The area that was checked, e.g. <c>quorum</c> or <c>disks</c>.</param>
-/// <param name="IsCritical">True if the problem already has an impact; false if it may have one later.</param>
-/// <param name="Remedy">
-/// A command that fixes the problem, or empty. Names in the command are quoted by <see cref="Text.ShellText"/>.
-/// </param>
-internal sealed record Finding(string Area, bool IsCritical, string Message, string Remedy)
+/// <summary>The severity of a finding, most severe first.</summary>
+internal enum Severity
 {
-    public string Severity => IsCritical ? "critical" : "warning";
+    /// <summary>The problem already has an impact.</summary>
+    Critical,
+
+    /// <summary>The problem has a limited impact, or will have an impact later.</summary>
+    Warning,
+
+    /// <summary>The cluster works as configured, but the configuration is risky. Does not affect the exit code.</summary>
+    Advisory,
+}
+
+/// <summary>A current or impending problem.</summary>
+/// <param name="Area">One of <see cref="Areas"/>.</param>
+/// <param name="Remedy">A shell command that fixes the problem or shows its details, or empty.</param>
+internal sealed record Finding(string Area, Severity Severity, string Message, string Remedy)
+{
+    public string Label => Severity switch
+    {
+        Severity.Critical => "critical",
+        Severity.Warning => "warning",
+        _ => "advisory",
+    };
 }

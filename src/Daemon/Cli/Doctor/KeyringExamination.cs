@@ -8,46 +8,51 @@ namespace Consul.Fast.Daemon.Cli.Doctor;
 /// Checks the gossip keyring. A member that lacks a key is cut off as soon as the others encrypt with that key. Reports only counts, never
 /// the keys.
 /// </summary>
-internal static class KeyringExamination
+internal sealed class KeyringExamination(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
-    private const string Area = "gossip keys";
-
-    public static async Task RunAsync(ConsulClient client, Diagnosis diagnosis)
+    /// <param name="agent">Null if the token may not read the agent.</param>
+    public async Task RunAsync(AgentInfo? agent)
     {
-        Reply self = await client.GetAsync("/v1/agent/self");
-        if (self.TryRead(static root => root.Field("Stats").Field("serf_lan").Text("encrypted"), out string? encrypted, out _)
-            && encrypted == "false")
+        if (!diagnosis.IsSelected(Areas.GossipKeys)) return;
+        if (agent is { HasGossipKey: false })
         {
-            // Gossip encryption is disabled, so there are no keys to compare.
-            diagnosis.Look(Area);
+            // There are no keys to compare. SecurityExamination reports the missing encryption.
+            diagnosis.MarkChecked(Areas.GossipKeys);
             return;
         }
 
         Reply reply = await client.GetAsync("/v1/operator/keyring");
-        if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
+        if (reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
         {
-            bool isClient = InternalMethods.IsKeyringOnClient(error);
-            diagnosis.CannotSee(Area, isClient ? "only servers can list the keyring; point -http-addr at a server" : error, "keyring:read");
-            return;
+            diagnosis.MarkChecked(Areas.GossipKeys);
+            foreach (Pool pool in pools) Check(pool);
+        }
+        else if (InternalMethods.IsKeyringOnClient(error))
+        {
+            diagnosis.MarkSkipped(Areas.GossipKeys, "only servers can list the keyring; run doctor on a server to compare the keys");
+        }
+        else
+        {
+            diagnosis.MarkUnknown([Areas.GossipKeys], error, "keyring:read");
+        }
+    }
+
+    private void Check(Pool pool)
+    {
+        string name = pool.IsWan ? "the WAN pool" : $"the {pool.Datacenter} LAN pool";
+        foreach (ulong count in pool.Keys.Where(count => count < pool.Members))
+        {
+            diagnosis.AddCritical(
+                Areas.GossipKeys,
+                $"a key is installed on only {count} of {pool.Members} members of {name}; install it on all members or remove it",
+                remedies.FormatForAgent("keyring", "-list"));
         }
 
-        diagnosis.Look(Area);
-        foreach (Pool pool in pools)
+        if (pool.PrimaryKeys.Length > 1)
         {
-            string name = pool.IsWan ? "the WAN pool" : $"the {pool.Datacenter} LAN pool";
-            foreach (ulong count in pool.Keys.Where(count => count < pool.Members))
-            {
-                diagnosis.Critical(
-                    Area, $"a key is installed on only {count} of {pool.Members} members of {name}; install it on all members or remove it",
-                    "consul-fast keyring -list");
-            }
-
-            if (pool.PrimaryKeys.Length > 1)
-            {
-                diagnosis.Warn(
-                    Area, $"members of {name} use {pool.PrimaryKeys.Length} different primary keys; complete the key rotation",
-                    "consul-fast keyring -use=KEY");
-            }
+            diagnosis.AddWarning(
+                Areas.GossipKeys, $"members of {name} use {pool.PrimaryKeys.Length} different primary keys; complete the key rotation",
+                remedies.FormatForAgent("keyring", "-use=KEY"));
         }
     }
 

@@ -5,86 +5,99 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Finds stale service registrations: the agent has failed, a health check is critical, or no agent manages the node.</summary>
-internal static class ServiceExamination
+/// <summary>
+/// Finds services that are unhealthy or unchecked. Never suggests deregistering one: a failing service is expected to recover, and only
+/// its owner knows whether a registration is obsolete.
+/// </summary>
+internal sealed class ServiceExamination(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
-    private const string Area = "services";
     private const string NodeCheck = "serfHealth";
     private const string Maintenance = "_service_maintenance:";
+    private const string Permissions = "node:read and service:read";
 
-    public static async Task RunAsync(ConsulClient client, Diagnosis diagnosis)
+    /// <param name="agent">Null if the token may not read the agent.</param>
+    public async Task RunAsync(AgentInfo? agent)
     {
+        if (!diagnosis.IsSelected(Areas.Services)) return;
         Reply reply = await client.GetAsync("/v1/internal/ui/nodes", new QueryText().Add("stale"));
         if (!reply.TryRead(static root => root.Items().Select(ReadNode).ToArray(), out Node[]? nodes, out string error))
         {
-            diagnosis.CannotSee(Area, error, "node:read and service:read");
+            diagnosis.MarkUnknown([Areas.Services], error, Permissions);
             return;
         }
 
-        diagnosis.Look(Area);
-        foreach (Node node in nodes.Where(static node => node.Services.Length > 0)) LookAt(node, diagnosis);
+        // The catalog always contains the servers, so an empty list means that ACLs hid them.
+        if (reply.IsFilteredByAcls || (nodes.Length == 0 && reply.DeniesByDefault))
+            diagnosis.MarkUnknown([Areas.Services], $"ACLs hide nodes or services from this token (requires {Permissions})");
+        diagnosis.MarkChecked(Areas.Services);
+        foreach (Node node in nodes.Where(static node => node.Services.Length > 0))
+            CheckNode(node, isQueriedAgent: client.IsLocalDatacenter && node.Name == agent?.Node);
     }
 
-    private static void LookAt(Node node, Diagnosis diagnosis)
+    private void CheckNode(Node node, bool isQueriedAgent)
     {
         if (node.Checks.FirstOrDefault(static check => check.Id == NodeCheck) is { Status: "critical" })
         {
-            diagnosis.Critical(
-                Area,
-                $"the agent on {node.Name} has failed, but {Count(node.Services)} still registered. Restart the agent or remove the node",
-                node.Name.StartsWith('-')
-                    ? ShellText.Command($"consul-fast force-leave -- {node.Name}")
-                    : ShellText.Command($"consul-fast force-leave {node.Name}"));
+            diagnosis.AddCritical(
+                Areas.Services,
+                $"the agent on {node.Name} has failed, so {Describe(node.Services)} excluded from DNS and health queries. "
+                + "Restart the agent, or restore the network to it",
+                remedies.FormatCurl("/v1/health/node/" + QueryText.EscapePath(node.Name)));
             return;
         }
 
         foreach (Check check in node.Checks.Where(static check => check.Status == "critical" && check.ServiceId.Length > 0))
         {
-            if (check.Id.StartsWith(Maintenance, StringComparison.Ordinal))
-            {
-                string since = check.Output.Length > 0 ? $": {FirstLine(check.Output)}" : "";
-                diagnosis.Warn(
-                    Area, $"{check.ServiceId} on {node.Name} is in maintenance mode{since}",
-                    ShellText.Command($"consul-fast maint -disable -service={check.ServiceId} -http-addr={node.HttpAddress}"));
-                continue;
-            }
-
-            bool isSilent = check.Type == "ttl";
-            string reason = isSilent ? "no passing update for TTL check" : "failing check";
-            diagnosis.Warn(
-                Area, $"{check.ServiceId} on {node.Name} is critical; {reason} {GoText.Quote(check.Name)}: {FirstLine(check.Output)}",
-                ShellText.Command($"consul-fast services deregister -id={check.ServiceId} -http-addr={node.HttpAddress}"));
+            if (check.Id.StartsWith(Maintenance, StringComparison.Ordinal)) ReportMaintenance(node, check, isQueriedAgent);
+            else ReportFailure(node, check);
         }
 
         if (node.Checks.Length > 0 || node.IsExternal) return;
-        string body = $"{{\"Node\":\"{GoJsonEncoder.Instance.Encode(node.Name)}\"}}";
-        diagnosis.Warn(
-            Area, $"{node.Name} has no agent and no checks, but {Count(node.Services)} registered through the catalog API "
-                + "and will always be reported as healthy",
-            ShellText.Command($"curl -X PUT -d {body} http://127.0.0.1:8500/v1/catalog/deregister"));
+        diagnosis.AddWarning(
+            Areas.Services,
+            $"{node.Name} has no agent and no checks, so {Describe(node.Services)} always reported as healthy. "
+            + "If this is intended, register the node with the metadata external-node=true",
+            remedies.FormatCurl("/v1/catalog/node/" + QueryText.EscapePath(node.Name)));
     }
 
-    private static string Count(string[] services) =>
-        services.Length == 1 ? $"{services[0]} is" : $"{services.Length} services are";
+    private void ReportMaintenance(Node node, Check check, bool isQueriedAgent)
+    {
+        string reason = check.Notes.Length > 0 ? $" ({GetFirstLine(check.Notes)})" : "";
+        string flags = ShellText.Command($"-disable -service={check.ServiceId}");
+        diagnosis.AddWarning(
+            Areas.Services,
+            $"{check.ServiceId} on {node.Name} is in maintenance mode{reason}. When the work is done, disable it on {node.Name}",
+            isQueriedAgent ? remedies.FormatForAgent("maint", flags) : remedies.FormatLocal($"maint {flags}"));
+    }
 
-    private static string FirstLine(string output)
+    private void ReportFailure(Node node, Check check)
+    {
+        string cause = check.Type == "ttl" ? "no passing update for TTL check" : "failing check";
+        diagnosis.AddWarning(
+            Areas.Services,
+            $"{check.ServiceId} on {node.Name} is critical; {cause} {GoText.Quote(check.Name)}: {GetFirstLine(check.Output)}",
+            remedies.FormatCurl("/v1/health/checks/" + QueryText.EscapePath(check.ServiceName)));
+    }
+
+    private static string Describe(string[] services) =>
+        services.Length == 1 ? $"its service {services[0]} is" : $"its {services.Length} services are";
+
+    private static string GetFirstLine(string output)
     {
         string line = output.Trim().Split('\n')[0].Trim();
         return line.Length == 0 ? "(no output)" : line.Length > 120 ? line[..120] + "…" : line;
     }
 
     private static Check ReadCheck(JsonElement item) => new(
-        item.Text("CheckID"), item.Text("Name"), item.Text("Status"), item.Text("Output"), item.Text("ServiceID"),
-        item.Text("Type"));
+        item.Text("CheckID"), item.Text("Name"), item.Text("Status"), item.Text("Output"), item.Text("Notes"), item.Text("ServiceID"),
+        item.Text("ServiceName"), item.Text("Type"));
 
     private static Node ReadNode(JsonElement item) => new(
-        item.Text("Node"), item.Text("Address"), item.Field("Meta").Text("external-node") == "true",
+        item.Text("Node"), item.Field("Meta").Text("external-node") == "true",
         [.. item.Items("Services").Select(static service => service.Text("ID"))], [.. item.Items("Checks").Select(ReadCheck)]);
 
-    private sealed record Check(string Id, string Name, string Status, string Output, string ServiceId, string Type);
+    private sealed record Check(
+        string Id, string Name, string Status, string Output, string Notes, string ServiceId, string ServiceName, string Type);
 
-    private sealed record Node(string Name, string Address, bool IsExternal, string[] Services, Check[] Checks)
-    {
-        public string HttpAddress => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]:8500" : $"{Address}:8500";
-    }
+    private sealed record Node(string Name, bool IsExternal, string[] Services, Check[] Checks);
 }

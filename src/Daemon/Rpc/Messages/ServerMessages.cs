@@ -67,6 +67,9 @@ public sealed record ServerCondition
 
     public bool Voter { get; init; }
 
+    /// <summary>The <c>bootstrap_expect</c> value in the server's gossip tags; 0 if it has none.</summary>
+    public int BootstrapExpect { get; init; }
+
     /// <summary>Whether the server responded to the RPC, even if only with an error.</summary>
     public bool Answers { get; init; }
 

@@ -1,0 +1,54 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>The parts of <c>/v1/agent/self</c> that the checks use.</summary>
+internal sealed class AgentInfo(JsonElement root)
+{
+    public string Node { get; } = root.Field("Config").Text("NodeName");
+
+    public bool IsServer { get; } = root.Field("Config").Flag("Server");
+
+    /// <summary>Whether the agent knows another member of the LAN pool, in any state.</summary>
+    public bool HasPeers { get; } = GetStat(root, "serf_lan", "members") is not ("" or "0" or "1");
+
+    public string[] RetryJoin { get; } = [.. root.Field("DebugConfig").Items("RetryJoinLAN").Select(static item => item.Text())];
+
+    /// <summary>The errors of the last join, while the agent is alone in the LAN pool; otherwise empty.</summary>
+    public string JoinError { get; } = GetStat(root, "join", "last_error");
+
+    public string[] IgnoredSettings { get; } = GetSettings(root, "without_effect");
+
+    public string[] SettingsAwaitingRestart { get; } = GetSettings(root, "wait_for_restart");
+
+    /// <summary>The local registrations that the catalog rejects.</summary>
+    public (string Name, string Reason)[] Rejections { get; } =
+        [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))];
+
+    public bool HasGossipKey { get; } = GetStat(root, "serf_lan", "encrypted") == "true";
+
+    public bool RequiresGossipEncryption { get; } = IsSet(root, "EncryptVerifyIncoming") && IsSet(root, "EncryptVerifyOutgoing");
+
+    /// <summary>Whether the servers issue and renew the agent's certificate.</summary>
+    public bool RenewsCertificate { get; } = IsSet(root, "AutoEncryptTLS") || root.Field("DebugConfig").Field("AutoConfig").Flag("Enabled");
+
+    public bool VerifiesOutgoing { get; } = IsSet(root, "VerifyOutgoing");
+
+    public bool VerifiesIncoming { get; } = IsSet(root, "VerifyIncoming") || IsSet(root, "VerifyIncomingRPC");
+
+    public bool VerifiesServerHostname { get; } = IsSet(root, "VerifyServerHostname");
+
+    public bool HasAcls { get; } = IsSet(root, "ACLsEnabled");
+
+    public bool DeniesByDefault { get; } = root.Field("DebugConfig").Text("ACLDefaultPolicy") == "deny";
+
+    public bool ServesDns { get; } = root.Field("DebugConfig").Items("DNSAddrs").Any();
+
+    private static bool IsSet(JsonElement root, string name) => root.Field("DebugConfig").Flag(name);
+
+    private static string GetStat(JsonElement root, string group, string name) => root.Field("Stats").Field(group).Text(name);
+
+    private static string[] GetSettings(JsonElement root, string name) =>
+        GetStat(root, "configuration", name).Split(", ", StringSplitOptions.RemoveEmptyEntries);
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>One entry of <c>/v1/operator/servers</c>. The fields are documented on <see cref="Rpc.Messages.ServerCondition"/>.</summary>
+internal sealed class SurveyedServer(JsonElement item)
+{
+    public string Id { get; } = item.Text("ID");
+
+    /// <summary>The node name, or the ID of a Raft peer that is not in the gossip pool.</summary>
+    public string Name { get; } = item.Text("Node") is { Length: > 0 } node ? node : item.Text("ID");
+
+    public string Address { get; } = item.Text("Address");
+
+    public bool IsAlive { get; } = item.Text("Status") == "alive";
+
+    public bool InRaft { get; } = item.Flag("InRaft");
+
+    public bool IsVoter { get; } = item.Flag("Voter");
+
+    public bool IsReachable { get; } = item.Flag("Answers");
+
+    /// <summary>Why the server sent no report. If it is not empty, the properties that come from the report are unset.</summary>
+    public string Error { get; } = item.Text("Error");
+
+    public int BootstrapExpect { get; } = (int)item.Field("BootstrapExpect").Real();
+
+    public TimeSpan ClockAhead { get; } = TimeSpan.FromTicks((long)item.Field("ClockAhead").Real() / TimeSpan.NanosecondsPerTick);
+
+    public string Version { get; } = item.Field("Report").Text("Version");
+
+    public string Leader { get; } = item.Field("Report").Text("Leader");
+
+    public ulong LastIndex { get; } = item.Field("Report").Number("LastIndex");
+
+    public ulong DiskBytes { get; } = item.Field("Report").Number("DiskBytes");
+
+    public ulong DiskFreeBytes { get; } = item.Field("Report").Number("DiskFreeBytes");
+
+    /// <summary>In seconds since the Unix epoch; 0 if the server has no certificate.</summary>
+    public long CertificateExpiry { get; } = (long)item.Field("Report").Field("CertificateEnd").Real();
+
+    public bool IsAbandoned { get; } = item.Field("Report").Flag("GivenUp");
+
+    public string FenceReason { get; } = item.Field("Report").Text("FenceReason");
+
+    public bool IsCaDown { get; } = item.Field("Report").Flag("AuthorityDown");
+
+    public string BackupError { get; } = item.Field("Report").Text("BackupError");
+}
