@@ -32,7 +32,8 @@ internal static partial class Guide
         where !Options(block).Contains(Untested)
         select CreateStep($"{page}:{text.AsSpan(0, block.Index).Count('\n') + 1}", block);
 
-    public static int CountUntestedBlocks(string text) => ShellBlock().Matches(text).Count(static block => Options(block).Contains(Untested));
+    public static int CountUntestedBlocks(string text) =>
+        ShellBlock().Matches(text).Count(static block => Options(block).Contains(Untested));
 
     private static GuideStep CreateStep(string location, Match block)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.EndToEnd.Tests.Manual;
 
-/// <summary>A test that runs guides. Skipped without root or the programs that the guides use, unless <c>CONSUL_FAST_REQUIRE_PEERS=1</c>.</summary>
+/// <summary>A test that runs guides. Skipped without root or the guides' programs, unless <c>CONSUL_FAST_REQUIRE_PEERS=1</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class GuideFactAttribute : FactAttribute
 {

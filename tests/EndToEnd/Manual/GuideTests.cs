@@ -48,7 +48,8 @@ public sealed class GuideTests(ITestOutputHelper log)
 
     [Fact]
     public void Few_blocks_are_untested() => Assert.InRange(
-        FindPages().Sum(static page => Guide.CountUntestedBlocks(File.ReadAllText(Path.Combine(Checkout.Root(), page)))), 0, UntestedBlocksMax);
+        FindPages().Sum(static page => Guide.CountUntestedBlocks(File.ReadAllText(Path.Combine(Checkout.Root(), page)))),
+        0, UntestedBlocksMax);
 
     [GuideFact]
     public async Task Steps_run_unprivileged_and_fail_on_errors_and_wrong_output()

@@ -32,7 +32,8 @@ internal sealed class SimulatedNetwork : IAsyncDisposable
     /// <summary>Runs a command block in the host's shell. The output combines stdout and stderr.</summary>
     public async Task<(int ExitCode, string Output)> RunAsync(string host, string commands, CancellationToken cancellation)
     {
-        if (!_shells.TryGetValue(host, out Process? shell)) _shells[host] = shell = Enter("/run/network/login", host, "/run/network/shell");
+        if (!_shells.TryGetValue(host, out Process? shell))
+            _shells[host] = shell = Enter("/run/network/login", host, "/run/network/shell");
         await shell.StandardInput.WriteAsync(commands + '\0');
         var output = new StringBuilder();
         while (await shell.StandardOutput.ReadLineAsync().WaitAsync(cancellation) is { } line)
@@ -69,7 +70,8 @@ internal sealed class SimulatedNetwork : IAsyncDisposable
     private Process Enter(params string[] command)
     {
         string namespaces = $"/proc/{_network.Id}/ns";
-        return Start("nsenter", [$"--pid={namespaces}/pid_for_children", $"--mount={namespaces}/mnt", $"--net={namespaces}/net", .. command]);
+        return Start(
+            "nsenter", [$"--pid={namespaces}/pid_for_children", $"--mount={namespaces}/mnt", $"--net={namespaces}/net", .. command]);
     }
 
     private static Process Start(string program, string[] arguments) => Process.Start(new ProcessStartInfo(program, arguments)
