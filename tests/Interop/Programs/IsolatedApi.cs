@@ -29,6 +29,8 @@ internal sealed class IsolatedApi : IDisposable
 
     public Task<Answer> PutAsync(string path, string body = "") => SendAsync(HttpMethod.Put, path, body);
 
+    public Task<Answer> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path, null);
+
     /// <summary>Returns the JSON body. Throws unless the status is 200.</summary>
     public async Task<JsonElement> ReadAsync(string path) => (await GetAsync(path)).Expect(200).Json;
 

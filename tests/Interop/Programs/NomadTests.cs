@@ -35,7 +35,7 @@ public sealed class NomadTests : IDisposable
         await _cluster.Network.RunAsync([Nomad, "job", "run", "-detach", nomad.WriteFile("shop.nomad.hcl", CreateJob(backend.Port))]);
         await WaitForInstancesAsync("web", "passing", Allocations);
         await WaitForInstancesAsync("worker", "passing", Allocations);
-        Assert.Equal(Allocations, await CountLoginsAsync("web"));
+        Assert.Equal(Allocations, (await ListLoginsAsync("worker")).Length);
         await WaitForTemplatesAsync(nomad, $"hello {Allocations}");
 
         (await _cluster.Client.Api.PutAsync("/v1/kv/shop/greeting", "goodbye")).Expect(200);
@@ -48,11 +48,13 @@ public sealed class NomadTests : IDisposable
         await WaitForTemplatesAsync(nomad, "goodbye 0");
         await WaitForInstancesAsync("web", "", Allocations);
 
-        // Nomad logs each service's token out while it deregisters the service.
+        // Nomad logs each service's token out while it deregisters the service. Deleting some tokens first decides that race.
+        foreach (string accessor in await ListLoginsAsync("web"))
+            (await _cluster.Servers[0].Api.DeleteAsync($"/v1/acl/token/{accessor}")).Expect(200);
         await _cluster.Network.RunAsync([Nomad, "job", "stop", "-detach", "shop"]);
         await WaitForInstancesAsync("web", "", 0);
         await WaitForInstancesAsync("worker", "", 0);
-        await _cluster.WaitAsync(() => CountLoginsAsync("web"), 0, "the logouts");
+        await _cluster.WaitAsync(async () => (await ListLoginsAsync("worker")).Length, 0, "the logouts");
     }
 
     public void Dispose() => _cluster.Dispose();
@@ -163,9 +165,12 @@ public sealed class NomadTests : IDisposable
         Allocations,
         $"templates that read \"{text}\"");
 
-    /// <summary>Counts the tokens that Nomad's auth method has issued for a service.</summary>
-    private async Task<int> CountLoginsAsync(string service) =>
-        (await _cluster.Servers[0].Api.ReadAsync("/v1/acl/tokens?authmethod=nomad-workloads")).EnumerateArray().Count(
-            token => token.TryGetProperty("ServiceIdentities", out JsonElement identities)
-                && identities[0].GetProperty("ServiceName").GetString() == service);
+    /// <summary>Returns the accessor IDs of the tokens that Nomad's auth method has issued for a service.</summary>
+    private async Task<string[]> ListLoginsAsync(string service) =>
+    [
+        .. (await _cluster.Servers[0].Api.ReadAsync("/v1/acl/tokens?authmethod=nomad-workloads")).EnumerateArray()
+            .Where(token => token.TryGetProperty("ServiceIdentities", out JsonElement identities)
+                && identities[0].GetProperty("ServiceName").GetString() == service)
+            .Select(static token => token.GetProperty("AccessorID").GetString()!),
+    ];
 }
