@@ -12,10 +12,11 @@ internal static class DnsClient
 
     /// <summary>Sends a query over UDP, and retries if no response arrives.</summary>
     /// <param name="patience">The timeout before each retry; null uses five seconds, like most clients.</param>
-    public static async Task<DnsMessage> Ask(int port, byte[] question, TimeSpan? patience = null)
+    /// <param name="address">The server's address; null uses 127.0.0.1.</param>
+    public static async Task<DnsMessage> Ask(int port, byte[] question, TimeSpan? patience = null, IPAddress? address = null)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-        await socket.ConnectAsync(IPAddress.Loopback, port);
+        await socket.ConnectAsync(address ?? IPAddress.Loopback, port);
         byte[] answer = new byte[65_536];
         for (DateTime end = DateTime.UtcNow + Until.Deadline; DateTime.UtcNow < end;)
         {

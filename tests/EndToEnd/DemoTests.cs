@@ -1,0 +1,38 @@
+using System.Text.Json;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Tests <c>agent -dev -demo</c>.</summary>
+public sealed class DemoTests
+{
+    [Fact]
+    public async Task Sample_data_is_complete_when_the_api_opens()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Server = false, Flags = ["-dev", "-demo"] });
+        Assert.Equal(6, (await agent.Api.Get("/v1/connect/intentions")).Json.GetArrayLength());
+        Assert.Equal(["passing", "passing", "passing"], await ReadStatusesAsync(agent, "storefront"));
+        Assert.Equal(["passing", "passing", "critical"], await ReadStatusesAsync(agent, "api"));
+        Assert.Equal(["critical", "critical"], await ReadStatusesAsync(agent, "payments"));
+        Assert.Equal(2, (await DnsClient.Ask(agent.DnsPort, "api.service.consul", "A")).Answers.Length);
+        Assert.Equal("5s", (await agent.Api.Get("/v1/kv/config/api/timeout?raw")).Text);
+        Assert.False((await agent.Api.Get("/v1/connect/intentions/check?source=storefront&destination=payments")).Json.GetProperty("Allowed").GetBoolean());
+        // The agent runs no check, so it dials nothing.
+        Assert.Empty((await agent.Api.Get("/v1/agent/checks")).Json.EnumerateObject());
+    }
+
+    [Fact]
+    public async Task Demo_requires_dev_mode()
+    {
+        using var agent = Agent.Launch(new AgentOptions { Flags = ["-demo"] });
+        Assert.Equal(1, await agent.WaitForExit());
+        Assert.Contains("-demo requires -dev", agent.Output.Text);
+        Assert.False(Directory.Exists(agent.DataDir));
+    }
+
+    private static async Task<string[]> ReadStatusesAsync(Agent agent, string service)
+    {
+        JsonElement checks = (await agent.Api.Get($"/v1/health/checks/{service}")).Json;
+        return [.. checks.EnumerateArray().Select(static check => check.GetProperty("Status").GetString()!)];
+    }
+}

@@ -1,0 +1,135 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Runs a cluster from the directories that <c>init</c> writes. Each host has its own loopback address and the default ports.</summary>
+[StartsFirst]
+public sealed partial class InitTests : IDisposable
+{
+    private static readonly TimeSpan s_deadline = 3 * Until.Deadline;
+
+    private readonly string _folder = Leftovers.NewFolder("init");
+    private readonly Dictionary<string, IPAddress> _addresses =
+        ((string[])["s1", "s2", "s3", "c1", "c2"]).ToDictionary(static name => name, static _ => Loopback.PrivateAddress());
+
+    private readonly List<Process> _agents = [];
+    private Dictionary<string, string> _admin = [];
+
+    [Fact]
+    public async Task Generated_directories_form_a_secured_cluster_that_can_grow()
+    {
+        await RunAsync("init", Flag("server", "s1"), Flag("server", "s2"), Flag("server", "s3"), Flag("client", "c1"));
+        _admin = await LoadEnvironmentAsync();
+        foreach (string host in (string[])["s1", "s2", "s3", "c1"]) Start(host);
+        await WaitForNodesAsync(4);
+        Assert.Contains("MinQuorum = 3", await RunAsync("operator", "autopilot", "get-config"));
+        Assert.Equal(4, Regex.Count(await RunAsync("members", "-detailed"), @"consul_fast=\d+\.\d+\.\d+"));
+        Assert.Contains("Product:         Consul.Fast ", await RunAsync("operator", "autopilot", "state"));
+
+        await AssertServiceResolvesAsync("c1", "s2");
+        await AssertRequestsNeedTlsAndATokenAsync();
+
+        // A host that is added later must get the current gossip key, not the initial one.
+        string first = (await RunAsync("keyring", "-list-primary")).Trim();
+        string next = (await RunAsync("keygen")).Trim();
+        await RunAsync("keyring", $"-install={next}");
+        await RunAsync("keyring", $"-use={next}");
+        await RunAsync("keyring", $"-remove={GossipKey().Match(first).Value}");
+        CommandResult conflict = await CommandResult.Of(["init", "add", $"-client=c3={_addresses["c1"]}"], folder: _folder);
+        Assert.Contains("conflicts with the running member c1", conflict.Error);
+        await RunAsync("init", "add", Flag("client", "c2"));
+        Start("c2");
+        await WaitForNodesAsync(5);
+        await AssertServiceResolvesAsync("c2", "c2");
+    }
+
+    public void Dispose()
+    {
+        foreach (Process agent in _agents)
+        {
+            agent.Kill();
+            agent.WaitForExit();
+            agent.Dispose();
+        }
+    }
+
+    [GeneratedRegex("[A-Za-z0-9+/]{43}=")]
+    private static partial Regex GossipKey();
+
+    private string Flag(string role, string host) => $"-{role}={host}={_addresses[host]}";
+
+    /// <summary>Moves a host's directory elsewhere, as an operator would, and starts its agent.</summary>
+    private void Start(string host)
+    {
+        string home = Leftovers.NewFolder(host);
+        string directory = Path.Combine(home, "consul.d");
+        Directory.Move(Path.Combine(_folder, "cluster/hosts", host), directory);
+        var start = new ProcessStartInfo(ProgramFile.FullPath, ["agent", $"-config-dir={directory}"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment.Remove(ProgramFile.Variable);
+        Process agent = Process.Start(start)!;
+        _agents.Add(agent);
+        Leftovers.NoteProcess(home, agent.Id);
+        _ = new ProcessOutput(agent);
+    }
+
+    private async Task<Dictionary<string, string>> LoadEnvironmentAsync()
+    {
+        var start = new ProcessStartInfo("sh", ["-euc", ". cluster/admin/env.sh; env"]) { RedirectStandardOutput = true, WorkingDirectory = _folder };
+        using Process shell = Process.Start(start)!;
+        string[] lines = (await shell.StandardOutput.ReadToEndAsync()).Split('\n');
+        return lines.Where(static line => line.StartsWith("CONSUL_", StringComparison.Ordinal))
+            .Select(static line => line.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
+    }
+
+    /// <summary>Waits until the agents have synced their nodes, which proves that their agent tokens exist.</summary>
+    private async Task WaitForNodesAsync(int count)
+    {
+        using var api = new Api($"http://{_addresses["s1"]}:8500");
+        await Until.True(api.HasLeader, "a leader", s_deadline);
+        // The leader registers every member, but only the agent itself writes its tagged addresses.
+        await Until.True(
+            async () => Regex.Count((await api.Get($"/v1/catalog/nodes?token={_admin["CONSUL_HTTP_TOKEN"]}")).Text, "\"lan\"") == count,
+            $"{count} synced nodes", s_deadline);
+    }
+
+    private async Task AssertServiceResolvesAsync(string host, string resolver)
+    {
+        string service = $"web-{host}";
+        await RunAsync("services", "register", $"-http-addr=https://{_addresses[host]}:8501", $"-name={service}", "-port=80");
+        byte[] question = DnsMessage.Query($"{service}.service.consul", "A");
+        string expected = $"{service}.service.consul. 0 IN A {_addresses[host]}";
+        foreach (string name in (string[])[host, resolver])
+            await Until.True(async () => (await DnsClient.Ask(8600, question, address: _addresses[name])).Answers.Contains(expected), expected);
+    }
+
+    private async Task AssertRequestsNeedTlsAndATokenAsync()
+    {
+        using var anonymous = new Api($"http://{_addresses["c1"]}:8500");
+        Assert.Equal(403, (await anonymous.Put("/v1/kv/k", "v")).Status);
+        Assert.Equal("[]", (await anonymous.Get("/v1/catalog/service/web-c1")).Text.Trim());
+        CommandResult withoutCa = await CommandResult.Of(["members"], new(_admin) { ["CONSUL_CACERT"] = "" });
+        Assert.Contains("x509", withoutCa.Error);
+
+        // The RPC port closes a connection that does not start with TLS.
+        using var plain = new TcpClient();
+        await plain.ConnectAsync(_addresses["s1"], 8300);
+        using var deadline = new CancellationTokenSource(Until.Deadline);
+        await plain.GetStream().WriteAsync(new byte[] { 0 }, deadline.Token);
+        Assert.Equal(0, await plain.GetStream().ReadAsync(new byte[1], deadline.Token));
+    }
+
+    private async Task<string> RunAsync(params string[] words)
+    {
+        CommandResult result = await CommandResult.Of(words, _admin, _folder);
+        Assert.True(result.Exit == 0, $"{string.Join(' ', words)}: {result.Out}{result.Error}");
+        return result.Out;
+    }
+}
