@@ -89,9 +89,9 @@ internal sealed class MembershipExamination(Diagnosis diagnosis, Remedies remedi
         : IsWrongDatacenter(error) ? $"the join address belongs to another datacenter ({error}). Correct datacenter or retry_join"
         : $"{error}. Check the addresses in retry_join, that the servers are running, and that their gossip port is reachable";
 
-    /// <summary>The persisted keyring takes precedence over <c>encrypt</c>, so changing the setting alone has no effect.</summary>
+    /// <summary>A keyring file that has been used with another member takes precedence over <c>encrypt</c>.</summary>
     private static string DescribeKeyChange(string change) =>
-        $"{change}, delete serf/*.keyring in the agent's data directory, and restart the agent";
+        $"{change}, and restart the agent. If the error remains, delete serf/*.keyring in its data directory and restart it again";
 
     private static bool IsWrongKey(string error) => error.Contains("No installed keys could decrypt", StringComparison.Ordinal);
 
