@@ -86,14 +86,19 @@ public sealed class RemedyMessageTests : IDisposable
         Assert.Equal(" (correct key_file)", FileRemedy.Describe(denied, _folder, "key_file"));
     }
 
-    [Fact]
-    public async Task Denied_restore_names_the_permission()
+    [Theory]
+    [InlineData(403, "Permission denied", false, "Restoring requires a token that has acl:write")]
+    [InlineData(StubAgent.Broken, "", false, "Restoring requires a token that has acl:write")]
+    [InlineData(StubAgent.Broken, "", true, "")]
+    [InlineData(500, "failed to decompress snapshot: EOF", true, "Nothing was restored. Check the file with")]
+    public async Task Rejected_restore_names_the_fix(int status, string body, bool isAllowed, string hint)
     {
         string file = Path.Combine(_folder, "backup.snap");
         await File.WriteAllTextAsync(file, "snapshot");
-        using var agent = new StubAgent { Otherwise = (403, "Permission denied") };
-        Assert.StartsWith(
-            "Error restoring snapshot: Unexpected response code: 403 (Permission denied)\nRestoring requires a token that has acl:write",
-            (await agent.Run("snapshot", "restore", file)).Error, StringComparison.Ordinal);
+        using StubAgent agent = new StubAgent { Otherwise = (status, body) }
+            .Answer("POST /v1/internal/acl/authorize", isAllowed ? """[{"Allow":true}]""" : """[{"Allow":false}]""");
+        string[] lines = (await agent.Run("snapshot", "restore", file)).Error.Split('\n');
+        Assert.Equal(!isAllowed, lines[0].Contains("Permission denied", StringComparison.Ordinal));
+        Assert.StartsWith(hint, lines[1], StringComparison.Ordinal);
     }
 }

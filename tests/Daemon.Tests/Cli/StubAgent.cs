@@ -8,6 +8,9 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 /// <summary>An HTTP server that returns canned responses and records the requests it receives.</summary>
 internal sealed class StubAgent : IDisposable
 {
+    /// <summary>The status that makes the agent break the connection instead of responding.</summary>
+    public const int Broken = -1;
+
     private readonly HttpListener _listener = new();
     private readonly ConcurrentDictionary<string, (int Status, string Body)> _answers = [];
     private readonly ConcurrentDictionary<string, ulong> _indexes = [];
@@ -60,6 +63,15 @@ internal sealed class StubAgent : IDisposable
                 using var reader = new StreamReader(context.Request.InputStream);
                 Requests.Add($"{call} {await reader.ReadToEndAsync()}".TrimEnd());
                 (int status, string body) = _answers.GetValueOrDefault(call, Otherwise);
+                if (status == Broken)
+                {
+                    // A response that ends before its declared length.
+                    context.Response.ContentLength64 = 2;
+                    context.Response.OutputStream.WriteByte(0);
+                    context.Response.Abort();
+                    continue;
+                }
+
                 if (status == 0)
                 {
                     Hanging?.Invoke();
