@@ -26,8 +26,8 @@ internal sealed class DebugCommand : ClientCommand
         _interval = Flags.Duration("interval", "Interval between metrics and profile captures.", 30 * GoDuration.Second);
         _duration = Flags.Duration("duration", "Duration of the capture.", 2 * GoDuration.Minute);
         _archive = Flags.Bool("archive", "Create a compressed archive. If false, the files are left in a directory.", value: true);
-        _output = Flags.String("output", $"Path of the output directory. The archive uses this path plus {DebugArchive.Extension}.",
-            $"consul-debug-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+        _output = Flags.String("output", $"Path of the output directory. The archive uses this path plus {DebugArchive.Extension}. "
+            + "Defaults to consul-debug-TIMESTAMP.");
     }
 
     public override string Name => "debug";
@@ -58,7 +58,8 @@ internal sealed class DebugCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         await using var interrupts = new Interrupts(context.Cancellation);
-        string folder = Path.TrimEndingDirectorySeparator(_output.Value);
+        string folder = Path.TrimEndingDirectorySeparator(
+            _output.IsSet ? _output.Value : $"consul-debug-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         string[] targets = _capture.Value.Count > 0 ? [.. _capture.Value.Distinct()] : DebugTargets.All;
         (string version, string? fault) = TimeFault() is { } wrong
             ? ("", wrong) : await PrepareAsync(client, targets, folder, interrupts.Token);
