@@ -108,7 +108,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CoordinateSenderOf(services, callers);
-        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress) : null;
+        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(_server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, _server?.Watch);
         _http = new HttpServer(Routes, HttpSettingsOf(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);

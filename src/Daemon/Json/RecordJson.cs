@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(AgentService), typeof(AgentServiceRegistration))]
 [JsonWriters(typeof(DatacenterMap), typeof(TxnResponse), typeof(KeyringResponse))]
 [JsonWriters(typeof(NodeInfo), typeof(NodeSummary), typeof(ServiceSummary), typeof(ServiceBrief))]
-[JsonWriters(typeof(HistorySample), typeof(PageSettings))]
+[JsonWriters(typeof(HistorySample), typeof(OutageReport), typeof(PageSettings))]
 [JsonWriters(typeof(RaftConfiguration), typeof(AutopilotConfiguration), typeof(PreparedQuery))]
 [JsonWriters(typeof(AclToken), typeof(TokenStub), typeof(AclPolicy), typeof(PolicyStub), typeof(AclRole))]
 [JsonWriters(typeof(LegacyAcl), typeof(AclAnswer), typeof(BootstrapAnswer))]

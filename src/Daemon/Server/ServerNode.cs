@@ -123,6 +123,9 @@ internal sealed class ServerNode : IAsyncDisposable
 
     public IConsensus Consensus => _server.Consensus;
 
+    /// <inheritdoc cref="IServerContext.ConsistentReadReady"/>
+    public bool ConsistentReadReady => _server.ConsistentReadReady;
+
     public TimeProvider Time => _server.Time;
 
     public ITokenResolver Tokens => _server.Tokens;

@@ -51,6 +51,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             parse: ParseKeyPage,
             render: static (response, _, page) => response.JsonAsync(page, WriteKeys));
         routes.Add("/v1/internal/ui/history", "GET", rights.Reads(AccessResource.Agent, History));
+        routes.Add("/v1/internal/ui/outages", "GET", rights.Asks(OutagesAsync));
     }
 
     private async ValueTask<RpcResult<IReadOnlyList<NodeInfo>>> FetchNodesAsync(DcSpecificRequest request)
@@ -94,6 +95,19 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         if (history is null) exchange.NotFound("The web UI is not enabled");
         else exchange.Json(history.Samples, s_writeHistory);
         return default;
+    }
+
+    private async ValueTask OutagesAsync(HttpExchange exchange, Authorizer authorizer)
+    {
+        if (history is null)
+        {
+            exchange.NotFound("The web UI is not enabled");
+            return;
+        }
+
+        // The report scans all checks if they have changed.
+        await ConnectionThread.LeaveAsync();
+        exchange.Json(history.Outages.Report(authorizer, exchange.Query.Get("service"), exchange.Query.Get("node")), RecordJson.Write);
     }
 
     private static NodeSummary SumUp(NodeInfo info)

@@ -19,8 +19,10 @@ internal sealed class AgentHistory : IDisposable
 
     /// <param name="time">Supplies the samples' timestamps.</param>
     /// <param name="state">Returns the last Raft log index and the counts of the checks that this agent knows.</param>
-    public AgentHistory(TimeProvider time, Func<(ulong LogIndex, CheckCounts Checks)> state)
+    /// <param name="outages">Updated with each sample.</param>
+    public AgentHistory(TimeProvider time, Func<(ulong LogIndex, CheckCounts Checks)> state, OutageTracker outages)
     {
+        Outages = outages;
         _time = time;
         _state = state;
         _last = time.GetTimestamp();
@@ -29,6 +31,8 @@ internal sealed class AgentHistory : IDisposable
 
     /// <summary>Counts HTTP API requests.</summary>
     public RequestMeter Requests { get; } = new();
+
+    public OutageTracker Outages { get; }
 
     /// <summary>The samples, oldest first.</summary>
     public IReadOnlyList<HistorySample> Samples
@@ -43,6 +47,7 @@ internal sealed class AgentHistory : IDisposable
 
     private void Take()
     {
+        Outages.Update();
         (ulong logIndex, CheckCounts checks) = _state();
         lock (_gate)
         {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 
@@ -40,7 +41,7 @@ internal static class UiPage
         string root = string.Concat(Enumerable.Repeat("../", (options.UiPath ?? "/").AsSpan().Count('/') - 1));
         UiMetricsConfig metrics = options.Ui.Metrics;
         var settings = new PageSettings(
-            options.Datacenter, options.Node.Name, root + "v1/", hasAccessControl, options.Ui.DashboardUrlTemplates,
+            options.Datacenter, options.Node.Name, ConsulVersion.Product, root + "v1/", hasAccessControl, options.Ui.DashboardUrlTemplates,
             new PageMetrics(metrics.Provider, metrics.ProviderOptionsJson, metrics.BaseUrl.Length > 0, metrics.NeedsFiles));
         using var output = new MemoryStream();
         using (var writer = new Utf8JsonWriter(output)) RecordJson.Write(writer, settings);

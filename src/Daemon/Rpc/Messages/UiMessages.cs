@@ -63,6 +63,7 @@ public sealed record TopologySummary(
 /// <summary>
 /// The subset of <see cref="ServiceSummary"/> that a list of thousands of services displays. It is much cheaper than the full summary.
 /// </summary>
+/// <param name="Failing">Set if any of the checks is not passing.</param>
 [ConsulStruct]
 public sealed record ServiceBrief(
     [property: Field(OmitEmpty = true)] string Kind,
@@ -71,7 +72,33 @@ public sealed record ServiceBrief(
     int InstanceCount,
     int ChecksPassing,
     [property: Field(OmitEmpty = true)] int ChecksWarning,
-    [property: Field(OmitEmpty = true)] int ChecksCritical);
+    [property: Field(OmitEmpty = true)] int ChecksCritical,
+    [property: Field(OmitEmpty = true)] FailingInstances? Failing);
+
+/// <summary>A service's instances that have a failing check. The checks of sidecar proxies are not considered.</summary>
+/// <param name="Critical">The number of instances with a critical check, which service discovery omits.</param>
+/// <param name="Warning">The number of instances whose worst check is a warning.</param>
+/// <param name="Nodes">The nodes of the critical instances.</param>
+/// <param name="FailedNodes">The subset of <paramref name="Nodes"/> that have a critical node check.</param>
+[ConsulStruct]
+public sealed record FailingInstances(
+    int Critical,
+    int Warning,
+    [property: Field(OmitEmpty = true)] IReadOnlyList<string>? Nodes,
+    [property: Field(OmitEmpty = true)] IReadOnlyList<string>? FailedNodes);
+
+/// <summary>How long services and checks have been failing, as observed by one server.</summary>
+[ConsulStruct]
+public sealed record OutageReport(IReadOnlyList<Outage> Services, IReadOnlyList<Outage> Checks);
+
+/// <summary>A failing service or check.</summary>
+/// <param name="Node">Empty for a service.</param>
+/// <param name="Name">The service name or check ID.</param>
+/// <param name="Status"><c>down</c> or <c>degraded</c> for a service; <c>critical</c> or <c>warning</c> for a check.</param>
+/// <param name="Age">Milliseconds since the server first observed this status.</param>
+/// <param name="BeganEarlier">The status already applied when the server began observing, so its start is unknown.</param>
+[ConsulStruct]
+public sealed record Outage([property: Field(OmitEmpty = true)] string Node, string Name, string Status, long Age, bool BeganEarlier);
 
 /// <summary>The number of services behind a gateway, or the addresses at which a gateway exposes a service.</summary>
 [ConsulStruct("GatewayConfig")]
@@ -91,6 +118,7 @@ public sealed record NodeSummary(
     int ChecksCritical);
 
 /// <summary>The agent settings exposed to the web UI. They contain no secrets and no backend details.</summary>
+/// <param name="Version">The product version.</param>
 /// <param name="Api">The relative path from the UI root to the API root.</param>
 /// <param name="Acl">Whether ACLs are enabled, so that users must log in.</param>
 /// <param name="Dashboards">Dashboard URL templates, keyed by subject.</param>
@@ -98,6 +126,7 @@ public sealed record NodeSummary(
 public sealed record PageSettings(
     [property: Field("datacenter")] string Datacenter,
     [property: Field("node")] string Node,
+    [property: Field("version")] string Version,
     [property: Field("api")] string Api,
     [property: Field("acl")] bool Acl,
     [property: Field("dashboards")] SortedMap<string> Dashboards,

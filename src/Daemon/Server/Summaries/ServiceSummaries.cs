@@ -92,6 +92,10 @@ internal static class ServiceSummaries
         private int _passing;
         private int _warning;
         private int _critical;
+        private int _criticalInstances;
+        private int _warningInstances;
+        private List<string>? _criticalNodes;
+        private List<string>? _failedNodes;
         private bool _hasProxy;
         private bool _isTransparent = true;
 
@@ -112,6 +116,7 @@ internal static class ServiceSummaries
             if (service.Tags is { Count: > 0 } tags) AddTags(tags);
             if (service.Meta?.TryGetValue(ExternalSource, out string source) == true && source.Length > 0) AddOnce(ref _sources, source);
             Count(instance);
+            if (_critical + _warning > 0) CountIfFailing(instance);
         }
 
         public void AddProxy(CheckServiceNode proxy)
@@ -142,7 +147,9 @@ internal static class ServiceSummaries
             };
         }
 
-        public ServiceBrief SumInBrief() => new(_kind, name, SortedTags(), _instances, _passing, _warning, _critical);
+        public ServiceBrief SumInBrief() => new(
+            _kind, name, SortedTags(), _instances, _passing, _warning, _critical,
+            _critical + _warning == 0 ? null : new FailingInstances(_criticalInstances, _warningInstances, _criticalNodes, _failedNodes));
 
         /// <summary>
         /// Merges an instance's tags. Most instances of a service have the same tags, in which case the list is reused without copying.
@@ -186,6 +193,29 @@ internal static class ServiceSummaries
                 else if (check.Status == CheckStatus.Warning) _warning++;
                 else if (check.Status == CheckStatus.Critical) _critical++;
             }
+        }
+
+        private void CountIfFailing(CheckServiceNode instance)
+        {
+            bool isCritical = false, hasWarning = false;
+            for (int i = 0; i < instance.Checks.Count; i++)
+            {
+                HealthCheck check = instance.Checks[i];
+                hasWarning |= check.Status == CheckStatus.Warning;
+                if (check.Status != CheckStatus.Critical) continue;
+                isCritical = true;
+                AddNode(ref _criticalNodes, instance.Node.Name);
+                if (check.ServiceId.Length == 0) AddNode(ref _failedNodes, instance.Node.Name);
+            }
+
+            if (isCritical) _criticalInstances++;
+            else if (hasWarning) _warningInstances++;
+        }
+
+        /// <summary>A node's instances are adjacent, so a duplicate can only be the last entry.</summary>
+        private static void AddNode(ref List<string>? nodes, string node)
+        {
+            if (nodes is null || nodes[^1] != node) (nodes ??= []).Add(node);
         }
 
         private static void AddOnce(ref List<string>? texts, string text)

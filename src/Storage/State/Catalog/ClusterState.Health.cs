@@ -36,6 +36,21 @@ public sealed partial class ClusterState
         return counts;
     }
 
+    /// <summary>An index that changes whenever a check or a service instance changes.</summary>
+    public ulong HealthIndex => Math.Max(IndexOf(IndexNames.Checks), IndexOf(IndexNames.Services));
+
+    /// <summary>Returns the checks that are critical or have a warning, ordered by node, then ID.</summary>
+    public List<HealthCheck> FailingChecks()
+    {
+        var checks = new List<HealthCheck>();
+        foreach (ByteMapEntry<HealthCheck> entry in Tables.Checks.All())
+        {
+            if (entry.Value.Status is CheckStatus.Critical or CheckStatus.Warning) checks.Add(entry.Value);
+        }
+
+        return checks;
+    }
+
     /// <summary>Returns all checks on a node, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<HealthCheck>> NodeChecks(string node, WatchSet? watches)
     {

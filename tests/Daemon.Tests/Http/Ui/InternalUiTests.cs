@@ -44,13 +44,23 @@ public sealed class InternalUiTests : IAsyncLifetime
             (await _server.GetAsync("/v1/internal/ui/services")).Body);
         Assert.Equal(
             """
-            [{"Name":"web","Tags":["a","b","c"],"InstanceCount":2,"ChecksPassing":2,"ChecksWarning":1,"ChecksCritical":1},
+            [{"Name":"web","Tags":["a","b","c"],"InstanceCount":2,"ChecksPassing":2,"ChecksWarning":1,"ChecksCritical":1,
+            "Failing":{"Critical":1,"Warning":1,"Nodes":["a1"]}},
             {"Kind":"connect-proxy","Name":"web-sidecar-proxy","InstanceCount":1,"ChecksPassing":1}]
             """.Replace("\n", "", StringComparison.Ordinal),
             (await _server.GetAsync("/v1/internal/ui/services?summary")).Body);
         JsonElement found = (await _server.GetAsync("/v1/internal/ui/services?filter=Service.Port==80")).Json;
         Assert.Equal((1, 1), (found.GetArrayLength(), found[0].GetProperty("InstanceCount").GetInt32()));
         Assert.Equal("[]", (await _server.GetAsync("/v1/internal/ui/services?filter=Service.Port==81")).Body);
+    }
+
+    [Fact]
+    public async Task Critical_node_check_fails_every_instance_on_the_node()
+    {
+        await Register("""{"Node":"a1","Address":"10.0.0.1","Check":{"CheckID":"nc","Name":"node","Status":"critical"}}""");
+        Assert.Equal(
+            """{"Critical":2,"Warning":0,"Nodes":["a1"],"FailedNodes":["a1"]}""",
+            (await _server.GetAsync("/v1/internal/ui/services?summary")).Json[0].GetProperty("Failing").GetRawText());
     }
 
     /// <summary>A <c>?pretty</c> response is built from scratch, while a compact response is updated from the previous one.</summary>
@@ -99,9 +109,11 @@ public sealed class InternalUiTests : IAsyncLifetime
         Assert.Equal((400, "Missing node name"), Of(await _server.GetAsync("/v1/internal/ui/node/")));
     }
 
-    [Fact]
-    public async Task History_requires_the_ui_to_be_enabled() =>
-        Assert.Equal((404, "The web UI is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/history")));
+    [Theory]
+    [InlineData("history")]
+    [InlineData("outages")]
+    public async Task History_requires_the_ui_to_be_enabled(string endpoint) =>
+        Assert.Equal((404, "The web UI is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/" + endpoint)));
 
     private static (int Status, string Body) Of(Reply reply) => (reply.Status, reply.Body);
 
