@@ -13,7 +13,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     public async Task Policy_and_token_are_created_updated_and_deleted()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
-        await tab.Click("Access");
+        await tab.Click("ACLs");
         await tab.Click("Policies");
         await tab.Click("New policy");
         await tab.Type("Name", "app-writers");
@@ -47,11 +47,10 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Create");
         await tab.Sees("Copy secret");
         await CopiesAndForgetsAsync(tab);
-        await tab.Click("Show");
         await tab.Type("Resource name", "app/db");
         await tab.Sees("app/db: read and write");
         await tab.Type("Resource name", "other");
-        await tab.Sees("other: nothing");
+        await tab.Sees("other: no access");
         await tab.Click("Delete");
         await tab.Sees("Clients that use this token will lose access.");
         await tab.Click("Delete");
@@ -64,7 +63,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     {
         string id = (await guarded.PutAsync("acl/role", """{"Name":"both"}""")).GetProperty("ID").GetString()!;
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
-        await tab.Click("Access");
+        await tab.Click("ACLs");
         await tab.Click("Roles");
         await tab.Click("both");
         await tab.Click("Edit");
@@ -130,8 +129,11 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await guarded.PutAsync("kv/later", "");
         await tab.Sees("Your token can no longer read this");
         await tab.Click("Sign in with another token");
-        await tab.Sees("The agent does not know this token, or it has expired.");
+        await tab.Sees("Sign in to Consul.Fast");
+        await tab.Sees("Token expired or deleted");
         await tab.SeesNot("out of date");
+        await tab.Click("Settings");
+        await tab.Sees("The agent does not know this token, or it has expired.");
         Assert.False(guarded.Agent.Output.Contains(secret));
     }
 
@@ -141,8 +143,8 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "403";
         await tab.GoAsync(guarded.Root);
-        await tab.Sees("operator:read");
-        foreach ((string screen, string right) in new[] { ("Services", "service"), ("Nodes", "node"), ("Keys", "key"), ("Intentions", "intention"), ("Access", "acl") })
+        await tab.Sees("Sign in to Consul.Fast");
+        foreach ((string screen, string right) in new[] { ("Services", "service"), ("Nodes", "node"), ("Keys", "key"), ("Intentions", "intention"), ("ACLs", "acl") })
         {
             await tab.Click(screen);
             await tab.Sees($"Requires {right}:read.");
@@ -153,7 +155,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     public async Task Buttons_are_disabled_for_a_read_only_token()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, guarded.Reader);
-        await tab.Click("Access");
+        await tab.Click("ACLs");
         await tab.Sees("Master Token");
         const string Lacks = "document.querySelector('main button:disabled')?.title";
         await tab.Until($"{Lacks} === 'Your token lacks acl:write'", "a disabled button that names the missing permission");
@@ -167,6 +169,43 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Services");
         await tab.Sees("Your token cannot read these");
         await tab.Sees("Requires service:read.");
+    }
+
+    [BrowserTheory]
+    [InlineData("hcl", """key_prefix "app/" { policy = "write" } /* key "comment" { */ key "app/secret" { policy = "deny" }""")]
+    [InlineData("json", """{"key_prefix":{"app/":{"policy":"write"}},"key":[{"app/secret":[{"policy":"deny"}]}]}""")]
+    public async Task Permissions_list_the_names_that_the_rules_mention(string name, string rules)
+    {
+        JsonElement token = await guarded.CreateTokenAsync(name, rules);
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
+        await tab.Move($"dc1/acls/tokens/{token.GetProperty("AccessorID")}");
+        await tab.Sees("Everything else is denied.");
+        Assert.Equal(["Keys starting with app/ read and write", "Keys app/secret no access"], await tab.Texts(".permissions tbody tr"));
+    }
+
+    [BrowserFact]
+    public async Task Own_permissions_are_marked_incomplete_without_acl_read()
+    {
+        JsonElement token = await guarded.CreateTokenAsync("narrow", Rules);
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, token.GetProperty("SecretID").GetString()!);
+        await tab.Click("Settings");
+        await tab.Sees("Rules for specific names may grant or deny more.");
+        await tab.SeesNot("grants no permissions");
+        await tab.Type("Resource name", "app/db");
+        await tab.Sees("app/db: read and write");
+    }
+
+    [BrowserFact]
+    public async Task Token_list_has_aligned_columns()
+    {
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
+        await tab.Move("dc1/acls/tokens?filter=master");
+        await tab.Sees("global-management");
+        Assert.Equal(["Description", "Policies, roles and identities", "Scope", "Expires", "Accessor ID"], await tab.Texts(".columns span"));
+        Assert.Equal(["Master Token", "global-management", "global", "never"], (await tab.Texts(".row > span"))[..4]);
+        const string Lefts = ".children].map(cell => Math.round(cell.getBoundingClientRect().left))";
+        Assert.Equal(
+            await tab.Ask<int[]>($"[...document.querySelector('.columns'){Lefts}"), await tab.Ask<int[]>($"[...document.querySelector('.row'){Lefts}"));
     }
 
     [BrowserTheory]

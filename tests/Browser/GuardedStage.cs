@@ -40,14 +40,24 @@ public sealed class GuardedStage : IAsyncLifetime
 
     internal async Task<JsonElement> GetAsync(string path) => (await Agent.Api.Get($"/v1/{path}?token={Master}")).Expect(200).Json;
 
+    /// <summary>Creates a token with one policy, and returns the token.</summary>
+    internal async Task<JsonElement> CreateTokenAsync(string name, string rules)
+    {
+        await PutAsync("acl/policy", JsonSerializer.Serialize(new { Name = name, Rules = rules }));
+        return await PutAsync("acl/token", $$"""{"Description":"{{name}}","Policies":[{"Name":"{{name}}"}]}""");
+    }
+
     /// <summary>Opens a tab and signs in. While this tab is open, other tabs share its token.</summary>
     internal async Task<Tab> SignInAsync(DevTools tools, string secret, Proxy? through = null)
     {
         Tab tab = await Tab.OpenAsync(tools);
-        await tab.GoAsync((through is null ? Root : through.Root + "/ui/") + "setting");
+        // The overview opens after signing in, and requests data that the token may be denied.
+        tab.Expected = "403";
+        await tab.GoAsync((through is null ? Root : through.Root + "/ui/") + "setting/sign-in");
         await tab.Type("Token", secret);
-        await tab.Click("Sign in");
-        await tab.Sees("Signed in: ");
+        await tab.Press("Enter");
+        await tab.Sees("Signed in as");
+        await tab.SeesNot("Sign in to Consul.Fast");
         return tab;
     }
 }

@@ -63,19 +63,38 @@ public sealed class IntentionTests(Stage stage)
         await stage.Register("cache", "cache-1", "node-2", "passing", "");
         await stage.Intend("*", "cache", """{"Action":"deny"}""");
         await using Tab tab = await stage.OpenAsync("dc1/services/web/topology");
-        await tab.Click("Allow");
+        await tab.Click("Add intention");
         await tab.Sees("Currently web may not call cache.");
         await tab.Click("Save");
         await tab.Sees("Saved: web may call cache");
         await tab.GoAsync(stage.Root + "dc1/services/web/topology");
-        await tab.Sees("Calls");
-        await tab.SeesNot("denied");
+        await tab.Sees("Upstreams");
+        await tab.SeesNot("Deny");
         // Changes by other clients appear automatically, through a single blocking query.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
-        await tab.Sees("denied");
+        await tab.Sees("Deny");
+        Assert.Equal(["allow", "deny"], await tab.Ask<string[]>("[...document.querySelectorAll('.upstreams .lines path')].map(line => line.classList[0])"));
         await Until.True(() => tab.Waiting == 1, "exactly one blocking query");
-        await tab.Click("Change");
+        await tab.Click("Edit intention");
         await tab.Sees("web may not call cache");
+    }
+
+    [BrowserFact]
+    public async Task Denied_source_is_not_listed_among_the_allowed()
+    {
+        await stage.Register("vault", "vault-1", "node-8", "passing", "");
+        await stage.Intend("friend", "vault", """{"Action":"allow"}""");
+        await stage.Intend("stranger", "vault", """{"Action":"deny"}""");
+        await stage.Intend("stranger", "*", """{"Action":"allow"}""");
+        await using Tab tab = await stage.OpenAsync("dc1/services/vault/intentions");
+        await tab.Sees("Connections that match no intention are allowed");
+        const string Inbound = ".rules-of > section:first-child";
+        Assert.Equal(["Allow friend may call vault"], await tab.Texts($"{Inbound} [data-effect=allow] li"));
+        Assert.Equal(["Deny stranger may not call vault"], await tab.Texts($"{Inbound} [data-effect=deny] li"));
+        Assert.Equal(["Overridden stranger may call any other service"], await tab.Texts($"{Inbound} [data-effect=overridden] li"));
+        await tab.Move("dc1/intentions?filter=vault");
+        await tab.Sees("friend may call vault");
+        Assert.Equal(["Allow", "Deny"], (await tab.Texts(".row .badge")).Order());
     }
 
     [BrowserFact]
@@ -85,15 +104,15 @@ public sealed class IntentionTests(Stage stage)
         await stage.Intend("web", "site", """{"Permissions":[{"Action":"deny","HTTP":{"PathPrefix":"/admin","Methods":["GET","PUT"]}},{"Action":"allow","HTTP":{"Header":[{"Name":"x-test","Present":true}]}}]}""");
         await using Tab tab = await stage.OpenAsync("dc1/intentions/default:web:default:site");
         await tab.Sees("web may send some requests to site");
-        await tab.Sees("Denied GET, PUT /admin…");
-        await tab.Sees("Allowed header x-test is present");
+        await SeesPermission(tab, "Deny GET, PUT /admin…");
+        await SeesPermission(tab, "Allow header x-test is present");
         // The server normalizes the input, but the UI still recognizes the stored value as its own change.
         await tab.Click("Edit");
         await tab.Type("rules", """[{"http":{"methods":["get"],"path_exact":"/a","header":[]},"action":"allow"}]""");
         await tab.Click("Save");
-        await tab.Sees("Allowed GET /a");
+        await SeesPermission(tab, "Allow GET /a");
         await tab.Click("Undo");
-        await tab.Sees("Denied GET, PUT /admin…");
+        await SeesPermission(tab, "Deny GET, PUT /admin…");
     }
 
     [BrowserFact]
@@ -170,6 +189,8 @@ public sealed class IntentionTests(Stage stage)
         await tab.Sees("Saved: far may call copied");
         Assert.True(await IsAllowed("far", "copied"));
     }
+
+    private static Task SeesPermission(Tab tab, string text) => Until.True(async () => (await tab.Texts(".ways li")).Contains(text), text);
 
     private static Task Choose(Tab tab, string action) => tab.Choose("Action", action);
 

@@ -1,8 +1,9 @@
+using System.Globalization;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The web UI on a cluster that loses quorum.</summary>
+/// <summary>The web UI on a cluster that loses servers.</summary>
 [Collection(StageCollection.Name)]
 public sealed class LeaderTests(Stage stage)
 {
@@ -17,10 +18,15 @@ public sealed class LeaderTests(Stage stage)
         tab.Expected = "status of 500";
         await Task.WhenAll(two.KillAsync(), three.KillAsync());
         await Until.True(async () => (await one.Api.Get("/v1/status/leader")).Json.GetString() is "", "s1 to report no leader");
+        await Until.True(
+            async () => (await one.Api.Get("/v1/catalog/nodes?stale")).Headers.GetValueOrDefault("X-Consul-Lastcontact") is { } age && long.Parse(age, CultureInfo.InvariantCulture) > 4000,
+            "the loss of the leader to be clearly older than the tab");
         await tab.GoAsync($"http://{one.HttpAddress}/ui/");
         await tab.Sees("The cluster has no leader: writes are unavailable");
         await tab.Sees("Raft state on s1");
         Assert.Equal(0, await tab.Ask<int>("document.querySelectorAll('table .sign.passing').length"));
+        await tab.Until("document.querySelector('.problems .since').innerText.startsWith('since ')", "the time of the last leader contact");
+        Assert.True(await tab.Ask<bool>("import(document.scripts[0].src).then(page => page.$use('', 'core/pulse.js').pulse.since < performance.timeOrigin)"));
         await tab.Move("dc1/kv/motd/edit");
         await tab.Sees("Hello");
         await tab.Sees("The cluster has had no leader since");
@@ -29,6 +35,28 @@ public sealed class LeaderTests(Stage stage)
         two.Start();
         await tab.SeesNot("out of date");
         await tab.Click("Edit");
+    }
+
+    [BrowserFact]
+    public async Task Overview_reports_a_dead_server_after_autopilot_removed_it()
+    {
+        using Agent one = Server("s1"), two = Server("s2", $"-retry-join={one.LanAddress}"), three = Server("s3", $"-retry-join={one.LanAddress}");
+        await Task.WhenAll(one.WaitForLeader(), two.WaitForLeader(), three.WaitForLeader());
+        await Until.True(
+            async () => await one.Api.Get("/v1/operator/autopilot/health") is { Status: 200 } health && health.Json.GetProperty("FailureTolerance").GetInt32() == 1,
+            "three healthy voters");
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        tab.Expected = "status of 500";
+        await tab.GoAsync($"http://{one.HttpAddress}/ui/");
+        await tab.Sees("No outages");
+        await tab.Sees("3 of 3 servers are healthy. The cluster can lose 1 server");
+
+        await three.KillAsync();
+        await tab.Sees("Only 2 of 3 expected servers");
+        await tab.Sees("s3 has left or was removed by autopilot.");
+        await tab.Sees("The cluster has no failure tolerance");
+        await tab.Sees("2 of 3 servers are healthy.");
+        Assert.Equal(2, (await one.Api.Get("/v1/status/peers")).Json.GetArrayLength());
     }
 
     private static Agent Server(string name, params string[] flags) => Agent.Launch(new AgentOptions

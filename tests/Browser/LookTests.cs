@@ -8,7 +8,8 @@ public sealed class LookTests(Stage stage)
 {
     private static readonly string[] s_screens =
         ["", "dc1/services", "dc1/services/web", "dc1/services/web/instances/node-1/web-1", "dc1/nodes", "dc1/nodes/node-1", "dc1/kv/config/db/edit", "dc1/kv/create", "setting",
-         "dc1/services/web/topology", "dc1/services/web/intentions", "dc1/services/web/routing", "dc1/intentions/default:web:default:db", "dc1/intentions/create", "dc1/nothing"];
+         "dc1/services/web/topology", "dc1/services/web/intentions", "dc1/services/web/routing", "dc1/intentions/default:web:default:db", "dc1/intentions/create", "dc1/nothing",
+         "setting/sign-in"];
 
     private const string IsDrawn = "document.querySelector('main h1') && !document.querySelector('.loading')";
 
@@ -89,6 +90,16 @@ public sealed class LookTests(Stage stage)
         await tab.Resize(320, 700);
         await tab.Until("innerWidth === 320 && document.querySelector('.dc')?.checkVisibility()", "the datacenter name to be visible");
         Assert.Empty(await tab.Ask<string[]>("[...document.querySelectorAll('.item')].filter(each => each.getBoundingClientRect().right > 320).map(each => each.innerText)"));
+    }
+
+    [BrowserFact]
+    public async Task Filter_row_fits_a_phone()
+    {
+        await using Tab tab = await stage.OpenAsync("dc1/services");
+        await tab.Resize(320, 700);
+        await tab.Until("innerWidth === 320 && document.querySelectorAll('.chip').length >= 4", "the status filters");
+        Assert.Empty(await tab.Ask<string[]>(
+            "[...document.querySelectorAll('.head :is(.chip, input, select)')].filter(each => each.getBoundingClientRect().right > 320).map(each => each.outerHTML)"));
     }
 
     /// <summary>Returns the focusable elements that have no accessible name.</summary>

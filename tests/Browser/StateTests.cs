@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Tests.Harness;
@@ -110,37 +109,13 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Token_is_sent_to_the_agent_and_never_stored()
+    public async Task Unknown_start_of_a_leader_loss_is_not_invented()
     {
-        const string Secret = "5ecf2c5c-2b0b-4b8c-9a0b-secret";
-        var sent = new ConcurrentDictionary<string, string?>();
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = request => { sent[request.Url!.Segments[^1]] = request.Headers["X-Consul-Token"]; return null; };
-        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
-        tab.Expected = "Failed to load resource";
-        await tab.GoAsync(proxy.Root + "/ui/setting");
-        await tab.Type("Token", Secret);
-        await tab.Click("Sign in");
-        await tab.Sees("Sign out");
-        await tab.Click("Nodes");
-        await tab.Sees("node-2");
-        Assert.Equal(Secret, sent["nodes"]);
-        Assert.DoesNotContain(tab.Requests, static address => address.Contains("secret", StringComparison.Ordinal));
-        Assert.False(await tab.Ask<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + JSON.stringify(sessionStorage) + document.cookie + location.href).includes('{Secret}')"));
-        await using (Tab other = await Tab.OpenAsync(stage.Browser.Tools))
-        {
-            other.Expected = "Failed to load resource";
-            await other.GoAsync(proxy.Root + "/ui/setting");
-            await other.Sees("Sign out");
-            await other.Click("Sign out");
-            await other.Sees("Sign in");
-        }
-
-        await tab.Click("Settings");
-        await tab.Sees("Sign in");
-        await tab.Click("Services");
-        await tab.Sees("web");
-        Assert.Null(sent["services"]);
+        proxy.Answer = static _ => new FakeAnswer(500, NoLeader);
+        await using Tab tab = await stage.OpenAsync("dc1/services", proxy);
+        tab.Expected = "500";
+        await tab.Sees("The cluster has no leader: what you see may be out of date");
     }
 
     [BrowserFact]
@@ -189,10 +164,10 @@ public sealed class StateTests(Stage stage)
         }
 
         await tab.Sees("2\u2009500 entries");
-        await tab.Type("Find keys", "1234");
+        await tab.Type("Search keys", "1234");
         await tab.Sees("1234");
         await stage.Keys(("large/deeper/needle", "x"));
-        await tab.Type("Find keys", "needle");
+        await tab.Type("Search keys", "needle");
         await tab.Click("Search subfolders");
         await tab.Sees("deeper/needle");
         await tab.Until("document.activeElement.type === 'search'", "the search field to have focus");

@@ -81,6 +81,10 @@ internal sealed class Tab : IAsyncDisposable
         return answer["result"]!["value"] is { } value ? value.Deserialize<T>()! : default!;
     }
 
+    /// <summary>Returns the visible text of each matching element, with each run of whitespace replaced by a space.</summary>
+    public Task<string[]> Texts(string selector) => Ask<string[]>(
+        $"[...document.querySelectorAll({JsonSerializer.Serialize(selector)})].map(each => (each.innerText ?? each.textContent).replace(/\\s+/g, ' ').trim())");
+
     public Task Run(string script) => Ask<JsonElement?>($"{script}; null");
 
     /// <summary>Waits until the script returns true. On timeout, the error includes the page text.</summary>

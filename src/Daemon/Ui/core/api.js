@@ -7,6 +7,10 @@ export const settings = JSON.parse(document.querySelector('meta[name=settings]')
 const root = new URL(settings.api, document.baseURI);
 export const apiAddress = at => new URL(at, root);
 
+let aclPolicy = null;
+/** Returns the default ACL policy, allow or deny, once a response has reported it. */
+export const defaultPolicy = () => aclPolicy;
+
 export class Failure extends Error {
   /** @param kind offline, leaderless, denied, missing or refused */
   constructor(kind, text, status) {
@@ -37,6 +41,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
   } finally {
     answered();
   }
+  aclPolicy = answer.headers.get('X-Consul-Default-Acl-Policy') ?? aclPolicy;
   const start = performance.now();
   if (!answer.ok && answer.status !== 409) throw new Failure(kindOf(answer.status, text), text || answer.statusText, answer.status);
   return {
@@ -44,6 +49,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
     data: text ? read(text) : null,
     index: Number(answer.headers.get('X-Consul-Index') ?? 0),
     leader: answer.headers.get('X-Consul-Knownleader') !== 'false',
+    lastContact: Number(answer.headers.get('X-Consul-Lastcontact') ?? 0),
     spent: performance.now() - start,
   };
 }

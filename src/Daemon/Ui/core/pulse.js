@@ -4,10 +4,13 @@ import { call } from './api.js';
 const every = 15_000, withoutLeader = 2_000;
 const listeners = new Set();
 const tell = () => [...listeners].forEach(listener => listener());
-let felt = 0, again = () => {};
+let felt = 0, lastResponse = null, sinceDatacenter = null, isLoadingContact = false, again = () => {};
 
-/** state: empty when healthy, otherwise offline or leaderless. refusal: the error with which a reachable agent rejects a refresh. */
-export const pulse = { state: '', since: 0, refusal: null, get writes() { return !this.state; } };
+/**
+ * state: empty when healthy, otherwise offline or leaderless. since: the agent's last response or the last contact with a leader; null
+ * if unknown. refusal: the error with which a reachable agent rejects a refresh.
+ */
+export const pulse = { state: '', since: null, refusal: null, get writes() { return !this.state; } };
 
 export function onPulse(listener, signal) {
   listeners.add(listener);
@@ -17,9 +20,10 @@ export function onPulse(listener, signal) {
 /** Updates the state from a response, or from a request that got none. */
 export function feel({ live, leader }) {
   felt = Date.now();
+  if (live) lastResponse = felt;
   const state = !live ? 'offline' : !leader ? 'leaderless' : '';
   if (state === pulse.state) return;
-  Object.assign(pulse, { state, since: Date.now() });
+  Object.assign(pulse, { state, since: live ? null : lastResponse });
   again();
   tell();
 }
@@ -37,6 +41,21 @@ async function beat(datacenter) {
   } catch (fault) {
     if (fault.kind === 'offline' || fault.kind === 'leaderless') feel({ live: fault.kind !== 'offline', leader: false });
   }
+  if (pulse.state === 'leaderless' && (!pulse.since || sinceDatacenter !== datacenter())) loadLastLeaderContact(datacenter());
+}
+
+/** A stale read reports how long ago the responding server last heard from a leader. */
+async function loadLastLeaderContact(dc) {
+  if (isLoadingContact) return;
+  isLoadingContact = true;
+  const reply = await call('catalog/service/consul', { query: { dc, stale: '' } }).catch(() => null);
+  isLoadingContact = false;
+  // A server that never had a leader reports zero, or the largest possible duration.
+  const since = reply && !reply.leader && reply.lastContact > 0 && reply.lastContact < Date.now() ? Date.now() - reply.lastContact : null;
+  if (pulse.state !== 'leaderless' || since === pulse.since) return;
+  pulse.since = since;
+  sinceDatacenter = dc;
+  tell();
 }
 
 /** @param datacenter returns the datacenter being viewed */

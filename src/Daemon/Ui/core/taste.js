@@ -1,4 +1,4 @@
-// User preferences, the only data that the web UI persists in the browser. If storage is blocked, they are held in the tab's memory.
+// User preferences, persisted in localStorage. They never include the token. If storage is blocked, they are held in the tab's memory.
 const tab = new Map();
 
 export function recall(name) {

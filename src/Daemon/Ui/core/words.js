@@ -16,6 +16,12 @@ export const list = (all, most = 4) => names.format(all.length > most ? [...all.
 
 export const time = ms => ms < 1 ? 'under 1\u00a0ms' : ms < 1000 ? `${Math.round(ms)}\u00a0ms` : ms < 90_000 ? `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)}\u00a0s` : `${Math.round(ms / 60_000)}\u00a0min`;
 
+/** Formats a time of day, with the date unless it is today. */
+export const clock = (ms, timeStyle = 'short') => new Date(ms).toLocaleString([], { timeStyle, dateStyle: new Date(ms).toDateString() === new Date().toDateString() ? undefined : 'medium' });
+
+/** Formats the start of a failure: "since 14:05", "since before 14:05", or nothing if the start is unknown. Upper bounds are rounded up. */
+export const since = start => !start ? '' : start.beganEarlier ? `since before ${clock(Math.ceil(start.time / 1000) * 1000, 'medium')}` : `since ${clock(start.time)}`;
+
 /** Formats a Go duration such as "1m2.5s" or "3.0362ms", rounded for display. */
 export function duration(text) {
   const units = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, 'µs': 0.001, ns: 0.000001 };

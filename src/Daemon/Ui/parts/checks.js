@@ -1,5 +1,6 @@
 // Health checks and their output. The worst come first, because users look for those.
 import { h } from '../core/view.js';
+import { since } from '../core/words.js';
 import { rank, sign } from './health.js';
 
 /** Returns the address that an instance listens on. */
@@ -9,9 +10,10 @@ export const byTrouble = checks => [...checks].sort((a, b) => (rank[a.Status] ??
 /** Returns the status of the worst check. */
 export const stateOf = checks => checks.length ? byTrouble(checks)[0].Status : 'unknown';
 
-export const checkList = checks => h('ul', { class: 'checks-list' }, byTrouble(checks).map(check => h('li', { key: `${check.Node} ${check.CheckID}` },
+/** @param outages supplies the time at which a check began to fail */
+export const checkList = (checks, outages) => h('ul', { class: 'checks-list' }, byTrouble(checks).map(check => h('li', { key: `${check.Node} ${check.CheckID}` },
   h('h3', {}, sign(check.Status), check.Name || check.CheckID),
-  h('p', { class: 'soft' }, [check.ServiceID ? `service ${check.ServiceName || check.ServiceID}` : 'node check', check.Type && `type ${check.Type}`, check.CheckID !== check.Name && check.CheckID].filter(Boolean).join('  ·  ')),
+  h('p', { class: 'soft' }, [`${check.Status} ${since(outages.ofCheck(check))}`.trim(), check.ServiceID ? `service ${check.ServiceName || check.ServiceID}` : 'node check', check.Type && `type ${check.Type}`, check.CheckID !== check.Name && check.CheckID].filter(Boolean).join('  ·  ')),
   check.Notes && h('p', {}, check.Notes),
   check.Output && h('pre', { class: 'output' }, check.Output))));
 

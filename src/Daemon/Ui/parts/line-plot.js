@@ -1,7 +1,13 @@
-// A minimal time series chart. Only the latest value is shown as a number. Missing samples leave a gap.
+// A time series chart with a value axis from zero and a time axis. Missing samples leave a gap.
 import { h, render } from '../core/view.js';
 
-const height = 72;
+const height = 116, margin = { left: 64, right: 4, top: 8, bottom: 22 };
+
+/** Rounds up to an even digit times a power of ten, so that the middle tick is a round number too. */
+function roundUp(value) {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return [1, 2, 4, 6, 8, 10].find(digit => digit * power >= value) * power;
+}
 
 class LinePlot extends HTMLElement {
   /** [[time, value or null, optional second value], …] */ #points = [];
@@ -9,6 +15,8 @@ class LinePlot extends HTMLElement {
   label = '';
   write = String;
   /** The series names, if there are several. */ names = [];
+  /** Ticks are round multiples of this value. */ unit = 1;
+  /** The smallest range of the value axis. */ lowestTop = 0;
 
   connectedCallback() {
     this.size = new ResizeObserver(([entry]) => { this.#width = Math.floor(entry.contentRect.width); this.#draw(); });
@@ -26,21 +34,26 @@ class LinePlot extends HTMLElement {
     const width = this.#width, points = this.#points;
     if (!width || !points.length) return;
     const end = points.at(-1)[0], start = Math.min(points[0][0], end - 60_000);
-    const top = points.reduce((most, point) => Math.max(most, point[1], point[2] ?? 0), Number.MIN_VALUE) * 1.1;
-    const x = time => (time - start) / (end - start) * (width - 6) + 3, y = value => height - 1 - value / top * (height - 4);
+    const top = roundUp(points.reduce((most, point) => Math.max(most, point[1], point[2] ?? 0), this.lowestTop) / this.unit || 1) * this.unit;
+    const x = time => margin.left + (time - start) / (end - start) * (width - margin.left - margin.right);
+    const y = value => margin.top + (1 - value / top) * (height - margin.top - margin.bottom);
     const line = at => points.map((point, place) => point[at] === null ? '' : `${(points[place - 1]?.[at] ?? null) === null ? 'M' : 'L'}${Math.round(x(point[0]) * 4) / 4} ${Math.round(y(point[at]) * 4) / 4}`).join('');
     const near = pointer === undefined ? points.at(-1) : points.reduce((best, point) => Math.abs(x(point[0]) - pointer) < Math.abs(x(best[0]) - pointer) ? point : best);
     const values = near.slice(1), write = value => value === null ? '–' : this.write(value);
-    const lines = values.map((_, at) => line(at + 1));
-    const whole = points.length > 1 && points.every(point => point[1] !== null);
+    const clock = time => new Date(time).toLocaleTimeString([], { timeStyle: end - start < 300_000 ? 'medium' : 'short' });
+    const timeTicks = [[start, 'start'], ...width > 360 ? [[(start + end) / 2, 'middle']] : [], [end, 'end']];
     render(this,
-      h('p', { class: 'caption' }, h('span', {}, this.label), values.map((value, at) => h('b', {}, this.names[at] && h('small', {}, this.names[at]), write(value)))),
+      h('p', { class: 'caption' }, h('span', {}, this.label), pointer !== undefined && h('small', {}, new Date(near[0]).toLocaleTimeString()),
+        values.map((value, at) => h('b', { class: at ? 'second' : null }, this.names[at] && h('small', {}, this.names[at]), write(value)))),
       h('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': `${this.label}: ${values.map(write).join(', ')}` },
-        h('path', { class: 'ground', d: `M0 ${height - 0.5}H${width}` }),
-        whole && h('path', { class: 'area', d: `${lines[0]}L${x(end)} ${height}L${x(points[0][0])} ${height}Z` }),
-        values.map((_, at) => h('path', { class: at ? 'line second' : 'line', d: lines[at] })),
-        values.map((value, at) => value !== null && h('circle', { cx: x(near[0]), cy: y(value), r: at ? 2 : 2.5 }))),
-      h('p', { class: 'span' }, pointer === undefined ? `last ${Math.round((end - start) / 60_000)} min` : new Date(near[0]).toLocaleTimeString()));
+        [0, top / 2, top].map(value => [
+          h('path', { class: value ? 'grid' : 'axis', d: `M${margin.left} ${Math.round(y(value)) + 0.5}H${width}` }),
+          h('text', { class: 'value-tick', x: margin.left - 8, y: y(value) + 4, 'text-anchor': 'end' }, value ? write(value) : '0')]),
+        timeTicks.map(([time, anchor]) => [
+          h('path', { class: 'axis', d: `M${Math.round(x(time)) + 0.5} ${y(0)}v4` }),
+          h('text', { class: 'time-tick', x: x(time), y: height - 4, 'text-anchor': anchor }, clock(time))]),
+        values.map((_, at) => h('path', { class: at ? 'line second' : 'line', d: line(at + 1) })),
+        values.map((value, at) => value !== null && h('circle', { cx: x(near[0]), cy: y(value), r: at ? 2 : 2.5 }))));
   }
 }
 

@@ -3,6 +3,8 @@ import { h } from '../core/view.js';
 import { settings } from '../core/api.js';
 import { link } from '../core/place.js';
 import { may } from '../core/rights.js';
+import { token } from '../core/session.js';
+import { signInLink } from './sign-in-form.js';
 
 const words = {
   loading: ['Loading', ''],
@@ -23,7 +25,7 @@ export function notice(kind, detail, { needs, title, help, action } = {}) {
   const denied = kind === 'denied';
   return h('section', { class: `notice ${kind}`, role: kind === 'loading' ? 'status' : null },
     h('h2', {}, title ?? usual),
-    denied ? h('p', {}, needs && `Requires ${needs}. `, h('a', { href: 'setting' }, 'Sign in with another token')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
+    denied ? h('p', {}, needs && `Requires ${needs}. `, h('a', { href: signInLink }, token() ? 'Sign in with another token' : 'Sign in')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
     detail && h('pre', {}, detail),
     action);
 }

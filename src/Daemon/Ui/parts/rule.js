@@ -1,6 +1,14 @@
 // Describes intentions and mesh rules in plain language.
 import { h } from '../core/view.js';
 
+/** Returns allow, deny, or app-aware for an intention with L7 permissions. */
+export const actionOf = one => one.Permissions?.length ? 'app-aware' : one.Action;
+
+const badges = { allow: ['Allow', 'M2 6.5 5 9.5 10 3'], deny: ['Deny', 'M3 3l6 6M9 3 3 9'], 'app-aware': ['Per request', 'M2 3h8M3.5 6h5M5 9h2'], overridden: ['Overridden', 'M3 6h6'] };
+
+/** Shows an action by label, icon and color. */
+export const badge = action => h('span', { class: `badge ${action}` }, h('svg', { viewBox: '0 0 12 12', 'aria-hidden': 'true' }, h('path', { d: badges[action][1] })), badges[action][0]);
+
 /** Returns [source, verb, destination]. Service names are objects. */
 function say({ SourceName: from, DestinationName: to, Action, Permissions }) {
   const some = Permissions?.length > 0, denied = !some && Action === 'deny', any = denied ? 'no' : 'any';

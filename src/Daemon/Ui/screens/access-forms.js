@@ -12,10 +12,10 @@ const links = (dc, kind, all) => (all ?? []).map((each, at) => [at > 0 && ', ', 
 const withPlaces = (name, places) => places?.length ? `${name} in ${places.join(', ')}` : name;
 
 const linked = (dc, item) => [
-  ['Policies', item.Policies?.length && links(dc, 'policies', item.Policies)],
-  ['Roles', item.Roles?.length && links(dc, 'roles', item.Roles)],
-  ['Services', (item.ServiceIdentities ?? []).map(each => withPlaces(each.ServiceName, each.Datacenters)).join(', ')],
-  ['Nodes', (item.NodeIdentities ?? []).map(each => withPlaces(each.NodeName, [each.Datacenter])).join(', ')],
+  ['Policies', item.Policies?.length > 0 && links(dc, 'policies', item.Policies)],
+  ['Roles', item.Roles?.length > 0 && links(dc, 'roles', item.Roles)],
+  ['Service identities', (item.ServiceIdentities ?? []).map(each => withPlaces(each.ServiceName, each.Datacenters)).join(', ')],
+  ['Node identities', (item.NodeIdentities ?? []).map(each => withPlaces(each.NodeName, [each.Datacenter])).join(', ')],
 ];
 
 /** Loads the names to choose from. ACLs may hide some of them from this token. */
@@ -48,7 +48,7 @@ const ids = all => (all ?? []).map(({ ID }) => ({ ID }));
 export const forms = {
   tokens: {
     view: (dc, item) => facts([
-      ['Accessor', item.AccessorID], ...linked(dc, item), ['Valid in', item.Local ? `${dc} only` : 'all datacenters'], ['Created', new Date(item.CreateTime).toLocaleString()],
+      ['Accessor ID', item.AccessorID], ...linked(dc, item), ['Valid in', item.Local ? `${dc} only` : 'all datacenters'], ['Created', new Date(item.CreateTime).toLocaleString()],
       ['Expires', item.ExpirationTime && new Date(item.ExpirationTime).toLocaleString()], ['Auth method', item.AuthMethod && h('a', { href: link(dc, 'acls', 'auth-methods', item.AuthMethod) }, item.AuthMethod)]]),
     edit: (dc, item, names, set, isNew) => [
       field('Description', item.Description, Description => set({ Description })),

@@ -18,8 +18,8 @@ import { forms, loadNames } from './access-forms.js';
 
 export function show(host, { dc, signal, kind, name, id }) {
   const isNew = id === 'create', form = forms[name], place = `${dc} ${name}`, all = link(dc, 'acls', name);
-  let item = null, fault = null, trouble = '', busy = false, names = { policies: [], roles: [], services: [], nodes: [] }, having = null;
-  const rights = name === 'tokens' && rightsTable({ draw, ask: async questions => authorize(dc, questions, { as: await secretOf(dc, id), signal }) });
+  let item = null, fault = null, trouble = '', busy = false, names = { policies: [], roles: [], services: [], nodes: [] }, having = null, isSecretHidden = false;
+  const rights = name === 'tokens' && rightsTable({ dc, signal, draw, ask: async questions => authorize(dc, questions, { as: await secretOf(dc, id), signal }) });
 
   // Drafts are stored as text. A draft's base version is used to detect concurrent changes.
   const draft = () => { const kept = draftOf(place, id); return kept && JSON.parse(kept.text); };
@@ -133,7 +133,7 @@ export function show(host, { dc, signal, kind, name, id }) {
       h('button', { class: 'plain', ...able, onclick: remove }, 'Delete')),
     h('section', { key: 'view' }, form.view(dc, item)),
     name === 'tokens' && item.Rules && h('section', { key: 'rules' }, h('h2', {}, 'Legacy rules'), h('code-text', { text: item.Rules })),
-    rights && h('section', { key: 'rights' }, h('h2', {}, 'Permissions'), able.disabled ? h('p', { class: 'soft' }, able.title) : rights.view()),
+    rights && h('section', { key: 'rights' }, h('h2', {}, 'Permissions'), isSecretHidden ? h('p', { class: 'soft' }, 'Showing the permissions of another token requires acl:write.') : rights.view()),
     having && h('section', { key: 'having' }, h('h2', {}, 'Used by'), having.flat().length ? having.map((some, at) => some.length > 0 && h('p', {}, `${at ? 'Roles' : 'Tokens'}: `, some.length > 12 ? list(some.map(kinds[at ? 'roles' : 'tokens'].nameOf), 12)
       : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Not in use.'))];
 
@@ -150,7 +150,9 @@ export function show(host, { dc, signal, kind, name, id }) {
     async onData(data) {
       item = bare(data);
       fault = null;
+      isSecretHidden = data.SecretID === '<hidden>';
       draw();
+      if (rights && !isSecretHidden) rights.load(item);
       if (!kind.of) return;
       const counts = turn(), found = await users(dc, kind, id, signal).catch(() => null);
       if (counts()) { having = found; draw(); }

@@ -6,7 +6,8 @@ import { go, here, link, note } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
 import { watch } from '../core/watch.js';
-import { count, list } from '../core/words.js';
+import { clock, count, list } from '../core/words.js';
+import { columns } from '../parts/columns.js';
 import { tabs } from '../parts/menu.js';
 import { empty, notice } from '../parts/notice.js';
 import '../parts/row-list.js';
@@ -34,13 +35,13 @@ export async function show(host, context) {
     const shown = all && select();
     render(host,
       h('header', { class: 'head' },
-        h('h1', {}, 'Access'),
-        h('input', { class: 'search', type: 'search', value: text, placeholder: 'Find', 'aria-label': `Find ${kind.title.toLowerCase()}`, 'data-find': true, oninput: event => { text = event.target.value; note('filter', text); draw(); } }),
-        all && h('span', { class: 'soft' }, count(all.length)),
+        h('h1', {}, 'ACLs'),
+        h('input', { class: 'search', type: 'search', value: text, placeholder: `Search ${kind.title.toLowerCase()}`, 'aria-label': `Search ${kind.title.toLowerCase()}`, 'data-find': true, oninput: event => { text = event.target.value; note('filter', text); draw(); } }),
+        all && h('span', { class: 'soft' }, `${count(all.length)} ${all.length === 1 ? kind.one : kind.title.toLowerCase()}`),
         name !== 'auth-methods' && h('div', { class: 'tools' }, h('button', { ...writing(dc, 'acl'), onclick: () => go(link(dc, 'acls', name, 'create')) }, `New ${kind.one}`))),
       tabs('ACL sections', link(dc, 'acls'), Object.entries(kinds).map(([each, { title }]) => [each, title]), name),
       fault ? notice(fault.kind, fault.message, { needs: 'acl:read' }) : !all ? notice('loading')
-        : shown.length ? h('row-list', { class: 'access', 'aria-label': kind.title, items: shown, keyOf: item => item.key, link: item => link(dc, 'acls', name, item.key), row: rows[name], chosen: before })
+        : shown.length ? [columns(`acl-list ${name}`, ...tables[name].titles), h('row-list', { class: `acl-list ${name}`, 'aria-label': kind.title, items: shown, keyOf: item => item.key, link: item => link(dc, 'acls', name, item.key), row: item => cells(tables[name].values(item)), chosen: before })]
           : all.length ? empty(`No ${kind.one} matches`) : empty(`No ${kind.title.toLowerCase()} yet`, name === 'auth-methods' ? 'consul-fast acl auth-method create -type=jwt …' : ''));
   }
 
@@ -59,16 +60,17 @@ export async function show(host, context) {
 }
 
 /** Returns the names of the policies, roles and identities that a token or role grants. */
-export const grants = item => [
-  ...[...item.Policies ?? [], ...item.Roles ?? []].map(each => each.Name || each.ID),
+const grants = item => [
+  ...(item.Policies ?? []).map(each => each.Name || each.ID), ...(item.Roles ?? []).map(each => `role ${each.Name || each.ID}`),
   ...(item.ServiceIdentities ?? []).map(each => `service ${each.ServiceName}`), ...(item.NodeIdentities ?? []).map(each => `node ${each.NodeName}`)];
 
-export const endOf = item => item.ExpirationTime ? `until ${new Date(item.ExpirationTime).toLocaleString()}` : '';
-
-const line = (name, said, ...side) => [h('span', { class: 'name' }, name), h('span', { class: 'said' }, said), side.filter(Boolean).map(each => h('span', { class: 'side' }, each))];
-const rows = {
-  tokens: item => line(item.Description || 'No description', list(grants(item)) || (item.Legacy ? 'legacy rules' : 'nothing'), endOf(item), item.Local && 'local', item.AccessorID.slice(0, 8)),
-  policies: item => line(item.Name, item.Description, item.Datacenters && `in ${list(item.Datacenters)}`),
-  roles: item => line(item.Name, list(grants(item)) || item.Description),
-  'auth-methods': item => line(item.DisplayName || item.Name, item.Description, item.Type),
+const cells = ([name, ...others]) => [h('span', { class: 'name' }, name), others.map(value => h('span', { class: 'cell' }, value || '–'))];
+const tables = {
+  tokens: {
+    titles: ['Description', 'Policies, roles and identities', 'Scope', 'Expires', 'Accessor ID'],
+    values: item => [item.Description || 'No description', list(grants(item)) || (item.Legacy ? 'legacy rules' : 'default policy only'), item.Local ? 'local' : 'global', item.ExpirationTime ? clock(item.ExpirationTime) : 'never', item.AccessorID.slice(0, 8)],
+  },
+  policies: { titles: ['Name', 'Description', 'Datacenters'], values: item => [item.Name, item.Description, item.Datacenters?.length ? list(item.Datacenters) : 'all'] },
+  roles: { titles: ['Name', 'Policies and identities', 'Description'], values: item => [item.Name, list(grants(item)), item.Description] },
+  'auth-methods': { titles: ['Name', 'Description', 'Type'], values: item => [item.DisplayName || item.Name, item.Description, item.Type] },
 };

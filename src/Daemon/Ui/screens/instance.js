@@ -2,6 +2,7 @@
 import { h, render } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
+import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
 import { shell } from '../core/shell.js';
@@ -17,7 +18,7 @@ export function show(host, { dc, signal, names }) {
   const [, , name, , node, id] = names;
   let part = names[6];
   let item = null, proxies = [], fault = null, found = false;
-  const turn = turns();
+  const turn = turns(), outages = outageTimes({ dc, signal, draw, query: { node } });
 
   function draw() {
     if (!item) {
@@ -31,7 +32,7 @@ export function show(host, { dc, signal, names }) {
       h('header', { class: 'thing' },
         h('p', { class: 'soft' }, h('a', { href: link(dc, 'services', name) }, name), ' on ', h('a', { href: link(dc, 'nodes', node) }, node)),
         h('h1', {}, sign(stateOf(checks)), id || name)),
-      h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
+      h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks, outages) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
       h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)], ['Tags', (service.Tags ?? []).join(', ')], ['Weight', service.Weights && `${service.Weights.Passing} when passing, ${service.Weights.Warning} when warning`],
         ...Object.entries(service.TaggedAddresses ?? {}).map(([tag, place]) => [tag, `${place.Address}:${place.Port}`])])),
       Object.keys(service.Meta ?? {}).length > 0 && h('section', { id: 'metadata' }, h('h2', {}, 'Metadata'), facts(Object.entries(service.Meta))),
@@ -87,6 +88,7 @@ export function show(host, { dc, signal, names }) {
       item = data.find(each => each.Node.Node === node && each.Service.ID === id) ?? null;
       found = true;
       draw();
+      outages.refresh(item?.Checks.some(check => check.Status !== 'passing'));
       if (!item || item.Service.Kind) return;
       const counts = turn(), now = (await call(`catalog/connect/${path(name)}`, { query: { dc }, signal }).catch(() => null))?.data ?? [];
       if (counts()) { proxies = now; draw(); }

@@ -10,7 +10,7 @@ import { writing } from '../core/rights.js';
 import { catchUp, sleep } from '../core/watch.js';
 import { facts } from '../parts/checks.js';
 import { notice } from '../parts/notice.js';
-import { requests, sentence, words } from '../parts/rule.js';
+import { actionOf, badge, requests, sentence, words } from '../parts/rule.js';
 
 const example = '[\n  { "Action": "allow", "HTTP": { "PathPrefix": "/public", "Methods": ["GET"] } }\n]';
 
@@ -116,14 +116,15 @@ export function intention({ dc, signal, draw, all }) {
     return h('section', { key: 'one', class: 'value' },
       h('header', {}, back(), h('h2', {}, sentence(one)),
         h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')),
+      h('p', {}, badge(actionOf(one))),
       others && h('p', {}, `This intention is managed by ${others}, which may overwrite your changes.`),
-      one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first matching permission applies. Requests that match none are denied.'),
-        h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, h('b', {}, each.Action === 'allow' ? 'Allowed' : 'Denied'), ` ${requests(each.HTTP)}`)))],
+      one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first matching permission applies. Requests that match none follow the default ACL policy.'),
+        h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, badge(each.Action), ` ${requests(each.HTTP)}`)))],
       facts([['Description', one.Description], ['Source', service(one.SourceName)], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: exact names take precedence`], ['ID', one.ID],
         ...Object.entries(one.Meta ?? {})]));
   }
 
-  const service = name => name === '*' ? 'all services without an intention of their own' : h('a', { href: link(dc, 'services', name) }, name);
+  const service = name => name === '*' ? 'all services that no other intention names' : h('a', { href: link(dc, 'services', name) }, name);
   const back = () => h('a', { class: 'back', href: link(dc, 'intentions') }, 'Back');
 
   /** Limits the suggestions per field, to avoid re-rendering thousands of names on every keystroke. */

@@ -9,12 +9,11 @@ import { onRights } from '../core/rights.js';
 import { watch } from '../core/watch.js';
 import { count } from '../core/words.js';
 import { empty, none, notice } from '../parts/notice.js';
-import { sentence } from '../parts/rule.js';
+import { actionOf, badge, sentence } from '../parts/rule.js';
 import { intention } from './intention.js';
 import '../parts/row-list.js';
 
-const kinds = { allow: 'allow', deny: 'deny', 'app-aware': 'depend on the request' };
-const kindOf = one => one.Permissions?.length ? 'app-aware' : one.Action;
+const kinds = { allow: 'allow', deny: 'deny', 'app-aware': 'per request' };
 const keyOf = one => `${one.SourceName} ${one.DestinationName}`;
 
 export function show(host, { dc, signal }) {
@@ -37,7 +36,7 @@ export function show(host, { dc, signal }) {
   function select() {
     if (last.all !== all || last.search !== location.search) {
       const sought = text.toLowerCase().split(/\s+/).filter(Boolean);
-      last = { all, search: location.search, shown: all.filter(each => (!chosen.length || chosen.includes(kindOf(each))) && sought.every(word => keyOf(each).toLowerCase().includes(word))) };
+      last = { all, search: location.search, shown: all.filter(each => (!chosen.length || chosen.includes(actionOf(each))) && sought.every(word => keyOf(each).toLowerCase().includes(word))) };
     }
     return last.shown;
   }
@@ -51,9 +50,9 @@ export function show(host, { dc, signal }) {
   const chip = (kind, ...label) => h('button', { class: 'chip', 'aria-pressed': String(kind ? chosen.includes(kind) : !chosen.length), onclick: () => set('access', kind) }, label);
   const head = () => h('header', { class: 'head' },
     h('h1', {}, 'Intentions'),
-    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Service', 'aria-label': 'Find an intention', 'data-find': true, oninput: event => set('filter', event.target.value) }),
+    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Search by service', 'aria-label': 'Search intentions', 'data-find': true, oninput: event => set('filter', event.target.value) }),
     h('div', { class: 'chips', role: 'group', 'aria-label': 'Filter by action' }, chip('', `All ${count(all.length)}`), Object.entries(kinds).map(([kind, title]) => {
-      const number = all.filter(each => kindOf(each) === kind).length;
+      const number = all.filter(each => actionOf(each) === kind).length;
       return (number > 0 || chosen.includes(kind)) && chip(kind, `${count(number)} ${title}`);
     })),
     h('div', { class: 'tools' }, h('a', { class: 'button', href: link(dc, 'intentions', 'create') }, 'New intention')));
@@ -64,7 +63,7 @@ export function show(host, { dc, signal }) {
     if (!shown.length) return empty('No intention matches');
     return h('row-list', {
       class: 'rules', 'aria-label': 'Intentions', items: shown, keyOf, chosen: one.names && `${one.names.source} ${one.names.destination}`,
-      link: each => intentionLink(dc, each.SourceName, each.DestinationName), row: each => [h('span', { class: 'said' }, sentence(each))],
+      link: each => intentionLink(dc, each.SourceName, each.DestinationName), row: each => [badge(actionOf(each)), h('span', { class: 'said' }, sentence(each))],
     });
   }
 

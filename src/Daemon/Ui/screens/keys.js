@@ -92,7 +92,7 @@ export function show(host, { dc, signal }) {
   const places = [['', 'In this folder'], ['below', 'In subfolders'], ['values', 'In names and values']];
   const head = () => h('header', { class: 'head' },
     h('h1', { class: 'trail' }, h('a', { href: link(dc, 'kv') }, 'Keys'), folder.split('/').slice(0, -1).map((part, place, all) => [h('span', { class: 'slash' }, '/'), h('a', { href: keyLink(dc, [...all.slice(0, place + 1), ''].join('/')) }, part || '(empty)')])),
-    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Find', 'aria-label': 'Find keys', 'data-find': true, oninput: event => set('filter', event.target.value) }),
+    h('input', { class: 'search', type: 'search', value: text, placeholder: 'Search keys', 'aria-label': 'Search keys', 'data-find': true, oninput: event => set('filter', event.target.value) }),
     text && h('select', { class: 'scope', 'aria-label': 'Search scope', value: scope, onchange: event => set('in', event.target.value) }, places.map(([name, title]) => h('option', { value: name }, title))),
     list?.items && h('span', { class: 'soft' }, found ? `${count(found.keys.length)} found${found.done ? '' : ' so far'}` : `${count(list.items.length)}${list.whole ? '' : '+'} ${list.items.length === 1 ? 'entry' : 'entries'}`),
     h('div', { class: 'tools' }, marking ? [
@@ -145,7 +145,7 @@ export function show(host, { dc, signal }) {
 
   const row = item => [
     marking && h('span', { class: marked.has(item.key) ? 'box full' : 'box', 'aria-hidden': 'true' }),
-    h('svg', { class: 'kind', viewBox: '0 0 12 12', 'aria-hidden': 'true' }, item.folder ? h('path', { d: 'M1 3h3.5l1 1.25H11V10H1Z' }) : h('path', { d: 'M2.5 1.5h7v9h-7Z' })),
+    h('svg', { class: 'kind', viewBox: '0 0 12 12', 'aria-hidden': 'true' }, item.folder ? h('path', { d: 'M1 3h3.5l1 1.25H11V10H1Z' }) : h('path', { d: 'M2 1h5l3 3v7H2ZM7 1v3h3' })),
     h('span', { class: 'name' }, item.name || '(empty)'),
     draftOf(dc, item.key) && h('span', { class: 'side' }, 'unsaved'),
   ];

@@ -2,6 +2,8 @@
 import { h, render } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
+import { loadMembers, productOf } from '../core/cluster.js';
+import { outageTimes } from '../core/outages.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
 import { turns } from '../core/turns.js';
@@ -18,11 +20,11 @@ import '../parts/row-list.js';
 
 export function show(host, { dc, signal, names }) {
   const name = names[2], address = link(dc, 'nodes', name);
-  let node = null, sessions = null, coordinates = null, fault = null;
-  const turn = turns();
+  let node = null, sessions = null, coordinates = null, fault = null, member = null;
+  const turn = turns(), outages = outageTimes({ dc, signal, draw, query: { node: name } });
 
   const parts = {
-    'health-checks': () => node.Checks.length ? checkList(node.Checks) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.'),
+    'health-checks': () => node.Checks.length ? checkList(node.Checks, outages) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.'),
     'service-instances': instances,
     'round-trip-time': () => coordinates && distances(name, coordinates, other => link(dc, 'nodes', other)),
     'lock-sessions': locks,
@@ -33,7 +35,7 @@ export function show(host, { dc, signal, names }) {
     if (!node) return render(host, !fault ? notice('loading') : fault.kind === 'missing' ? notice('missing', name, { title: 'No such node', action: h('a', { href: link(dc, 'nodes') }, 'All nodes') }) : notice(fault.kind, fault.message, { needs: `node:read on "${name}"` }));
     const open = parts[here().names[3]] ? here().names[3] : 'health-checks';
     render(host,
-      h('header', { class: 'head thing' }, h('h1', {}, sign(stateOf(node.Checks)), name), h('p', { class: 'soft' }, node.Address)),
+      h('header', { class: 'head thing' }, h('h1', {}, sign(stateOf(node.Checks)), name), h('p', { class: 'soft' }, [node.Address, member && productOf(member)].filter(Boolean).join('  ·  '))),
       tabs('Node sections', address, [
         ['health-checks', 'Checks', count(node.Checks.length)], ['service-instances', 'Instances', count(node.Services.length)], ['round-trip-time', 'Round-trip time'],
         ['lock-sessions', 'Sessions', sessions && count(sessions.length)], ['metadata', 'Metadata']], open),
@@ -43,8 +45,8 @@ export function show(host, { dc, signal, names }) {
   function instances() {
     if (!node.Services.length) return empty('No instances on this node');
     const checks = Object.groupBy(node.Checks, check => check.ServiceID);
-    const items = node.Services.map(service => ({ ...service, Address: service.Address || node.Address, state: stateOf(checks[service.ID] ?? []) })).sort((a, b) => rank[a.state] - rank[b.state]);
-    return h('row-list', { class: 'instances', 'aria-label': 'Instances', items, keyOf: item => item.ID, link: item => link(dc, 'services', item.Service, 'instances', name, item.ID), row });
+    const items = node.Services.map(service => ({ ...service, Address: service.Address || node.Address, state: stateOf([...checks[''] ?? [], ...checks[service.ID] ?? []]) })).sort((a, b) => rank[a.state] - rank[b.state]);
+    return h('row-list', { class: 'linked', 'aria-label': 'Instances', items, keyOf: item => item.ID, link: item => link(dc, 'services', item.Service, 'instances', name, item.ID), row });
   }
 
   function locks() {
@@ -77,12 +79,14 @@ export function show(host, { dc, signal, names }) {
   }
 
   draw();
+  // The version is optional: external nodes have no agent.
+  loadMembers(dc, signal).then(members => { member = members.get(name); draw(); }, () => {});
   onMove(() => node && draw(), signal);
   onPulse(draw, signal);
   onRights(draw, signal);
   watch(`internal/ui/node/${path(name)}`, {
     query: { dc }, signal,
-    onData(data) { node = data; fault = null; draw(); more(); },
+    onData(data) { node = data; fault = null; draw(); more(); outages.refresh(node.Checks.some(check => check.Status !== 'passing')); },
     onFault(now) { if (now.kind === 'missing') node = null; if (!node) { fault = now; draw(); } },
   });
 }

@@ -1,114 +1,172 @@
-// The cluster overview: health, leader, replication lag and activity.
+// The overview: outages first, then the services, the servers and this agent's activity.
 import { h, render } from '../core/view.js';
 import { call, settings } from '../core/api.js';
-import { lookAt } from '../core/cluster.js';
+import { alive, hasFailed, loadCluster, productOf } from '../core/cluster.js';
+import { outageTimes } from '../core/outages.js';
 import { sleep, watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
+import { headlineOf, nodeProblems, serverProblems, serviceProblem } from '../core/problems.js';
 import { onPulse } from '../core/pulse.js';
-import { bytes, count, duration, list, many } from '../core/words.js';
-import { sign, worst } from '../parts/health.js';
+import { may, onRights } from '../core/rights.js';
+import { healthOf } from '../core/service-health.js';
+import { token } from '../core/session.js';
+import { bytes, count, duration, list, many, short, since } from '../core/words.js';
+import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
+import { signInForm } from '../parts/sign-in-form.js';
 import '../parts/line-plot.js';
 import '../parts/dot-field.js';
 
-const every = 10_000;
+const refreshInterval = 10_000;
 /** Charts are the main cost of an idle tab. A new sample matters less in a longer span, so they refresh every tenth of the span, up to this limit. */
-const longestPlotRest = 60_000;
-const states = ['critical', 'warning', 'passing'];
+const longestChartInterval = 60_000;
+const mostListed = { down: 10, degraded: 5, nodes: 3 };
+/** Fewer services than this are easier to read as counts than as dots. */
+const fewestDots = 30;
+const statuses = [['down', 'critical'], ['degraded', 'warning'], ['healthy', 'passing']];
 
 export function show(host, { dc, signal }) {
-  let all = null, tally = {}, trouble = null, cluster = null, history = [], plotted = null, plotsDue = 0, resting = new AbortController();
+  let services = null, servicesError = null, byStatus = {}, cluster = null, charts = null, chartsDue = 0, resting = new AbortController();
+  const outages = outageTimes({ dc, signal, draw }), signIn = signInForm({ draw });
 
   function draw() {
     if (!cluster) return render(host, notice('loading'));
-    const { servers, members, gone, self } = cluster, [title, help, bad] = sentence(cluster);
-    if (!servers.length && cluster.fault) return render(host, notice(cluster.fault.kind, cluster.fault.message, { needs: 'operator:read' }));
+    const { servers, error, localRaft } = cluster;
+    if (!servers.length && error && !services?.length) {
+      return render(host, error.kind === 'denied' && settings.acl && !token() ? signIn.view() : notice(error.kind, error.message, { needs: 'operator:read' }));
+    }
+    // Without a leader, the service list may take seconds to fail.
+    if (!services && !servicesError && !error) return render(host, notice('loading'));
+    const problems = findProblems(), headline = headlineOf(cluster, problems);
     render(host, h('div', { class: 'page' },
-      h('h1', { class: bad && 'trouble' }, title),
-      h('p', { class: 'soft lead' }, help),
-      h('section', {}, h('h2', {}, 'Services'), services()),
-      h('section', {}, h('h2', {}, 'Servers'), table(servers)),
-      self && h('section', {}, h('h2', {}, `Raft state on ${settings.node}`), h('p', { class: 'soft' }, `${self.state}, term ${self.term}, last entry ${self.last_log_index}, applied ${self.applied_index}, last contact with a leader ${self.last_contact === 'never' ? 'never' : `${duration(self.last_contact)} ago`}.`)),
-      plotted && h('section', { class: 'plots' }, plotted),
-      members && h('p', { class: 'soft' }, `${many(members.length, 'member')} in the gossip pool${gone.length ? `, ${count(gone.length)} of them failed: ${list(gone.map(member => member.Name))}` : ', all alive'}.`)));
+      h('header', {},
+        h('h1', { class: (problems.down.length > 0 || problems.ofServers[0]?.state === 'critical') && 'trouble' }, headline || calmHeadline()),
+        headline && problemList(problems)),
+      h('section', {}, h('h2', {}, 'Services'), serviceCounts()),
+      h('section', {}, h('h2', {}, 'Servers'), h('p', { class: 'soft summary' }, serverSummary(cluster)), servers.length > 0 && serverTable(servers), agentSummary(cluster)),
+      localRaft && h('section', {}, h('h2', {}, `Raft state on ${settings.node}`), h('p', { class: 'soft' }, `${localRaft.state}, term ${localRaft.term}, last entry ${localRaft.last_log_index}, applied ${localRaft.applied_index}.`)),
+      charts && h('section', {}, h('h2', {}, `Activity on ${settings.node}`), h('div', { class: 'plots' }, charts)),
+      !cluster.isLocal && h('p', { class: 'soft' }, `Activity charts and outage times for ${dc} are available in the web UI of its own servers.`)));
   }
 
-  function services() {
-    if (!all) return trouble && h('p', { class: 'soft' }, trouble.kind === 'denied' ? 'Your token cannot read services: it needs service:read and node:read.' : trouble.message);
-    if (!all.length) return h('p', { class: 'soft' }, 'None registered yet.');
-    const number = state => tally[state]?.length ?? 0;
+  function findProblems() {
+    const ofServers = serverProblems(dc, cluster, outages);
+    // The servers register the service "consul", whose failures `ofServers` already reports.
+    const [down, degraded] = ['down', 'degraded'].map(status => (byStatus[status] ?? []).filter(service => service.Name !== 'consul' || !ofServers.length));
+    return { ofServers, down, degraded, ofNodes: nodeProblems(dc, cluster, [...down, ...degraded], outages) };
+  }
+
+  /** Claims no more than the token can see. */
+  function calmHeadline() {
+    if (!services) return 'Service health is unknown';
+    return cluster.error || !may(dc, 'read', 'service') || !may(dc, 'read', 'node') ? 'No outages visible to this token' : 'No outages';
+  }
+
+  function problemList({ ofServers, down, degraded, ofNodes }) {
+    const limited = (all, most, toProblem, href, label) => [
+      all.slice(0, most).map(toProblem).map(problemRow), all.length > most && h('li', { class: 'more' }, h('a', { href }, `${count(all.length - most)} more ${label}`))];
+    const ofServices = (all, status) => limited(all, mostListed[status], service => serviceProblem(dc, service, outages), `${link(dc, 'services')}?status=${status}`, status);
+    return h('ul', { class: 'problems', 'aria-label': 'Problems' },
+      ofServers.map(problemRow), ofServices(down, 'down'), limited(ofNodes, mostListed.nodes, problem => problem, link(dc, 'nodes'), 'failing nodes'), ofServices(degraded, 'degraded'));
+  }
+
+  function serviceCounts() {
+    if (!services) return servicesError && h('p', { class: 'soft' }, servicesError.kind === 'denied' ? 'Your token cannot read services: it needs service:read and node:read.' : servicesError.message);
+    if (!services.length) return h('p', { class: 'soft' }, may(dc, 'read', 'service') ? 'None registered yet.' : 'Your token cannot read any service.');
+    const number = status => byStatus[status]?.length ?? 0;
     return [
-      h('p', { class: 'tally' }, states.map(state => h('a', { href: `${link(dc, 'services')}?status=${state}` }, sign(state, ''), h('b', {}, count(number(state))), ` ${state}`))),
-      h('dot-field', { role: 'img', 'aria-label': `${many(all.length, 'service')}: ${states.map(state => `${number(state)} ${state}`).join(', ')}`, items: all, open: item => go(link(dc, 'services', item.Name)) })];
+      h('p', { class: 'tally' },
+        statuses.map(([status, state]) => h('a', { href: `${link(dc, 'services')}?status=${status}` }, sign(number(status) ? state : 'unknown', ''), h('b', {}, count(number(status))), ` ${status}`)),
+        number('unchecked') > 0 && h('a', { href: `${link(dc, 'services')}?status=unchecked` }, sign('unknown', ''), h('b', {}, count(number('unchecked'))), ' without checks')),
+      services.length >= fewestDots && h('dot-field', {
+        role: 'img', 'aria-label': `${many(services.length, 'service')}: ${statuses.map(([status]) => `${number(status)} ${status}`).join(', ')}`,
+        items: services, describe: service => `${service.Name}, ${service.status}`, open: service => go(link(dc, 'services', service.Name)),
+      })];
   }
-
-  const plot = (label, points, write, names = []) => h('line-plot', { label, write, names, points });
-  const plots = () => [
-    plot(`Requests per second on ${settings.node}`, history.map(point => [point.Time, point.Requests]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
-    plot('Response time', history.map(point => [point.Time, point.P50 ?? null, point.P99 ?? null]), value => value < 0.1 ? '< 0.1\u2009ms' : `${value.toFixed(value < 10 ? 1 : 0)}\u2009ms`, ['p50 ', 'p99 ']),
-    history.at(-1).LogIndex > 0 && plot('Log entries per second', history.slice(1).map((point, place) => [point.Time, Math.max(0, point.LogIndex - history[place].LogIndex) / (point.Time - history[place].Time) * 1000]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
-    plot('Memory', history.map(point => [point.Time, point.Memory]), bytes),
-    plot('Failing checks', history.map(point => [point.Time, point.ChecksCritical + point.ChecksWarning]), count),
-  ];
 
   async function refresh() {
     while (!signal.aborted) {
       resting = new AbortController();
       if (!document.hidden) {
-        const [now, past] = await Promise.all([lookAt(dc, signal, cluster ?? {}), Date.now() >= plotsDue && call('internal/ui/history', { signal }).catch(() => null)]);
+        // The history describes the agent that serves the UI, so it says nothing about another datacenter.
+        const needsHistory = dc === settings.datacenter && Date.now() >= chartsDue;
+        const [current, history] = await Promise.all([loadCluster(dc, signal, cluster ?? {}), needsHistory && call('internal/ui/history', { signal }).catch(() => null)]);
         if (signal.aborted) return;
-        cluster = now;
-        if (past) {
-          history = past.data;
-          plotted = history.length > 1 && plots();
-          plotsDue = Date.now() + Math.min(longestPlotRest, history.length * every / 10);
+        cluster = current;
+        if (history) {
+          charts = history.data.length > 1 && chartsOf(history.data);
+          chartsDue = Date.now() + Math.min(longestChartInterval, history.data.length * refreshInterval / 10);
         }
         draw();
+        // The failure of a node without services does not change the service list.
+        if ([...cluster.members.values()].some(hasFailed)) outages.refresh(true);
       }
-      await sleep(every, resting.signal);
+      await sleep(refreshInterval, resting.signal);
     }
   }
 
-  const wake = () => resting.abort();
+  const wake = () => resting.abort(), serverService = () => JSON.stringify(services?.find(service => service.Name === 'consul'));
   signal.addEventListener('abort', wake);
   document.addEventListener('visibilitychange', wake, { signal });
-  onPulse(wake, signal);
+  onPulse(() => { wake(); draw(); }, signal);
+  onRights(draw, signal);
   draw();
-  refresh().catch(fault => { if (!signal.aborted) throw fault; });
+  refresh().catch(error => { if (!signal.aborted) throw error; });
   watch('internal/ui/services', {
     query: { dc, summary: '' }, signal,
     onData(data) {
-      all = data.filter(item => item.Kind !== 'connect-proxy').map(item => ({ Name: item.Name, state: worst(item) }));
-      tally = Object.groupBy(all, item => item.state);
+      const before = serverService();
+      services = data.filter(service => service.Kind !== 'connect-proxy').map(service => Object.assign(service, healthOf(service)));
+      byStatus = Object.groupBy(services, service => service.status);
+      byStatus.degraded?.sort((a, b) => a.healthyShare - b.healthyShare);
+      if (before && before !== serverService()) wake();
       draw();
+      outages.refresh(byStatus.down || byStatus.degraded);
     },
-    onFault(fault) { if (!all) { trouble = fault; draw(); } },
+    onFault(error) { if (!services) { servicesError = error; draw(); } },
   });
 }
 
-function table(servers) {
-  const behind = server => server.missing ? h('b', {}, 'not responding') : server.behind === null ? '–' : server.behind ? h('b', {}, many(server.behind, 'entry', 'entries')) : h('span', { class: 'soft' }, 'up to date');
-  return h('table', {},
-    h('thead', {}, h('tr', {}, ['Name', 'Role', 'Behind the leader', 'Last contact', 'Version'].map(title => h('th', { scope: 'col' }, title)))),
-    h('tbody', {}, servers.map(server => h('tr', { key: server.name },
-      h('th', { scope: 'row' }, sign(server.health, { passing: 'healthy', critical: 'unhealthy', unknown: 'unknown' }[server.health]), server.name),
-      h('td', {}, server.led ? 'last leader' : server.leads ? h('b', {}, 'leader') : server.role),
-      h('td', {}, behind(server)),
-      h('td', {}, server.contact === null ? '–' : duration(server.contact)),
-      h('td', {}, server.version)))));
+const problemRow = ({ state, title, detail, start, href }) => h('li', {},
+  sign(state), href ? h('a', { href }, title) : h('b', {}, title), h('span', { class: 'detail' }, detail), h('span', { class: 'since' }, since(start)));
+
+function chartsOf(history) {
+  const chart = (label, valuesOf, options) => h('line-plot', { label, write: value => short(value, ''), points: history.map((sample, at) => [sample.Time, ...valuesOf(sample, history[at - 1])]), ...options });
+  const isServer = history.at(-1).LogIndex > 0;
+  return [
+    chart('HTTP requests per second', sample => [sample.Requests]),
+    chart('Response time', sample => [sample.P50 ?? null, sample.P99 ?? null], { write: value => value < 1000 ? short(value, 'ms') : short(value / 1000, 's'), names: ['p50 ', 'p99 '] }),
+    isServer && chart('Raft log entries per second', (sample, previous) => [previous ? Math.max(0, sample.LogIndex - previous.LogIndex) / (sample.Time - previous.Time) * 1000 : null]),
+    chart('Memory', sample => [sample.Memory], { write: value => bytes(value).replace('.0', ''), unit: 1024 * 1024 }),
+    chart(isServer ? 'Failing checks in the datacenter' : 'Failing checks on this agent', sample => [sample.ChecksCritical + sample.ChecksWarning], { lowestTop: 2 }),
+  ];
 }
 
-/** Returns [headline, explanation, whether the cluster is unhealthy]. */
-function sentence({ fault, servers, state }) {
-  const leader = servers.find(server => server.leads), missing = servers.filter(server => server.missing).map(server => server.name);
-  const silent = missing.length && `${list(missing)} ${missing.length > 1 ? 'are' : 'is'} not responding.`;
-  if (fault?.kind === 'leaderless') return ['The cluster has no leader: writes are unavailable', silent ? `${silent} Bring back enough servers for a quorum.` : 'The servers are up but have not elected a leader yet.', true];
-  if (fault?.kind === 'denied') return [leader ? `${leader.name} is the leader` : 'The cluster', `${silent || ''} Server health requires operator:read.`, !!missing.length];
-  if (fault) return ['The agent is not responding', 'What you see may be out of date.', true];
-  if (!leader) return ['The cluster has no leader', silent || '', true];
-  const ill = servers.filter(server => server.health === 'critical').map(server => server.name);
-  const spare = state.FailureTolerance ? `The cluster can lose ${many(state.FailureTolerance, 'server')} and keep quorum.` : servers.length > 1 ? 'The cluster cannot lose a server without losing quorum.' : 'A single server has no failure tolerance.';
-  return ill.length
-    ? [`${list(ill)} ${ill.length > 1 ? 'are' : 'is'} unhealthy; ${leader.name} is the leader`, spare, true]
-    : [servers.length > 1 ? `${leader.name} is the leader, all ${servers.length} servers are healthy` : `${leader.name} is the leader and is healthy`, spare, false];
+function serverSummary({ error, servers, expected, size, tolerance }) {
+  const leader = servers.find(server => server.isLeader)?.name, healthy = servers.filter(server => server.health === 'passing').length, total = Math.max(size, expected);
+  const spare = tolerance ? ` The cluster can lose ${many(tolerance, 'server')} and keep quorum.` : '';
+  if (error?.kind === 'denied') return `${leader ? `${leader} is the leader. ` : ''}Server health requires operator:read.${spare}`;
+  if (error || !leader) return 'The health of the servers is unknown until a leader responds.';
+  if (total === 1) return `${leader} is the leader${healthy ? ' and is healthy' : ''}. A single server has no failure tolerance.`;
+  return `${leader} is the leader, and ${healthy} of ${total} servers are healthy.${spare}`;
+}
+
+function serverTable(servers) {
+  const replication = ({ isRemoved, isMissing, behind }) => isRemoved ? '–' : isMissing ? h('b', {}, 'not responding') : behind === null ? '–' : behind ? `${many(behind, 'entry', 'entries')} behind` : 'up to date';
+  return h('table', { class: 'servers' },
+    h('thead', {}, h('tr', {}, ['Name', 'Role', 'Replication', 'Last contact', 'Version'].map(title => h('th', { scope: 'col' }, title)))),
+    h('tbody', {}, servers.map(server => h('tr', { key: server.name },
+      h('th', { scope: 'row' }, sign(server.health, { passing: 'healthy', critical: 'unhealthy', unknown: 'unknown' }[server.health]), server.name),
+      h('td', {}, server.isLeader ? h('b', {}, 'leader') : server.role),
+      h('td', {}, replication(server)),
+      h('td', {}, server.contact === null ? '–' : duration(server.contact)),
+      h('td', {}, server.product ?? '–')))));
+}
+
+/** Another datacenter's gossip pool shows only its servers, so it has no summary. */
+function agentSummary({ members, isLocal }) {
+  if (!isLocal || !members.size) return null;
+  const all = [...members.values()], running = all.filter(member => member.Status === alive), failed = all.filter(hasFailed).map(member => member.Name);
+  const products = Object.entries(Object.groupBy(running, productOf)).map(([product, agents]) => agents.length === running.length ? product : `${count(agents.length)} on ${product}`);
+  return h('p', { class: 'soft agents' }, `${many(running.length, 'agent')} running: ${list(products)}.`, failed.length > 0 && ` Not responding: ${list(failed)}.`);
 }

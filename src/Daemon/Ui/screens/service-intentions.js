@@ -1,25 +1,38 @@
-// The intentions that apply to one service, in precedence order.
+// The intentions that apply to one service, grouped by their effect.
 import { h } from '../core/view.js';
+import { defaultPolicy } from '../core/api.js';
 import { intentionLink } from '../core/intentions.js';
 import { link } from '../core/place.js';
 import { watch } from '../core/watch.js';
 import { notice } from '../parts/notice.js';
-import { sentence } from '../parts/rule.js';
+import { actionOf, badge, sentence } from '../parts/rule.js';
+
+const groups = { allow: 'Allowed', 'app-aware': 'Decided per request', deny: 'Denied', overridden: 'No effect on this service, because another intention takes precedence' };
 
 export function intentions({ dc, name, signal, draw }) {
   let all = null, fault = null;
 
   function view() {
     if (!all) return fault ? notice(fault.kind, fault.message, { needs: 'intention:read' }) : notice('loading');
-    const is = (one, side) => one === name || one === '*' && side !== name;
     return h('section', { key: 'intentions', class: 'part rules-of' },
-      part('Inbound intentions', all.filter(one => is(one.DestinationName, one.SourceName)), 'No intentions apply.', 'destination'),
-      part('Outbound intentions', all.filter(one => is(one.SourceName, one.DestinationName)), 'No intentions apply.', 'source'));
+      direction('Inbound intentions', 'DestinationName', 'SourceName', 'destination'),
+      direction('Outbound intentions', 'SourceName', 'DestinationName', 'source'),
+      defaultPolicy() && h('p', { class: 'soft' }, `Connections that match no intention are ${defaultPolicy() === 'allow' ? 'allowed' : 'denied'} by the default ACL policy.`));
   }
 
-  const part = (title, rules, none, side) => h('section', {}, h('h2', {}, title),
-    rules.length ? h('ol', { class: 'ways' }, rules.map(one => h('li', { key: `${one.SourceName} ${one.DestinationName}` }, h('a', { href: intentionLink(dc, one.SourceName, one.DestinationName) }, sentence(one))))) : h('p', { class: 'soft' }, none),
-    h('a', { class: 'button', href: `${link(dc, 'intentions', 'create')}?${side}=${encodeURIComponent(name)}` }, 'New intention'));
+  /** @param own the field that names this service; `peer` names the other service */
+  function direction(title, own, peer, parameter) {
+    const rules = all.filter(one => one[own] === name || (one[own] === '*' && one[peer] !== name));
+    // Only a wildcard for this service can be overridden entirely.
+    const isOverridden = one => one[own] === '*' && rules.some(other => other.Precedence > one.Precedence && [one[peer], '*'].includes(other[peer]));
+    const byEffect = Object.groupBy(rules, one => isOverridden(one) ? 'overridden' : actionOf(one));
+    return h('section', {}, h('h2', {}, title),
+      rules.length ? Object.entries(groups).map(([effect, label]) => byEffect[effect] && h('div', { 'data-effect': effect }, h('h3', { class: 'soft' }, label), h('ul', {}, byEffect[effect].map(one => row(one, effect)))))
+        : h('p', { class: 'soft' }, 'No intentions apply.'),
+      h('a', { class: 'button', href: `${link(dc, 'intentions', 'create')}?${parameter}=${encodeURIComponent(name)}` }, 'New intention'));
+  }
+
+  const row = (one, effect) => h('li', { key: `${one.SourceName} ${one.DestinationName}` }, badge(effect), h('a', { href: intentionLink(dc, one.SourceName, one.DestinationName) }, sentence(one)));
 
   watch('connect/intentions', {
     query: { dc }, signal,

@@ -14,7 +14,8 @@ export function routing({ dc, name, signal, draw }) {
 
   function view() {
     if (!chain) return fault ? notice(fault.kind, fault.message, fault.kind === 'missing' ? { title: 'Routing is unavailable', help: 'This agent is too old to report the discovery chain.' } : { needs: `service:read on "${name}"` }) : notice('loading');
-    return h('section', { key: 'routing', class: 'part' }, h('p', { class: 'soft' }, `Service mesh protocol: ${chain.Protocol}`), way(chain.StartNode));
+    return h('section', { key: 'routing', class: 'part' }, h('p', { class: 'soft' }, `Service mesh protocol: ${chain.Protocol}`),
+      chain.Nodes[chain.StartNode]?.Type === 'resolver' && h('p', { class: 'target' }, 'No routes or splits are configured, so all traffic goes'), way(chain.StartNode));
   }
 
   function way(id) {

@@ -1,50 +1,73 @@
-// A service's downstreams and upstreams in the service mesh.
+// A service's downstreams and upstreams in the service mesh, connected by lines that show whether intentions allow the traffic.
 import { h } from '../core/view.js';
 import { path } from '../core/api.js';
 import { intentionLink } from '../core/intentions.js';
 import { link } from '../core/place.js';
+import { addInstanceCounts, healthOf, healthyCount, statusNames } from '../core/service-health.js';
+import { turns } from '../core/turns.js';
 import { watch } from '../core/watch.js';
-import { count, many } from '../core/words.js';
-import { sign, worst } from '../parts/health.js';
+import { count } from '../core/words.js';
+import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
+import { badge } from '../parts/rule.js';
 import { traffic } from './service-traffic.js';
 
 const most = 200;
-const reasons = {
-  'default-allow': 'allowed by default', 'wildcard-intention': 'via a wildcard intention', 'specific-intention': 'via an intention', 'routing-config': 'via routing configuration',
-};
+const reasons = { 'default-allow': 'by default', 'wildcard-intention': 'by a wildcard intention', 'specific-intention': 'by an intention', 'routing-config': 'via routing configuration' };
+const actionOf = ({ Intention: { Allowed, HasPermissions } }) => HasPermissions ? 'app-aware' : Allowed ? 'allow' : 'deny';
+
+/** Draws one curve from each card to the middle of the opposite edge. The cards have equal heights, so the curves need no measuring. */
+const lines = (peers, isUpstream) => h('svg', { class: 'lines', viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, peers.map((peer, at) => {
+  const y = (at + 0.5) / peers.length * 100, [from, to] = isUpstream ? [50, y] : [y, 50];
+  return h('path', { class: actionOf(peer), d: `M0 ${from}C50 ${from} 50 ${to} 100 ${to}` });
+}));
 
 export function topology({ dc, name, kind, signal, draw }) {
   let found = null, fault = null;
-  const flow = traffic({ dc, name, signal, draw });
+  const flow = traffic({ dc, name, signal, draw }), turn = turns();
 
   function view() {
     if (!found) return fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : notice('loading');
     return h('section', { key: 'topology', class: 'part topology' },
-      side('Called by', 'Downstreams', 'No known downstreams.', other => [other, name]),
-      h('div', { class: 'centre' }, h('b', {}, name), h('span', { class: 'soft' }, found.Protocol)),
-      side('Calls', 'Upstreams', 'No known upstreams.', other => [name, other]),
+      side('Downstreams', other => [other, name]),
+      h('div', { class: found.Downstreams.some(peer => actionOf(peer) !== 'deny') ? 'centre reached' : 'centre' }, h('b', {}, name), h('span', { class: 'soft' }, found.Protocol)),
+      side('Upstreams', other => [name, other]),
       found.FilteredByACLs && h('p', { class: 'soft' }, 'Some services are hidden by ACLs.'),
       flow.view());
   }
 
-  const side = (title, way, none, ends, all = found[way]) => h('section', {}, h('h2', {}, title), all.length
-    ? h('ul', {}, all.slice(0, most).map(each => h('li', { key: `${each.Datacenter} ${each.Name}` }, one(each, ends(each.Name)), flow.of(way, each))), all.length > most && h('li', { class: 'soft' }, `and ${count(all.length - most)} more`))
-    : h('p', { class: 'soft' }, none));
+  /** Denied connections come last. */
+  function side(title, endsOf) {
+    const all = found[title], peers = all.toSorted((a, b) => (actionOf(a) === 'deny') - (actionOf(b) === 'deny')).slice(0, most), kind = title.toLowerCase();
+    return [
+      h('h2', { class: kind }, title, all.length > most && h('span', { class: 'soft' }, ` (${most} of ${count(all.length)})`)),
+      h('div', { class: `peers ${kind}` }, peers.length
+        ? [h('ul', {}, peers.map(peer => h('li', { key: `${peer.Datacenter} ${peer.Name}`, class: actionOf(peer) }, card(peer, endsOf(peer.Name)), flow.of(title, peer)))), lines(peers, title === 'Upstreams')]
+        : h('p', { class: 'soft' }, `No known ${kind}.`))];
+  }
 
-  function one(each, [source, destination]) {
-    const { Allowed, HasPermissions, HasExact } = each.Intention, refused = !Allowed && !HasPermissions;
+  function card(peer, [source, destination]) {
+    const action = actionOf(peer), { HasExact } = peer.Intention;
     const rule = HasExact ? intentionLink(dc, source, destination) : `${link(dc, 'intentions', 'create')}?source=${encodeURIComponent(source)}&destination=${encodeURIComponent(destination)}`;
     return [
-      sign(worst(each)), h('a', { class: 'name', href: link(each.Datacenter || dc, 'services', each.Name) }, each.Name),
-      h('span', { class: 'said' }, HasPermissions ? 'some requests' : refused ? ['denied  ', h('a', { href: rule }, HasExact ? 'Change' : 'Allow')] : reasons[each.Source]),
-      h('span', { class: 'soft' }, [each.Datacenter && each.Datacenter !== dc && `in ${each.Datacenter}`, many(each.InstanceCount, 'instance')].filter(Boolean).join(', ')),
+      h('p', {}, sign(peer.state, statusNames[peer.status]), h('a', { class: 'name', href: link(peer.Datacenter || dc, 'services', peer.Name) }, peer.Name),
+        h('span', { class: 'soft' }, [peer.Datacenter && peer.Datacenter !== dc && `in ${peer.Datacenter}`, healthyCount(peer)].filter(Boolean).join(', '))),
+      h('p', {}, badge(action), h('span', { class: 'soft' }, action === 'deny' ? h('a', { href: rule }, HasExact ? 'Edit intention' : 'Add intention') : reasons[peer.Source])),
     ];
   }
 
   watch(`internal/ui/service-topology/${path(name)}`, {
     query: { dc, kind }, signal,
-    onData(data) { found = data; fault = null; flow.speaks(data.Protocol); draw(); },
+    async onData(data) {
+      const isLatest = turn(), peers = [...data.Downstreams, ...data.Upstreams];
+      await addInstanceCounts(dc, peers, signal);
+      if (signal.aborted || !isLatest()) return;
+      for (const peer of peers) Object.assign(peer, healthOf(peer));
+      found = data;
+      fault = null;
+      flow.speaks(data.Protocol);
+      draw();
+    },
     onFault(now) { if (!found) { fault = now; draw(); } },
   });
   return { view };

@@ -1,10 +1,13 @@
 // One service: its instances, their failing checks, and its service mesh tabs.
 import { h, render } from '../core/view.js';
 import { path, settings } from '../core/api.js';
+import { outageTimes } from '../core/outages.js';
+import { causeOf, healthyCount, statusNames, summarize } from '../core/service-health.js';
 import { watch } from '../core/watch.js';
 import { here, link, onMove } from '../core/place.js';
-import { count, many } from '../core/words.js';
+import { count, list, many, since } from '../core/words.js';
 import { addressOf, byTrouble, stateOf } from '../parts/checks.js';
+import { columns } from '../parts/columns.js';
 import { filtered } from '../parts/filter.js';
 import { sign } from '../parts/health.js';
 import { tabs } from '../parts/menu.js';
@@ -15,6 +18,7 @@ import { routing } from './service-routing.js';
 import { topology } from './service-topology.js';
 import '../parts/row-list.js';
 
+const mostOutputs = 20;
 const mesh = { topology: ['Topology', topology], intentions: ['Intentions', intentions], routing: ['Routing', routing] };
 /** The tabs other than Instances, by service kind. */
 const parts = {
@@ -25,8 +29,9 @@ const parts = {
 
 export function show(host, { dc, signal, names, before }) {
   const name = names[2];
-  let all = null, fault = null, open = null, part = null, leaving = new AbortController();
-  const filter = filtered({ title: name, one: 'instance', hint: 'Instance, node or tag', draw, signal });
+  let all = null, summary = null, fault = null, open = null, part = null, leaving = new AbortController();
+  const filter = filtered({ title: name, one: 'instance', hint: 'Search by ID, node or tag', draw, signal });
+  const outages = outageTimes({ dc, signal, draw, query: { service: name } });
 
   const kind = () => all[0]?.Service.Kind ?? '';
   const others = () => parts[kind()] ?? {};
@@ -38,6 +43,7 @@ export function show(host, { dc, signal, names, before }) {
     const tags = [...new Set(all.flatMap(item => item.Service.Tags ?? []))].sort(), more = Object.entries(others());
     render(host, part ? h('header', { key: 'head', class: 'head' }, h('h1', {}, name)) : filter.head(all),
       h('p', { class: 'below-head' },
+        !part && health(),
         kind() && h('span', { class: 'soft' }, kind()),
         tags.map(tag => h('span', { class: 'tag' }, tag)),
         settings.dashboards.service && h('a', { href: dashboard(settings.dashboards.service), target: '_blank', rel: 'noreferrer' }, 'Dashboard')),
@@ -45,10 +51,29 @@ export function show(host, { dc, signal, names, before }) {
       part ? part.view() : instances());
   }
 
+  /** Shown only with the instances, because the other tabs do not watch them. */
+  const health = () => h('span', { class: 'health' }, h('b', { class: `status ${summary.status}` }, statusNames[summary.status]), ' ',
+    [since(outages.ofService(name, summary.status)), healthyCount(summary), causeOf(summary)].filter(Boolean).join('; '));
+
+  function row(item) {
+    const failing = byTrouble(item.Checks).filter(check => check.Status !== 'passing');
+    return [
+      sign(item.state),
+      h('span', { class: 'name' }, item.Service.ID || item.Service.Service),
+      h('span', { class: 'cell' }, item.Node.Node),
+      h('span', { class: 'cell wide-only' }, addressOf(item)),
+      h('span', { class: failing.length ? 'cell failing' : 'cell' }, failing.length
+        ? `${failing[0].Name || failing[0].CheckID} ${failing[0].Status} ${since(outages.ofCheck(failing[0]))}${failing.length > 1 ? `, and ${failing.length - 1} more` : ''}`
+        : item.Checks.length ? `${many(item.Checks.length, 'check')} passing` : 'no checks'),
+    ];
+  }
+
   function instances() {
     const shown = filter.select(all);
     return shown.length
-      ? h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), row, chosen: before })
+      ? [columns('instances', '', 'Instance', 'Node', 'Address', 'Checks'),
+        h('row-list', { key: 'instances', class: 'instances', 'aria-label': 'Instances', items: shown, keyOf: item => item.key, link: item => link(dc, 'services', name, 'instances', item.Node.Node, item.Service.ID), row, chosen: before, stamp: outages.version }),
+        failingChecks(shown)]
       : empty('No instance matches');
   }
 
@@ -73,9 +98,11 @@ export function show(host, { dc, signal, names, before }) {
       query: { dc }, signal: mine,
       onData(data) {
         all = data.map(item => ({ ...item, key: `${item.Node.Node}/${item.Service.ID}`, state: stateOf(item.Checks), sought: [item.Service.ID, item.Node.Node, addressOf(item), ...(item.Service.Tags ?? [])].join(' ').toLowerCase() }));
+        summary = summarize(data);
         fault = null;
-        if (chosen()) follow();
-        else draw();
+        if (chosen()) return follow();
+        draw();
+        outages.refresh(summary.ChecksCritical || summary.ChecksWarning);
       },
       onFault(now) { if (!all) { fault = now; draw(); } },
     });
@@ -86,14 +113,14 @@ export function show(host, { dc, signal, names, before }) {
   follow();
 }
 
-function row(item) {
-  const failing = byTrouble(item.Checks).filter(check => check.Status !== 'passing');
-  return [
-    sign(item.state),
-    h('span', { class: 'name' }, item.Service.ID || item.Service.Service),
-    h('span', { class: 'said' }, failing.length > 0 && (failing[0].Output.trim().split('\n')[0] || failing[0].Name)),
-    h('span', { class: 'side node' }, item.Node.Node),
-    h('span', { class: 'side address' }, addressOf(item)),
-    h('span', { class: failing.length ? 'side checks failing' : 'side checks' }, failing.length ? `${failing.length} of ${many(item.Checks.length, 'check')} failing` : many(item.Checks.length, 'check')),
-  ];
+/** The full output of the failing checks. Instances that fail in the same way share an entry. */
+function failingChecks(instances) {
+  const failing = byTrouble(instances.flatMap(item => item.Checks.filter(check => check.Status !== 'passing').map(check => ({ ...check, instance: `${item.Service.ID} on ${item.Node.Node}` }))));
+  const groups = [...Map.groupBy(failing, check => JSON.stringify([check.Status, check.Name, check.Output])).values()];
+  return groups.length > 0 && h('section', { key: 'failing', class: 'part failing-checks', tabindex: 0, 'aria-label': 'Failing checks' }, h('h2', {}, 'Failing checks'),
+    h('ul', { class: 'checks-list' }, groups.slice(0, mostOutputs).map(checks => h('li', {},
+      h('h3', {}, sign(checks[0].Status), checks[0].Name || checks[0].CheckID),
+      h('p', { class: 'soft' }, list(checks.map(check => check.instance))),
+      checks[0].Output && h('pre', { class: 'output' }, checks[0].Output)))),
+    groups.length > mostOutputs && h('p', { class: 'soft' }, `${count(groups.length - mostOutputs)} more are not shown. Open an instance to see its checks.`));
 }

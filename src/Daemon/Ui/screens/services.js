@@ -1,9 +1,13 @@
-// All services of a datacenter, with failing services easy to find.
+// All services of a datacenter: first those that are down, then those that are degraded.
 import { h, render } from '../core/view.js';
+import { outageTimes } from '../core/outages.js';
 import { watch } from '../core/watch.js';
 import { here, link, onMove } from '../core/place.js';
 import { onRights } from '../core/rights.js';
-import { many } from '../core/words.js';
+import { addInstanceCounts, causeOf, healthOf, healthyCount, statusNames } from '../core/service-health.js';
+import { turns } from '../core/turns.js';
+import { since } from '../core/words.js';
+import { columns } from '../parts/columns.js';
 import { sign, worst } from '../parts/health.js';
 import { filtered } from '../parts/filter.js';
 import { empty, none, notice } from '../parts/notice.js';
@@ -14,18 +18,29 @@ const narrowings = {
   kind: item => [item.Kind || 'service', item.ConnectedWithProxy || item.ConnectedWithGateway ? 'in-mesh' : 'not-in-mesh'],
   source: item => item.ExternalSources ?? [],
 };
+const choices = [['down', 'critical'], ['degraded', 'warning'], ['healthy', 'passing'], ['unchecked', 'unknown', 'without checks']];
 
 export function show(host, { dc, signal, before }) {
   let all = null, fault = null, only = null, watching = new AbortController();
-  const filter = filtered({ title: 'Services', one: 'service', hint: 'Name or tag', draw, signal });
+  const filter = filtered({ title: 'Services', one: 'service', hint: 'Search by name or tag', choices, draw, signal });
+  const outages = outageTimes({ dc, signal, draw }), turn = turns();
 
   function draw() {
     if (!all) return render(host, fault ? notice(fault.kind, fault.message, { needs: 'service:read and node:read' }) : notice('loading'));
     const shown = filter.select(all);
     render(host, filter.head(all), only.length > 0 && h('p', { class: 'below-head' }, `Only ${only.map(([name, values]) => `${name} ${values.join(' or ')}`).join(', ')}.`, h('a', { href: link(dc, 'services') }, 'All services')), shown.length
-      ? h('row-list', { class: 'services', 'aria-label': 'Services', items: shown, keyOf: item => item.Name, link: item => link(dc, 'services', item.Name), row, mark: filter.byName ? item => item.state : null, chosen: before })
+      ? [columns('services', '', 'Service', 'Status', 'Instances', 'Details'),
+        h('row-list', { class: 'services', 'aria-label': 'Services', items: shown, keyOf: item => item.Name, link: item => link(dc, 'services', item.Name), row, mark: filter.byName ? item => item.state : null, chosen: before, stamp: outages.version })]
       : all.length || only.length ? empty('No service matches') : none(dc, 'service', 'No services yet', 'consul-fast services register -name=web -port=80'));
   }
+
+  const row = item => [
+    sign(item.state, ''),
+    h('span', { class: 'titled' }, h('span', { class: 'name' }, item.Name), h('span', { class: 'tags' }, (item.Tags ?? []).map(tag => h('span', { class: 'tag' }, tag)))),
+    h('span', { class: `status ${item.status}` }, statusNames[item.status]),
+    h('span', { class: 'cell' }, healthyCount(item)),
+    h('span', { class: 'cell details' }, [since(outages.ofService(item.Name, item.status)), causeOf(item)].filter(Boolean).join('; ')),
+  ];
 
   function follow() {
     const asked = Object.keys(narrowings).map(name => [name, here().query.get(name)?.split(',')]).filter(([, values]) => values?.[0]);
@@ -35,17 +50,19 @@ export function show(host, { dc, signal, before }) {
     watching.abort();
     watching = new AbortController();
     draw();
+    const current = AbortSignal.any([signal, watching.signal]);
     watch('internal/ui/services', {
-      query: { dc, summary: only.length ? undefined : '' }, signal: AbortSignal.any([signal, watching.signal]),
-      onData(data) {
+      query: { dc, summary: only.length ? undefined : '' }, signal: current,
+      async onData(data) {
         // The agent sorts by name. Sidecar proxies are shown with their service, not as separate rows.
-        all = data.filter(item => item.Kind !== 'connect-proxy' && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
-        for (const item of all) {
-          item.state = worst(item);
-          item.sought = `${item.Name} ${(item.Tags ?? []).join(' ')}`.toLowerCase();
-        }
+        const isLatest = turn(), found = data.filter(item => item.Kind !== 'connect-proxy' && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
+        if (only.length) await addInstanceCounts(dc, found, current);
+        if (current.aborted || !isLatest()) return;
+        all = found;
+        for (const item of all) Object.assign(item, healthOf(item), { worstCheck: worst(item), sought: `${item.Name} ${(item.Tags ?? []).join(' ')}`.toLowerCase() });
         fault = null;
         draw();
+        outages.refresh(all.some(item => item.Failing));
       },
       onFault(now) { if (!all) { fault = now; draw(); } },
     });
@@ -54,15 +71,4 @@ export function show(host, { dc, signal, before }) {
   onRights(draw, signal);
   onMove(follow, signal);
   follow();
-}
-
-function row(item) {
-  const failing = (item.ChecksCritical ?? 0) + (item.ChecksWarning ?? 0), checks = failing + item.ChecksPassing;
-  return [
-    sign(item.state),
-    h('span', { class: 'name' }, item.Name),
-    h('span', { class: 'tags' }, (item.Tags ?? []).map(tag => h('span', { class: 'tag' }, tag))),
-    h('span', { class: 'side' }, many(item.InstanceCount, 'instance')),
-    h('span', { class: failing ? 'side checks failing' : 'side checks' }, failing ? `${failing} of ${many(checks, 'check')} failing` : many(checks, 'check')),
-  ];
 }

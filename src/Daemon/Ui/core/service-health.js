@@ -1,0 +1,73 @@
+// A service is down if all its instances are critical, and degraded if any other check fails. An instance with a warning counts as
+// healthy, because DNS still returns it.
+import { call } from './api.js';
+import { count, list, many } from './words.js';
+
+const mostNamed = 3;
+const icons = { down: 'critical', degraded: 'warning', healthy: 'passing', unchecked: 'unknown' };
+export const statusNames = { down: 'Down', degraded: 'Degraded', healthy: 'Healthy', unchecked: 'No checks' };
+
+/**
+ * Evaluates a service summary. `healthy` is null if a check is critical but the servers are too old to count the affected instances.
+ * `state` selects the icon.
+ */
+export function healthOf({ InstanceCount: total, ChecksPassing, ChecksWarning, ChecksCritical, Failing: failing }) {
+  const healthy = failing ? total - failing.Critical : ChecksCritical ? null : total;
+  const status = total > 0 && healthy === 0 ? 'down' : ChecksCritical || ChecksWarning ? 'degraded' : ChecksPassing ? 'healthy' : 'unchecked';
+  return { status, state: icons[status], healthy, healthyShare: total && healthy !== null ? healthy / total : 1 };
+}
+
+/** Builds a service summary from the instances that `health/service` returns. */
+export function summarize(instances) {
+  const checks = instances.flatMap(instance => instance.Checks), has = status => instance => instance.Checks.some(check => check.Status === status);
+  const number = status => checks.filter(check => check.Status === status).length, nodesOf = some => [...new Set(some.map(instance => instance.Node.Node))];
+  const critical = instances.filter(has('critical'));
+  const summary = {
+    InstanceCount: instances.length, ChecksPassing: number('passing'), ChecksWarning: number('warning'), ChecksCritical: number('critical'),
+    Failing: {
+      Critical: critical.length, Warning: instances.filter(instance => has('warning')(instance) && !has('critical')(instance)).length, Nodes: nodesOf(critical),
+      FailedNodes: nodesOf(critical.filter(instance => instance.Checks.some(check => !check.ServiceID && check.Status === 'critical'))),
+    },
+  };
+  return { ...summary, ...healthOf(summary) };
+}
+
+/** Adds the instance counts to summaries in Consul's format, which counts only checks. */
+export async function addInstanceCounts(dc, services, signal) {
+  const failing = services.filter(service => (service.ChecksCritical || service.ChecksWarning) && (service.Datacenter || dc) === dc);
+  if (!failing.length) return;
+  // After an error, the screens show check counts instead.
+  const briefs = (await call('internal/ui/services', { query: { dc, summary: '', stale: '' }, signal }).catch(() => null))?.data ?? [];
+  const byName = new Map(briefs.map(brief => [brief.Name, brief]));
+  for (const service of failing) service.Failing = byName.get(service.Name)?.Failing;
+}
+
+/** "0 of 3 healthy" */
+export const healthyCount = service => !service.InstanceCount ? 'no instances'
+  : service.status === 'unchecked' ? many(service.InstanceCount, 'instance')
+    : service.healthy === null ? `${many(service.ChecksCritical, 'check')} critical` : `${count(service.healthy)} of ${count(service.InstanceCount)} healthy`;
+
+/** Says where a service fails: "node node-2 is failing". Empty if the service is healthy. */
+export function causeOf({ status, Failing: failing }) {
+  if (!failing || (status !== 'down' && status !== 'degraded')) return '';
+  const { Critical: critical, Warning: warning, Nodes: nodes = [], FailedNodes: failed = [] } = failing;
+  if (!critical) return warning ? `${many(warning, 'instance')} with a warning` : 'a sidecar proxy is failing';
+  const others = nodes.filter(node => !failed.includes(node));
+  return [
+    failed.length > 0 && (failed.length > 1 ? `${failed.length > mostNamed ? `${count(failed.length)} nodes` : `nodes ${list(failed)}`} are failing` : `node ${failed[0]} is failing`),
+    others.length > 0 && `${critical > 1 && nodes.length === 1 ? `${count(critical)} instances ` : ''}critical on ${others.length > mostNamed ? `${count(others.length)} nodes` : list(others)}`,
+  ].filter(Boolean).join('; ');
+}
+
+/** Returns the nodes that have failed, or that host critical instances of several services: [{name, hasFailed, services}], worst first. */
+export function sharedNodes(services) {
+  const nodes = new Map();
+  for (const { Name, Failing: failing } of services) {
+    for (const name of failing?.Nodes ?? []) {
+      if (!nodes.has(name)) nodes.set(name, { name, hasFailed: false, services: [] });
+      nodes.get(name).services.push(Name);
+    }
+    for (const name of failing?.FailedNodes ?? []) nodes.get(name).hasFailed = true;
+  }
+  return [...nodes.values()].filter(node => node.hasFailed || node.services.length > 1).sort((a, b) => b.hasFailed - a.hasFailed || b.services.length - a.services.length);
+}
