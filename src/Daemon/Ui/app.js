@@ -24,7 +24,7 @@ const screens = {
 /** [the wording without a known start, the wording before "since"] */
 const outages = { offline: ['The agent is not responding', 'The agent has not responded'], leaderless: ['The cluster has no leader', 'The cluster has had no leader'] };
 
-let leaving = new AbortController(), open = '', last = [], datacenters = [], returnTo = './';
+let leaving = new AbortController(), open = '', last = [], datacenters = [], returnTo = screenOf(here().names) === 'sign-in' ? './' : location.href;
 
 wear(recall('theme'));
 render(document.body,
