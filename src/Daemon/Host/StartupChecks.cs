@@ -24,7 +24,7 @@ internal static class StartupChecks
     /// <exception cref="ConfigException">The agent cannot run with this configuration.</exception>
     public static void Check(AgentConfig config)
     {
-        CheckAclPolicies(config.Acl);
+        CheckDefaultPolicy(config.Acl);
         CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
@@ -35,13 +35,13 @@ internal static class StartupChecks
     }
 
     /// <summary>Runs the checks of startup and of the agent's components, without creating files or opening sockets.</summary>
-    /// <returns>Errors in the settings, and warnings about TLS files, which may be provisioned after the configuration.</returns>
-    public static ConfigPreflight Rehearse(AgentConfig config)
+    /// <returns>The errors. TLS files may be provisioned later, so <see cref="ConfigPreflight"/> only warns about them.</returns>
+    public static string[] Rehearse(AgentConfig config)
     {
         Action[] checks =
         [
             () => AgentLogging.Parse(config.Logging),
-            () => CheckAclPolicies(config.Acl),
+            () => CheckDefaultPolicy(config.Acl),
             () => CheckProtocol(config.Node.Protocol),
             () => NodeIdFile.CheckConfigured(config.Node),
             () => MetricSinks.CheckAddresses(config.Telemetry),
@@ -52,9 +52,8 @@ internal static class StartupChecks
             () => CheckTlsVersion(config.Tls.ForHttps()),
         ];
         string[] errors = [.. checks.Select(FindError).OfType<string>().Distinct()];
-        if (errors.Length > 0 || FindError(() => AgentTls.Load(config, NullLogger.Instance)) is not { } tls) return new(errors, []);
-        return NamesFiles(config.Tls) || NamesFiles(config.Tls.ForHttps())
-            ? new([], [$"the agent cannot start with the current TLS files: {tls}"]) : new([tls], []);
+        if (errors.Length > 0 || NamesFiles(config.Tls) || NamesFiles(config.Tls.ForHttps())) return errors;
+        return FindError(() => AgentTls.Load(config, NullLogger.Instance)) is { } tls ? [tls] : [];
     }
 
     private static string? FindError(Action check)
@@ -76,12 +75,10 @@ internal static class StartupChecks
         _ = TlsContext.TryLoad(new TlsSettings { MinVersion = tls.MinVersion }, NullLogger.Instance, out string? error)
             ?? throw new ConfigException(error!);
 
-    private static void CheckAclPolicies(AclConfig acl)
+    private static void CheckDefaultPolicy(AclConfig acl)
     {
         if (acl.DefaultPolicy is not ("allow" or "deny"))
             throw new ConfigException($"unexpected ACL default policy value of \"{acl.DefaultPolicy}\"");
-        if (acl.DownPolicy is not ("allow" or "deny" or "extend-cache" or "async-cache"))
-            throw new ConfigException($"invalid ACL down policy \"{acl.DownPolicy}\": use allow, deny, extend-cache or async-cache");
     }
 
     /// <summary>The runtime loads OpenSSL for the first hash or certificate, and aborts the process if it is missing.</summary>

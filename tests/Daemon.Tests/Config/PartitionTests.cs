@@ -9,8 +9,11 @@ public sealed class PartitionTests
 {
     private const string Rejection = "Partitions are a Consul Enterprise feature: partition \"blue\" does not exist, use \"default\"";
 
+    [Fact]
+    public void Agent_in_the_default_partition_starts_without_a_warning() =>
+        Assert.Equal(ConfigSetup.Server().Warnings, ConfigSetup.Server("partition = \"default\"").Warnings);
+
     [Theory]
-    [InlineData("partition = \"NAME\"")]
     [InlineData("service { name = \"a\" partition = \"NAME\" }")]
     [InlineData("services = [{ name = \"a\" checks = [{ ttl = \"5s\" partition = \"NAME\" }] }]")]
     [InlineData("check { name = \"a\" ttl = \"5s\" partition = \"NAME\" }")]

@@ -27,7 +27,6 @@ public sealed class AgentCommandTests
     [InlineData(new[] { "-dev", "-hcl=acl { default_policy = \"zz\" }" }, "==> unexpected ACL default policy value of \"zz\"\n")]
     [InlineData(new[] { "-dev", "-hcl=verify_outgoing = true" }, "==> VerifyOutgoing set, and no CA certificate provided! (set ca_file or ca_path)\n")]
     [InlineData(new[] { "-dev", "-hcl=ca_file = \"/none/ca.pem\"" }, "==> Error loading from /none/ca.pem: open /none/ca.pem: no such file or directory (correct ca_file)\n")]
-    [InlineData(new[] { "-dev", "-hcl=acl { down_policy = \"zz\" }" }, "==> invalid ACL down policy \"zz\": use allow, deny, extend-cache or async-cache\n")]
     [InlineData(new[] { "-dev", "-protocol=4" }, "==> Protocol version '4' too high. Must be in range: [2, 3]\n")]
     [InlineData(new[] { "-dev", "-node-id=zz" }, "==> failed to setup node ID: specified NodeID is invalid: zz\n")]
     public async Task Invalid_configuration_exits_with_its_error(string[] flags, string expected)
@@ -84,9 +83,10 @@ public sealed class AgentCommandTests
     [InlineData("log_level = \"zz\"", 1, "Invalid log level: zz")]
     [InlineData("enable_syslog = true syslog_facility = \"zz\"", 1, "invalid syslog facility: zz")]
     [InlineData("acl { default_policy = \"zz\" }", 1, "unexpected ACL default policy")]
-    [InlineData("acl { down_policy = \"zz\" }", 1, "invalid ACL down policy \"zz\"")]
-    [InlineData("recursors = [\"192.0.2.1:99999\"]", 1, "Invalid recursor address: \"192.0.2.1:99999\"")]
-    [InlineData("recursors = [\"udp://192.0.2.1\"]", 1, "Invalid recursor address: \"udp://192.0.2.1\"")]
+    [InlineData("acl { down_policy = \"zz\" }", 0, "invalid ACL down policy \"zz\"")]
+    [InlineData("recursors = [\"192.0.2.1:99999\"]", 0, "Invalid recursor address: \"192.0.2.1:99999\"")]
+    [InlineData("recursors = [\"udp://192.0.2.1\"]", 0, "Invalid recursor address: \"udp://192.0.2.1\"")]
+    [InlineData("partition = \"blue\"", 0, "'partition' is ignored: Partitions are a Consul Enterprise feature")]
     [InlineData("protocol = 4", 1, "Protocol version '4' too high")]
     [InlineData("node_id = \"zz\"", 1, "specified NodeID is invalid")]
     [InlineData("telemetry { statsd_address = \"zz\" }", 1, "missing port in address")]
@@ -95,7 +95,7 @@ public sealed class AgentCommandTests
     [InlineData("watches = [{ type = \"zz\" args = [\"true\"] }]", 1, "Unsupported watch type: zz")]
     [InlineData("tls_min_version = \"zz\" ca_file = \"/none/ca.pem\"", 1, "value zz not supported")]
     [InlineData("verify_outgoing = true", 1, "no CA certificate provided")]
-    [InlineData("ca_file = \"/none/ca.pem\"", 0, "the agent cannot start with the current TLS files: Error loading from /none/ca.pem")]
+    [InlineData("ca_file = \"/none/ca.pem\"", 0, "the agent cannot start on this host with these TLS settings: Error loading from /none/ca.pem")]
     [InlineData("autopilot { last_contact_threshold = \"-1s\" }", 0, "autopilot.last_contact_threshold is negative")]
     public async Task Validate_reports_what_startup_rejects(string setting, int expectedExitCode, string message)
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.GoCompat;
@@ -107,21 +106,12 @@ internal static class ConfigValidator
         if (File.Exists(node.DataDir)) throw new ConfigException($"data_dir \"{node.DataDir}\" is not a directory");
     }
 
-    private static bool IsHostAndPort(string address) => IPEndPoint.TryParse(address, out _)
-        || (address.Split(':') is [var host, var port] && !host.AsSpan().ContainsAny("/[]@,")
-            && ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out _));
-
     private static void CheckDns(AgentConfig config)
     {
         if (config.Dns.Recursors.Any(static address => IPEndPoint.TryParse(address, out IPEndPoint? parsed)
             && (parsed.Address.Equals(IPAddress.Any) || parsed.Address.Equals(IPAddress.IPv6Any))))
         {
             throw new ConfigException("DNS recursor address cannot be 0.0.0.0, :: or [::]");
-        }
-
-        if (config.Dns.Recursors.FirstOrDefault(static address => !IsHostAndPort(address)) is { } recursor)
-        {
-            throw new ConfigException($"Invalid recursor address: {GoText.Quote(recursor)} is not a host with an optional port number");
         }
 
         string first = config.Dns.AltDomain.Split('.')[0];

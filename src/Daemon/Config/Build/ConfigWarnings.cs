@@ -1,5 +1,9 @@
+using System.Globalization;
+using System.Net;
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -14,6 +18,7 @@ internal static class ConfigWarnings
     {
         List<string> warnings = reader.Warnings;
         AddDeprecated(reader);
+        AddTolerated(config, reader);
         AddBootstrap(config, warnings);
         AddNodeName(config.Node.Name, warnings);
         foreach (string key in (ReadOnlySpan<string>)["encrypt_verify_incoming", "encrypt_verify_outgoing"])
@@ -59,6 +64,25 @@ internal static class ConfigWarnings
             warnings.Add("use_streaming_backend = true requires rpc.enable_streaming on servers to work properly");
         }
     }
+
+    /// <summary>Consul rejects these values. They are warnings here, because released versions start with them.</summary>
+    private static void AddTolerated(AgentConfig config, ConfigReader reader)
+    {
+        List<string> warnings = reader.Warnings;
+        if (config.Acl.DownPolicy is not ("allow" or "deny" or "extend-cache" or "async-cache"))
+        {
+            warnings.Add($"invalid ACL down policy {GoText.Quote(config.Acl.DownPolicy)}, so the default policy applies during an outage: "
+                + "use allow, deny, extend-cache or async-cache");
+        }
+
+        foreach (string recursor in config.Dns.Recursors.Where(static address => !IsHostAndPort(address)))
+            warnings.Add($"Invalid recursor address: {GoText.Quote(recursor)} is not a host with an optional port number");
+        if (Unsupported.CheckPartition(reader.Text("partition")) is { } error) warnings.Add($"'partition' is ignored: {error}");
+    }
+
+    private static bool IsHostAndPort(string address) => IPEndPoint.TryParse(address, out _)
+        || (address.Split(':') is [var host, var port] && !host.AsSpan().ContainsAny("/[]@,")
+            && ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out _));
 
     private static void AddDeprecated(ConfigReader reader)
     {

@@ -26,7 +26,7 @@ internal static partial class KeyTable
         new("locality", KeyType.Block, KeyEffect.NotYet),
         new("locality.region", KeyType.String, KeyEffect.NotYet),
         new("locality.zone", KeyType.String, KeyEffect.NotYet),
-        new("partition", KeyType.String, KeyEffect.Ignored, Description: "Must be `default`."),
+        new("partition", KeyType.String, KeyEffect.Ignored, Description: "A value other than `default` causes a warning."),
         new("peering", KeyType.Block, KeyEffect.NotYet),
         new("peering.enabled", KeyType.Bool, KeyEffect.NotYet),
         new("performance.enable_xds_load_balancing", KeyType.Bool, KeyEffect.NotYet),

@@ -64,7 +64,8 @@ internal sealed class SourceDecoder
 
     private object? DecodeValue(object value, SchemaNode node, string path) => node.Key.Type switch
     {
-        KeyType.String when node.Name is "partition" or "destination_partition" => Partition(value, path),
+        // The agent's own partition only causes a warning.
+        KeyType.String when node.Name is "partition" or "destination_partition" && path != "partition" => Partition(value, path),
         KeyType.String or KeyType.Duration => Text(value, path),
         KeyType.Bool => Bool(value, path),
         KeyType.Int => Integer(value, path, "int"),
