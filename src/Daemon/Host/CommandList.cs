@@ -51,12 +51,7 @@ internal static class CommandList
         new JoinCommand(),
         new KeygenCommand(),
         new KeyringCommand(),
-        Group("kv", "Interact with the key-value store", "This command has subcommands for interacting with the key-value store."),
-        new KvDeleteCommand(),
-        new KvExportCommand(),
-        new KvGetCommand(),
-        new KvImportCommand(),
-        new KvPutCommand(),
+        .. Keys(),
         new LeaveCommand(),
         new LockCommand(),
         new LoginCommand(),
@@ -163,6 +158,16 @@ internal static class CommandList
         new TokenReadCommand(),
         new TokenUpdateCommand(),
         new AclTranslateRulesCommand(),
+    ];
+
+    private static ICommand[] Keys() =>
+    [
+        Group("kv", "Interact with the key-value store", "This command has subcommands for interacting with the key-value store."),
+        new KvDeleteCommand(),
+        new KvExportCommand(),
+        new KvGetCommand(),
+        new KvImportCommand(),
+        new KvPutCommand(),
     ];
 
     private static CommandGroup Group(string name, string synopsis, string description) => new(name, synopsis, "  " + description, All);
