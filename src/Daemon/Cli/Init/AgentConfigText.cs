@@ -121,7 +121,7 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
 
         return InitialServers == 0 ? text : text + $$"""
 
-            # These settings apply only when the cluster is first formed. Autopilot removes no dead server below min_quorum.
+            # These settings apply when a new cluster is formed. Autopilot removes no dead server below min_quorum.
             bootstrap_expect = {{InitialServers}}
             autopilot {
               min_quorum = {{InitialServers}}

@@ -59,6 +59,8 @@ internal sealed class InitAddCommand : HostFilesCommand
         context.Out.WriteLine($"Created the files and ACL tokens for datacenter {datacenter}:");
         PrintHosts(directory, hosts, context.Out);
         PrintMinQuorumHint(servers, hosts, context.Out);
+        if (urls.Length == 1 && hosts[0].IsServer)
+            context.Out.WriteLine("On the first server, replace bootstrap_expect = 1 with a retry_join list of the other servers.");
         if (authority.NotAfter < DateTime.UtcNow.AddDays(Days))
             context.Error.WriteLine($"Warning: the CA expires before the new certificates, at {authority.NotAfter:u}.");
     }

@@ -19,6 +19,9 @@ internal sealed class HostInspection
     private const string Note = "note";
     private const string Problem = "problem";
 
+    private const string StrayBootstrap = "bootstrap or bootstrap_expect = 1 makes a server without Raft data start a new cluster; "
+        + "remove that setting, or remove the join addresses if this is the only server";
+
     private readonly List<string[]> _rows = [];
 
     /// <summary>One row per result: its level, its topic and its text.</summary>
@@ -66,7 +69,7 @@ internal sealed class HostInspection
             Add(Note, "checks", "after the restart, a check without an initial status is critical until it has run or been updated");
         HasRaftData = ForeignData.Find(Path.Combine(data.Root, "raft")) is not null;
         if (!HasRaftData) return;
-        Add(Note, "Raft data", "is not carried over: the server needs a new data directory, and gets the state from the other servers");
+        Add(Note, "Raft data", "is not carried over: the server needs a new data directory, which other servers or a snapshot fill");
         if (data.IsMember) Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move");
     }
 
@@ -83,7 +86,7 @@ internal sealed class HostInspection
 
         if (!config.Server.Enabled) return;
         if (config.Server.Bootstrap && addresses.Length > 0)
-            Add(Problem, Topic, "bootstrap or bootstrap_expect = 1 makes a server without Raft data start a new cluster; remove it");
+            Add(Problem, Topic, StrayBootstrap);
         else if (config.Server.Bootstrap)
             Add(Note, Topic, "this server bootstraps alone: move its state with \"consul snapshot save\" and \"snapshot restore\"");
         else if (addresses.Length == 0)
