@@ -39,6 +39,8 @@ internal sealed class AgentCache(
 
     public DeliveryAuthorizer Authorizer => authorizer;
 
+    public Wakeups Wakeups { get; } = new();
+
     internal CacheCore Core { get; } = new(limits);
 
     /// <summary>Guards <see cref="Core"/> and all entries.</summary>
@@ -65,8 +67,14 @@ internal sealed class AgentCache(
         where TRequest : QueryRequest
     {
         if (!TryGet(type, request, out CacheResult<TReply> cached)) cached = await WaitAsync(type, request);
-        if (cached.Feed is not { } feed) return cached;
-        LeaderContact contact = await contacts.GetAsync(feed.Server, request);
+        if (cached.Entry is not { } entry) return cached;
+        if (type.Rules.IsDiscovery && request is { MinQueryIndex: 0, IsUrgent: false } && entry.ConfirmedWakeups != Wakeups.Count
+            && await FindNewerAsync(type, request, entry, cached.Result.Meta.Index) is { } newer)
+        {
+            return new CacheResult<TReply>(newer, IsHit: false, default);
+        }
+
+        LeaderContact contact = await contacts.GetAsync(entry.Feed.Server, request);
         return cached with
         {
             Result = RpcResult<TReply>.Ok(cached.Result.Value, contact.Apply(cached.Result.Meta)),
@@ -118,6 +126,22 @@ internal sealed class AgentCache(
         if (_noted != Core.Count) Metrics.NoteEntries(_noted = Core.Count);
         Metrics.NoteExpired(Core.Expired - _notedExpired);
         _notedExpired = Core.Expired;
+    }
+
+    /// <summary>Returns the leader's result if its index is higher. Otherwise the entry counts as confirmed.</summary>
+    private async ValueTask<RpcResult<TReply>?> FindNewerAsync<TRequest, TReply>(
+        CacheType<TRequest, TReply> type, TRequest request, CacheEntry entry, ulong index)
+        where TRequest : QueryRequest
+    {
+        int wakeups = Wakeups.Count;
+        using var timeout = new CancellationTokenSource(Wakeups.ConfirmationTimeout, time);
+        var current = (TRequest)request.Copy();
+        current.RequireLeader();
+        current.Cancellation = timeout.Token;
+        RpcResult<TReply> reply = await services.CallAsync(type.Method, current);
+        if (reply.Error is null && reply.Meta.Index > index) return reply;
+        entry.ConfirmedWakeups = wakeups;
+        return null;
     }
 
     private ValueTask<ResolvedToken?> ResolveAsync(CacheRules rules, QueryRequest request) =>
@@ -204,7 +228,7 @@ internal sealed class AgentCache(
 
     /// <summary>Returns an entry's result. Requires <see cref="Gate"/>.</summary>
     private CacheResult<TReply> Cached<TRequest, TReply>(CachedReply<TRequest, TReply> entry, bool isHit)
-        where TRequest : QueryRequest => new(entry.Reply, isHit, entry.Age(Now)) { Feed = entry.Rules.Refreshes ? entry.Feed : null };
+        where TRequest : QueryRequest => new(entry.Reply, isHit, entry.Age(Now)) { Entry = entry.Rules.Refreshes ? entry : null };
 
     private CachedReply<TRequest, TReply> Open<TRequest, TReply>(
         in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, string? permissionsVersion)

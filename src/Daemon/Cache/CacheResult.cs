@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Cache.Core;
 
 namespace Consul.Fast.Daemon.Cache;
 
@@ -7,6 +7,6 @@ namespace Consul.Fast.Daemon.Cache;
 /// <param name="Age">How stale the result may be; zero if it has just arrived.</param>
 internal readonly record struct CacheResult<TReply>(RpcResult<TReply> Result, bool IsHit, TimeSpan Age)
 {
-    /// <summary>The server that keeps the result up to date; null if the result has just arrived or is not refreshed.</summary>
-    public ServerAffinity? Feed { get; init; }
+    /// <summary>The entry that keeps the result up to date; null if the result has just arrived or is not refreshed.</summary>
+    public CacheEntry? Entry { get; init; }
 }

@@ -10,13 +10,13 @@ namespace Consul.Fast.Daemon.Cache;
 internal static class CacheTypes
 {
     public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceTags>> CatalogListServices = new(
-        CacheRules.Refreshed("catalog-list-services"), CatalogMethods.ListServices, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("catalog-list-services") with { IsDiscovery = true }, CatalogMethods.ListServices, CacheKeys.OfDatacenter);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> CatalogServices = new(
-        CacheRules.Refreshed("catalog-services"), CatalogMethods.ServiceNodes, CacheKeys.OfService);
+        CacheRules.Refreshed("catalog-services") with { IsDiscovery = true }, CatalogMethods.ServiceNodes, CacheKeys.OfService);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> HealthServices = new(
-        CacheRules.Refreshed("health-services"), HealthMethods.ServiceNodes, CacheKeys.OfService);
+        CacheRules.Refreshed("health-services") with { IsDiscovery = true }, HealthMethods.ServiceNodes, CacheKeys.OfService);
 
     public static readonly CacheType<DatacentersRequest, IReadOnlyList<string>> CatalogDatacenters = new(
         CacheRules.Simple("catalog-datacenters") with { IsPublic = true }, CatalogMethods.ListDatacenters, CacheKeys.OfAll);

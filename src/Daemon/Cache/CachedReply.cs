@@ -34,9 +34,6 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
 
     public CacheMetrics.TypeMetrics Metrics { get; }
 
-    /// <summary>The server of the latest fetch.</summary>
-    public ServerAffinity Feed { get; private set; } = new();
-
     /// <summary>The last successful reply. Valid only if there is one, and requires the cache's lock.</summary>
     public RpcResult<TReply> Reply => ((Answer)Value!).Reply;
 

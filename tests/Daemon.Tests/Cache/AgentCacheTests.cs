@@ -41,6 +41,29 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Hit_after_a_wakeup_is_not_older_than_the_leader()
+    {
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        (await _catalog.NextAsync()).Answer(5, "web");
+        await first.WaitAsync(Patience);
+        await _catalog.NextAsync();
+        _cache.Wakeups.Note(Request(index: 5), new QueryMeta { Index = 6 });
+        Assert.Equal((false, 6UL), await ReadAsync(leaderIndex: 6));
+        Assert.Equal((true, 5UL), await ReadAsync(leaderIndex: 5));
+        Assert.True((await _cache.GetAsync(CacheTypes.CatalogListServices, Request()).AsTask().WaitAsync(Patience)).IsHit);
+
+        async Task<(bool IsHit, ulong Index)> ReadAsync(ulong leaderIndex)
+        {
+            Task<CacheResult<IReadOnlyList<ServiceTags>>> read = _cache.GetAsync(CacheTypes.CatalogListServices, Request()).AsTask();
+            Call confirmation = await _catalog.NextAsync();
+            Assert.False(confirmation.Request.AllowStale);
+            confirmation.Answer(leaderIndex, "web");
+            CacheResult<IReadOnlyList<ServiceTags>> result = await read.WaitAsync(Patience);
+            return (result.IsHit, result.Result.Meta.Index);
+        }
+    }
+
+    [Fact]
     public async Task Change_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());

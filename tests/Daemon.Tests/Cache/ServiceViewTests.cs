@@ -136,6 +136,21 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
+    public async Task Cached_read_after_a_wakeup_is_confirmed_once_with_the_leader()
+    {
+        await LoadedAsync(50);
+        var request = new ServiceSpecificRequest { ServiceName = "web", UseCache = true };
+        ServiceView view = _views.Open(request, caller: null, out _);
+        _feed.ReplyAsLeader(51);
+        _feed.FailAsLeader(RpcErrors.NoLeader);
+        _feed.ReplyAsLeader(52);
+        var indexes = new List<ulong>();
+        foreach (int wakeups in (int[])[0, 1, 1, 2, 2, 3])
+            indexes.Add((await _views.ReadAsync(view, request, isNew: false, wakeups)).Value.Index);
+        Assert.Equal([50, 51, 51, 51, 51, 52], indexes);
+    }
+
+    [Fact]
     public async Task Deleted_token_ends_the_view()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);

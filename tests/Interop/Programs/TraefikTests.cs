@@ -19,6 +19,7 @@ public sealed class TraefikTests : IDisposable
     [PeerTheory(PeerProgram.Traefik)]
     [InlineData(true, false)]
     [InlineData(false, true)]
+    [InlineData(true, true)]
     public async Task Routes_follow_health_changes(bool watch, bool cache)
     {
         await _cluster.StartAsync();

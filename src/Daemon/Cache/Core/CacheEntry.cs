@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Rpc;
+
 namespace Consul.Fast.Daemon.Cache.Core;
 
 /// <summary>A cached result and its fetch state. Subclasses implement the fetching.</summary>
@@ -20,6 +22,12 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     /// <summary>The highest index that was replaced by a lower one; 0 if the index never moved backwards.</summary>
     public ulong RolledBackFrom { get; internal set; }
+
+    /// <summary>The server of the latest fetch.</summary>
+    public ServerAffinity Feed { get; protected set; } = new();
+
+    /// <summary>The value of <see cref="Wakeups.Count"/> when the result was last confirmed.</summary>
+    public int ConfirmedWakeups { get; set; }
 
     public FetchPhase Phase { get; internal set; }
 

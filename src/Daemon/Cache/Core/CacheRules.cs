@@ -15,6 +15,9 @@ internal sealed record CacheRules(string Name, bool Blocks, bool Refreshes)
     /// <summary>The result expires even if a request sets no maximum age, because it lists service instances.</summary>
     public bool ExpiresByDefault { get; init; }
 
+    /// <summary>The result is confirmed after <see cref="Wakeups"/>.</summary>
+    public bool IsDiscovery { get; init; }
+
     /// <summary>Creates the rules for a type that is refreshed in the background.</summary>
     public static CacheRules Refreshed(string name) => new(name, Blocks: true, Refreshes: true);
 

@@ -51,6 +51,9 @@ internal sealed class ServiceView
     private ServiceState? _withheld;
     private bool _isReadingLeader;
 
+    /// <summary>The latest confirmation, and the value of <see cref="Wakeups.Count"/> when it started.</summary>
+    private (Task Done, int Wakeups) _confirmation = (Task.CompletedTask, 0);
+
     public ServiceView(ServiceViews views, in ViewKey key, string? permissionsVersion)
     {
         _views = views;
@@ -132,6 +135,16 @@ internal sealed class ServiceView
         {
             Interlocked.Decrement(ref _waiting);
             Touch();
+        }
+    }
+
+    /// <summary>Makes the state at least as new as the leader's, once per wakeup count. Concurrent requests share the read.</summary>
+    public Task ConfirmAsync(int wakeups)
+    {
+        lock (_gate)
+        {
+            if (wakeups - _confirmation.Wakeups > 0) _confirmation = (Task.Run(CatchUpAsync), wakeups);
+            return _confirmation.Done;
         }
     }
 
@@ -286,6 +299,18 @@ internal sealed class ServiceView
             ViewLog.LeaderReadFailed(_views.Logger, found.Error!, Key.Service);
             TimeSpan backoff = Pause(++failures, Random.Shared.NextDouble());
             await Task.Delay(backoff, _views.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Shows the leader's result if it is newer. If the leader is unavailable, the state stays as it is.</summary>
+    private async Task CatchUpAsync()
+    {
+        using var timeout = new CancellationTokenSource(Wakeups.ConfirmationTimeout, _views.Time);
+        RpcResult<IReadOnlyList<CheckServiceNode>> found = await _views.Feed.ReadFromLeaderAsync(Key, timeout.Token);
+        lock (_gate)
+        {
+            if (found.Error is null && _state is not null && found.Meta.Index > _shownIndex)
+                Show(ServiceState.Create(found.Meta.Index, found.Value));
         }
     }
 

@@ -90,9 +90,13 @@ internal sealed class ServiceViews : IDisposable
 
     /// <summary>Returns a state newer than the request's index. Completes synchronously if the view has such a state.</summary>
     /// <param name="isNew">Whether the view was created for this request.</param>
-    public ValueTask<RpcResult<ServiceState>> ReadAsync(ServiceView view, ServiceSpecificRequest request, bool isNew) =>
-        view.State is { } state && state.Index > request.MinQueryIndex
-            ? DeliverAsync(view, state, request, isHit: !isNew) : WaitAsync(view, request);
+    /// <param name="wakeups">The value of <see cref="Wakeups.Count"/>.</param>
+    public ValueTask<RpcResult<ServiceState>> ReadAsync(ServiceView view, ServiceSpecificRequest request, bool isNew, int wakeups)
+    {
+        if (view.State is not { } state || state.Index <= request.MinQueryIndex) return WaitAsync(view, request);
+        return request.MinQueryIndex == 0 && wakeups != 0
+            ? ConfirmAndDeliverAsync(view, request, wakeups, isHit: !isNew) : DeliverAsync(view, state, request, isHit: !isNew);
+    }
 
     /// <summary>Waits for a state newer than the request's index. Returns the latest state when the wait time expires.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ServiceView view, ServiceSpecificRequest request)
@@ -137,6 +141,13 @@ internal sealed class ServiceViews : IDisposable
     internal void Drop(ServiceView view)
     {
         if (_views.TryRemove(KeyValuePair.Create(view.Key, view))) view.Stop();
+    }
+
+    private async ValueTask<RpcResult<ServiceState>> ConfirmAndDeliverAsync(
+        ServiceView view, ServiceSpecificRequest request, int wakeups, bool isHit)
+    {
+        await view.ConfirmAsync(wakeups);
+        return await (view.State is { } state ? DeliverAsync(view, state, request, isHit) : WaitAsync(view, request));
     }
 
     /// <summary>Returns a state with its staleness, or the leader's result if the state is staler than the request allows.</summary>

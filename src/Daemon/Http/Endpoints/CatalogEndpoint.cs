@@ -46,7 +46,11 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
                 response.Translate(request.Datacenter, nodes, WanAddresses.Translate)));
         routes.Read(
             "/v1/catalog/services", cache.Fetch(CacheTypes.CatalogListServices), ReadStyle.Discovery,
-            render: (response, request, tags) => _services.SendAsync(response, request.NodeMetaFilters is null ? "" : null, tags));
+            render: (response, request, tags) =>
+            {
+                cache.Wakeups.Note(request, response.Meta);
+                return _services.SendAsync(response, request.NodeMetaFilters is null ? "" : null, tags);
+            });
 
         var instances = ReadRoute.Create(
             cache.Fetch(CacheTypes.CatalogServices), ReadStyle.Discovery,

@@ -41,7 +41,7 @@ internal sealed partial class HealthEndpoint
     }
 
     private ValueTask<RpcResult<ServiceState>> FetchFromViewAsync(ViewQuery query) =>
-        views!.ReadAsync(query.View, query.Request, query.IsNew);
+        views!.ReadAsync(query.View, query.Request, query.IsNew, cache.Wakeups.Count);
 
     private async ValueTask RenderViewAsync(ReadResponse response, ViewQuery query, ServiceState state)
     {

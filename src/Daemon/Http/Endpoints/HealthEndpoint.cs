@@ -61,7 +61,10 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
                 return exchange.RequireArgument("Missing check state") && DiscoveryParameters.ParseNear(exchange, request);
             },
             render: (response, request, checks) =>
-                _inState.SendAsync(response, ListCacheKeys.UnlessNarrowed(request, request.State), checks));
+            {
+                cache.Wakeups.Note(request, response.Meta);
+                return _inState.SendAsync(response, ListCacheKeys.UnlessNarrowed(request, request.State), checks);
+            });
 
         var read = ReadRoute.Create(
             cache.Fetch(CacheTypes.HealthServices), s_instances, parse: DiscoveryParameters.ParseInstances, render: RenderReplyAsync);
