@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Daemon.Tests.Server;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Consul.Fast.Daemon.Tests.Http.Ui;
 
