@@ -15,6 +15,8 @@ namespace Consul.Fast.Daemon.Client;
 internal sealed class ServerCaller(
     RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time)
 {
+    private static readonly TimeSpan s_holdTolerance = TimeSpan.FromMilliseconds(500);
+
     private readonly ReadHedger _hedger = new(pool, servers, limiter, timers);
 
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
@@ -35,9 +37,10 @@ internal sealed class ServerCaller(
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
-            if (cancellation.IsCancellationRequested || !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
-                return RpcResult<TReply>.Fail(error);
-            if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
+            bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
+            bool canRetry = lostLeader || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
+            if (cancellation.IsCancellationRequested || !canRetry) return RpcResult<TReply>.Fail(error);
+            if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             bool isUnreachable = response.Outcome == RpcOutcome.NotSent && ++unreached >= servers.Count;
             if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return RpcResult<TReply>.Fail(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
@@ -45,6 +48,13 @@ internal sealed class ServerCaller(
             if (!retriesNow) await held.PauseAsync(cancellation);
         }
     }
+
+    /// <summary>
+    /// Returns whether a query had been blocking when its server lost the leader. It then gets a second hold timeout, because an election
+    /// with default settings can take longer than one. A query that only waited for a leader fails after about one hold timeout.
+    /// </summary>
+    private bool LostLeaderWhileBlocked(QueryRequest read, string error, long sentAt) =>
+        read.MinQueryIndex > 0 && RetryRule.IsServerSpecific(error) && time.GetElapsedTime(sentAt) > hold + s_holdTolerance;
 
     private RpcServerAddress? Choose(ServerAffinity? affinity, bool isFirst)
     {

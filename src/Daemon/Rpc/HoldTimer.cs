@@ -31,13 +31,17 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time)
 
     private readonly TimeSpan Left => hold + _blocked - time.GetElapsedTime(_start);
 
-    /// <summary>Prepares the retry of an interrupted RPC. A blocking query's wait does not count against the hold timeout.</summary>
+    /// <summary>
+    /// Prepares the retry of an interrupted RPC. A blocking query's wait does not count against the hold timeout, unless the query is
+    /// consistent: lock holders watch their lock with such a query, and must learn of a failure without delay.
+    /// </summary>
     /// <param name="sentAt">The timestamp of the interrupted attempt.</param>
     /// <returns>The request to retry.</returns>
     public TRequest Resume<TRequest>(TRequest request, long sentAt)
     {
         TimeSpan waited = time.GetElapsedTime(sentAt);
-        if (request is QueryRequest { MinQueryIndex: > 0 } read) _blocked += waited < WaitOf(read) ? waited : WaitOf(read);
+        if (request is QueryRequest { MinQueryIndex: > 0, RequireConsistent: false } read)
+            _blocked += waited < WaitOf(read) ? waited : WaitOf(read);
         return WithRemainingWait(request, waited);
     }
 

@@ -129,15 +129,18 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         Assert.Equal(0, time.Pauses);
     }
 
-    [Fact]
-    public async Task Blocking_query_is_retried_when_it_is_interrupted_after_the_hold_timeout()
+    [Theory]
+    [InlineData("rpc error making call: EOF")]
+    [InlineData("No cluster leader")]
+    [InlineData("rpc error getting client: failed to get conn: connection refused")]
+    public async Task Blocking_query_is_retried_when_it_loses_the_leader_after_the_hold_timeout(string error)
     {
         var time = new FakeTimeProvider();
         await using var server = new ScriptedServer("a", call =>
         {
             if (call > 1) return "x";
             time.Advance(TimeSpan.FromMinutes(1));
-            return RpcResult<string>.Fail("rpc error making call: EOF");
+            return RpcResult<string>.Fail(error);
         });
         _servers.Add(server.Address);
         ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(50), time: time);

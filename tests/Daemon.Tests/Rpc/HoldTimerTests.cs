@@ -35,6 +35,17 @@ public sealed class HoldTimerTests
     }
 
     [Fact]
+    public void Consistent_blocking_query_does_not_extend_the_hold_timeout()
+    {
+        var time = new FakeTimeProvider();
+        var held = new HoldTimer(TimeSpan.FromSeconds(7), time);
+        long sentAt = time.GetTimestamp();
+        time.Advance(TimeSpan.FromSeconds(30));
+        held.Resume(new DcSpecificRequest { MinQueryIndex = 5, RequireConsistent = true }, sentAt);
+        Assert.True(held.IsOver);
+    }
+
+    [Fact]
     public async Task The_last_backoff_ends_at_the_hold_timeout()
     {
         var time = new JumpingTime();
