@@ -52,6 +52,8 @@ internal sealed class AgentCommand : ICommand
         ConfigEnvironment environment = ConfigEnvironment.ForHost(context.VariablesOf(EnvironmentSource.Prefix));
         try
         {
+            if (_demo.Value && (_flags.Dev ?? new EnvironmentSource(environment.Variables).Dev()) != true)
+                return Refuse(context, "-demo requires -dev");
             LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
             if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Refuse(context, unsuitable);
             await using AgentLogging logging = AgentLogging.Create(loaded.Config.Logging, context.RawOut);

@@ -134,7 +134,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         if (_server is not null) await _server.StartAsync();
         _client?.Start();
         if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);
-        if (_context.Demo) await new DemoData(_server!.Services, _config).WriteAsync();
+        if (_context.Demo) await new DemoData(_server!.Services, _config, _context.Time).WriteAsync();
         cancellation.ThrowIfCancellationRequested();
         _dns.Start();
         await _http.StartAsync(cancellation);

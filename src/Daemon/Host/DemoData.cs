@@ -2,6 +2,7 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -13,7 +14,7 @@ namespace Consul.Fast.Daemon.Host;
 /// The sample data of <c>agent -dev -demo</c>. Its nodes exist only in the catalog and have addresses reserved for documentation. No agent
 /// runs their checks, so the results stay as written and nothing is dialed.
 /// </summary>
-internal sealed class DemoData(RpcServices servers, AgentConfig config)
+internal sealed class DemoData(RpcServices servers, AgentConfig config, TimeProvider time)
 {
     private const string Healthy = "200 OK";
 
@@ -56,10 +57,9 @@ internal sealed class DemoData(RpcServices servers, AgentConfig config)
 
     private string Token => config.Acl.Tokens.Master;
 
-    /// <summary>Returns why an agent with this configuration cannot start with the sample data, or null if it can.</summary>
+    /// <summary>Returns why a development agent with this configuration cannot start with the sample data, or null.</summary>
     public static string? Check(AgentConfig config)
     {
-        if (!config.Node.DevMode) return "-demo requires -dev";
         // The sample data must never reach a real cluster.
         if (!config.Server.Enabled || config.Node.PrimaryDatacenter != config.Node.Datacenter)
             return "-demo requires the agent to be a server of the primary datacenter";
@@ -119,7 +119,11 @@ internal sealed class DemoData(RpcServices servers, AgentConfig config)
 
     private async Task CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
-        RpcResult<TReply> result = await servers.CallAsync(method, request);
+        var held = new HoldTimer(config.Server.RpcHoldTimeout, time);
+        RpcResult<TReply> result;
+        // Even a new cluster rejects intentions until its leader has recorded that there are none to migrate.
+        while ((result = await servers.CallAsync(method, request)).Error == IntentionGate.NotMigrated && !held.IsOver)
+            await held.PauseAsync(CancellationToken.None);
         if (result.Error is { } error) throw new ConfigException($"failed to write the -demo data: {error}");
     }
 
