@@ -86,6 +86,7 @@ public sealed class BlockingCallTests
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "the start, then a work queue",
         [("src/Net/DiskSync.cs", Files)] = "called only by code that writes files, which is listed here",
         [("src/Net/Text/TextFile.cs", Files)] = "its callers count as blocking, and are listed here",
+        [("src/Net/Tls/FileRemedy.cs", Files)] = "runs on the thread that has just failed to read the file",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
         [("src/Storage/Files/", Files)] = "for the writers of log and snapshots, and the thread that deletes",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",

@@ -36,7 +36,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
 
     [Theory]
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"default","PeerName":"","Locality":null}""", 200, "true")]
-    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"a"}""", 400, "Partitions are a Consul Enterprise feature")]
+    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"a"}""", 400, "partition \"a\" does not exist, use \"default\"")]
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","PeerName":"default"}""", 400, "cluster peering is not supported")]
     [InlineData("agent/check/register", """{"Name":"c","OSService":"x","Interval":"1s"}""", 400, "os_service checks work on Windows only")]
     [InlineData("config", """{"Kind":"api-gateway","Name":"a"}""", 400, "Config entry kind \"api-gateway\" is not supported.")]

@@ -22,7 +22,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(AutoConfigResponse))]
 [JsonWriters(typeof(ServiceResolverConfigEntry), typeof(IngressGatewayConfigEntry), typeof(TerminatingGatewayConfigEntry))]
 [JsonWriters(typeof(ServiceIntentionsConfigEntry), typeof(MeshEntry), typeof(CompiledDiscoveryChain))]
-[JsonWriters(typeof(ServerCondition))]
+[JsonWriters(typeof(MigrationReport))]
 [JsonWriters(typeof(Intention), typeof(IntentionQueryCheckResponse), typeof(GatewayService), typeof(TopologySummary))]
 [JsonWriters(typeof(FederationState), typeof(DnsAccess))]
 [JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport))]

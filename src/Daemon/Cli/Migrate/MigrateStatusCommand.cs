@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Migrate;
 
@@ -47,7 +48,7 @@ internal sealed class MigrateStatusCommand : ClientCommand
         if (!reply.TryRead(ReadRaftRoles, out Dictionary<string, string>? roles, out error))
             context.Error.WriteLine($"Warning: the Raft roles are unknown; they need a leader and operator:read. {error}");
         var progress = new MigrationProgress(members, roles);
-        context.Out.WriteLine(_format.Value == "json" ? CliJson.Text(writer => WriteJson(writer, progress)) : Format(progress));
+        context.Out.WriteLine(_format.Value == "json" ? FormatJson(progress) : Format(progress));
         return progress.IsComplete ? ExitCode.Success : ExitCode.Findings;
     }
 
@@ -76,26 +77,15 @@ internal sealed class MigrateStatusCommand : ClientCommand
         static string OrDash(string text) => text.Length > 0 ? text : "-";
     }
 
-    private static void WriteJson(Utf8JsonWriter writer, MigrationProgress progress)
+    private static string FormatJson(MigrationProgress progress)
     {
-        writer.WriteStartObject();
-        writer.WriteBoolean("Complete", progress.IsComplete);
-        writer.WriteString("Next", progress.SuggestNextStep());
-        writer.WriteStartArray("Agents");
-        foreach (ClusterMember member in progress.Members)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Node", member.Name);
-            writer.WriteString("Address", member.Endpoint);
-            writer.WriteString("Status", member.Status);
-            writer.WriteBoolean("Server", member.IsServer);
-            writer.WriteString("Raft", progress.GetRaftRole(member));
-            writer.WriteString("Product", member.Product);
-            writer.WriteString("Version", member.Version);
-            writer.WriteEndObject();
-        }
-
-        writer.WriteEndArray();
-        writer.WriteEndObject();
+        MigrationAgent[] agents =
+        [
+            .. progress.Members.Select(member => new MigrationAgent(
+                member.Name, member.Endpoint, member.Status, member.IsServer, progress.GetRaftRole(member), member.Product,
+                member.Version)),
+        ];
+        var report = new MigrationReport(progress.IsComplete, progress.SuggestNextStep(), agents);
+        return CliJson.Text(writer => RecordJson.Write(writer, report));
     }
 }
