@@ -42,6 +42,8 @@ public sealed partial class InitTests : IDisposable
         CommandResult conflict = await CommandResult.Of(["init", "add", $"-client=c3={_addresses["c1"]}"], folder: _folder);
         Assert.Contains("conflicts with the running member c1", conflict.Error);
         await RunAsync("init", "add", Flag("client", "c2"));
+        CommandResult reused = await CommandResult.Of(["init", "add", $"-client=c4={_addresses["c2"]}"], folder: _folder);
+        Assert.Contains("Warning: c2 also has the address", reused.Error);
         Start("c2");
         await WaitForNodesAsync(5);
         await AssertServiceResolvesAsync("c2", "c2");
@@ -74,6 +76,8 @@ public sealed partial class InitTests : IDisposable
             RedirectStandardError = true,
         };
         start.Environment.Remove(ProgramFile.Variable);
+        // Raft timeouts of one second would cause elections on a loaded test machine.
+        start.Environment["CONSUL_FAST_PERFORMANCE__RAFT_MULTIPLIER"] = "5";
         Process agent = Process.Start(start)!;
         _agents.Add(agent);
         Leftovers.NoteProcess(home, agent.Id);

@@ -29,7 +29,8 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
 
         if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
         if (InitialTokens.Check(config.Acl) is { } initial) errors.Add(initial);
-        if (FindTlsError(config) is { } tls) warnings.Add($"the agent cannot start on this host with these TLS settings: {tls}");
+        if (FindTlsError(config) is { } tls)
+            warnings.Add($"Warning: the agent cannot start on this host with these TLS settings: {tls}");
         return new ConfigPreflight(errors, warnings);
     }
 

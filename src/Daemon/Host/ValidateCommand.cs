@@ -28,6 +28,8 @@ internal sealed class ValidateCommand : FlagCommand
 
           Checks configuration files as "consul-fast agent" would at startup, without
           starting an agent. The files must form a complete configuration.
+          Unusable TLS files cause only a warning, because a configuration is often
+          validated on a host that does not have them.
 
           The exit code is 0 if the configuration is valid, and 1 otherwise.
         """;

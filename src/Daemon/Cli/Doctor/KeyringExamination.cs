@@ -31,6 +31,10 @@ internal sealed class KeyringExamination(DoctorClient client, Diagnosis diagnosi
         {
             diagnosis.MarkSkipped(Areas.GossipKeys, "only servers can list the keyring; run doctor on a server to compare the keys");
         }
+        else if (InternalMethods.IsKeyringIncomplete(error))
+        {
+            diagnosis.MarkUnknown([Areas.GossipKeys], "some members did not respond; run doctor again when gossip has marked them failed");
+        }
         else
         {
             diagnosis.MarkUnknown([Areas.GossipKeys], error, "keyring:read");

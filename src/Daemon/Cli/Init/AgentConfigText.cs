@@ -19,7 +19,7 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
     public int InitialServers { get; init; }
 
     /// <summary>Formats a host's <c>agent.hcl</c>.</summary>
-    public string FormatAgent(NewHost host) => FormatCommon(host) + (host.IsServer ? FormatServer(host) : "");
+    public string FormatAgent(NewHost host) => FormatCommon(host) + (host.IsServer ? FormatServer() : "");
 
     /// <summary>Formats the <c>bootstrap.hcl</c> of the initial servers.</summary>
     public static string FormatBootstrap(string managementToken, IReadOnlyList<NewHost> hosts) => $$"""
@@ -47,7 +47,7 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
         datacenter = "{{Datacenter}}"
         data_dir   = {{GoText.Quote(GetDataDirectory(host))}}
 
-        bind_addr      = "{{host.Address}}"
+        {{FormatBind(host)}}
         retry_join     = [{{string.Join(", ", JoinAddresses.Where(other => other != $"{host.Address}").Select(GoText.Quote))}}]
         retry_interval = "5s"
 
@@ -96,7 +96,9 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
 
         """;
 
-    private string FormatServer(NewHost host)
+    public static string FormatBind(NewHost host) => $"bind_addr      = \"{host.Address}\"";
+
+    private string FormatServer()
     {
         string text = """
 
@@ -105,20 +107,12 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
               enabled = true
             }
 
+            # Detects a failed leader in about a second. Raise the value if slow hosts cause needless elections.
+            performance {
+              raft_multiplier = 1
+            }
+
             """;
-        // Servers that share a machine compete for its processors, so they keep the default timeouts.
-        if (!host.IsLoopback)
-        {
-            text += """
-
-                # Detects a failed leader in about a second. Raise the value if slow hosts cause needless elections.
-                performance {
-                  raft_multiplier = 1
-                }
-
-                """;
-        }
-
         return InitialServers == 0 ? text : text + $$"""
 
             # These settings apply when a new cluster is formed. Autopilot removes no dead server below min_quorum.

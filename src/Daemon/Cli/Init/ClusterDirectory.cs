@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Certificates;
 using Consul.Fast.Daemon.Cli.Client;
@@ -67,6 +68,12 @@ internal sealed class ClusterDirectory(string root)
         files.Add(Path.Combine(directory, AgentConfigText.KeyFile), issued.Key);
     }
 
+    /// <summary>Returns the names of the other hosts whose generated configuration has the host's address.</summary>
+    public IEnumerable<string> FindHostsAtAddressOf(NewHost host) =>
+        from directory in Directory.GetDirectories(Path.Combine(root, "hosts"))
+        where Path.GetFileName(directory) != host.Name && HasLine(Path.Combine(directory, "agent.hcl"), AgentConfigText.FormatBind(host))
+        select Path.GetFileName(directory);
+
     /// <exception cref="CertificateException">A file cannot be read.</exception>
     public IssuedCertificate ReadCa() =>
         new(CertificatePair.Read(CaFile, "CA", "-dir"), CertificatePair.Read(CaKeyFile, "CA key", "-dir"));
@@ -92,6 +99,19 @@ internal sealed class ClusterDirectory(string root)
         {
             throw new CommandException(
                 $"{GoErrors.File("open", ClusterFile, ex)}. Set -dir to the directory that \"consul-fast init\" created.");
+        }
+    }
+
+    /// <summary>A file that the operator has removed or given to another user has no lines.</summary>
+    private static bool HasLine(string path, string line)
+    {
+        try
+        {
+            return Encoding.UTF8.GetString(TextFile.ReadUtf8(path).Span).Split('\n').Contains(line);
+        }
+        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        {
+            return false;
         }
     }
 

@@ -61,6 +61,12 @@ internal sealed class InitAddCommand : HostFilesCommand
         PrintMinQuorumHint(servers, hosts, context.Out);
         if (urls.Length == 1 && hosts[0].IsServer)
             context.Out.WriteLine("On the first server, replace bootstrap_expect = 1 with a retry_join list of the other servers.");
+        foreach (NewHost host in hosts)
+        {
+            foreach (string other in directory.FindHostsAtAddressOf(host))
+                context.Error.WriteLine($"Warning: {other} also has the address {host.Address}. Only one of them can run.");
+        }
+
         if (authority.NotAfter < DateTime.UtcNow.AddDays(Days))
             context.Error.WriteLine($"Warning: the CA expires before the new certificates, at {authority.NotAfter:u}.");
     }

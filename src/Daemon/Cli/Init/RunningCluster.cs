@@ -42,7 +42,8 @@ internal sealed class RunningCluster(ConsulClient client, ClusterMember[] member
         }
 
         throw new CommandException("The cluster must be running to create a host's tokens, but no server responded:\n    "
-            + string.Join("\n    ", errors) + "\nStart the servers, or name a running server with -http-addr. Nothing was written.");
+            + string.Join("\n    ", errors) + "\nStart the servers, or name a running server with -http-addr. "
+            + $"Its certificate must come from {directory.CaFile}. Nothing was written.");
     }
 
     /// <summary>Returns the key that most members encrypt with. It may have been rotated since the cluster was created.</summary>

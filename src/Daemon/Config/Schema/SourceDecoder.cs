@@ -66,6 +66,7 @@ internal sealed class SourceDecoder
     {
         // The agent's own partition only causes a warning.
         KeyType.String when node.Name is "partition" or "destination_partition" && path != "partition" => Partition(value, path),
+        KeyType.Duration when Only(value) is long or double => MissingUnit(value, path),
         KeyType.String or KeyType.Duration => Text(value, path),
         KeyType.Bool => Bool(value, path),
         KeyType.Int => Integer(value, path, "int"),
@@ -165,6 +166,13 @@ internal sealed class SourceDecoder
     {
         string found = type == "string" && IsSecret(path) ? Secrets.Hidden : GoValueText.Of(value);
         _faults.Add(GoValueText.Mismatch(value, path, type, found) + Remedy(value, type, found));
+        return null;
+    }
+
+    private object? MissingUnit(object value, string path)
+    {
+        string found = GoValueText.Of(value);
+        _faults.Add($"{GoValueText.Mismatch(value, path, "string", found)} (write a duration in quotes, such as \"{found}s\")");
         return null;
     }
 

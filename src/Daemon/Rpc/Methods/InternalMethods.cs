@@ -74,6 +74,9 @@ internal static class InternalMethods
 
     public static bool IsKeyringOnClient(string error) => error.Contains(KeyringNeedsServer, StringComparison.Ordinal);
 
+    /// <summary>Returns whether a keyring operation failed because some members did not respond.</summary>
+    public static bool IsKeyringIncomplete(string error) => error.Contains("nodes reported success", StringComparison.Ordinal);
+
     private static ServiceMethod<ServiceDumpRequest, PackedJson> OfDump(string name) => new(
         name, MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
