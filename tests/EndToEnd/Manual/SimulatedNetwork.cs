@@ -36,7 +36,7 @@ internal sealed class SimulatedNetwork : IAsyncDisposable
             _shells[host] = shell = Enter("/run/network/login", host, "/run/network/shell");
         await shell.StandardInput.WriteAsync(commands + '\0');
         var output = new StringBuilder();
-        while (await shell.StandardOutput.ReadLineAsync(cancellation).WaitAsync(cancellation) is { } line)
+        while (await shell.StandardOutput.ReadLineAsync(CancellationToken.None).AsTask().WaitAsync(cancellation) is { } line)
         {
             if (line.StartsWith(ExitPrefix, StringComparison.Ordinal))
                 return (int.Parse(line[ExitPrefix.Length..], CultureInfo.InvariantCulture), output.ToString());
