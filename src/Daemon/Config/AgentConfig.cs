@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -11,6 +12,9 @@ namespace Consul.Fast.Daemon.Config;
 /// </summary>
 internal sealed record AgentConfig
 {
+    /// <summary>Selects the behaviors in which Consul versions conflict. A reload does not change it.</summary>
+    public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
+
     public NodeConfig Node { get; init; } = new();
 
     public ServerConfig Server { get; init; } = new();

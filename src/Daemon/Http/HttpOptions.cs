@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -11,6 +12,8 @@ internal sealed record HttpOptions
 
     /// <summary>Returns the token for requests that carry none; empty for anonymous.</summary>
     public Func<string> UserToken { get; init; } = static () => "";
+
+    public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
     public NodeConfig Node { get; init; } = new();
 

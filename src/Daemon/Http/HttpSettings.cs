@@ -22,6 +22,7 @@ internal static class HttpSettings
             ResponseHeaders = [.. config.Http.ResponseHeaders.Where(static header => HeaderText.IsName(header.Key))
                 .Select(static header => KeyValuePair.Create(header.Key, HeaderText.Clean(header.Value)))],
         },
+        ApiVersion = config.ApiVersion,
         Node = config.Node,
         Limits = config.Limits,
         Acl = config.Acl,

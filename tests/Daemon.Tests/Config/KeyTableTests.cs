@@ -16,6 +16,7 @@ public sealed class KeyTableTests
     /// </summary>
     private static readonly Dictionary<string, string> Samples = new(StringComparer.Ordinal)
     {
+        ["api_version"] = "\"1.21\"",
         ["advertise_addr"] = "\"10.9.9.9\"",
         ["advertise_addr_wan"] = "\"10.9.9.9\"",
         ["advertise_addr_ipv4"] = "\"10.9.9.9\"",

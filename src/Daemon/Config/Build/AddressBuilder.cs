@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Templates;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
@@ -13,14 +14,18 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
 
     private readonly AddressReader _addresses = new(reader);
 
-    public PortConfig BuildPorts()
+    public PortConfig BuildPorts(ApiVersion version)
     {
+        bool grpcTlsIsDefault = !reader.Has("ports.grpc_tls");
+        int defaultGrpcTls = reader.Flag("server") ? version.DefaultGrpcTlsPort : -1;
         var ports = new PortConfig
         {
             Dns = reader.Port("ports.dns"),
             Http = reader.Port("ports.http"),
             Https = reader.Port("ports.https"),
             Grpc = reader.Port("ports.grpc"),
+            GrpcTls = grpcTlsIsDefault ? defaultGrpcTls : reader.Port("ports.grpc_tls"),
+            GrpcTlsIsDefault = grpcTlsIsDefault,
             SerfLan = reader.Port("ports.serf_lan"),
             SerfWan = reader.Port("ports.serf_wan"),
             Server = reader.Port("ports.server"),

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -29,12 +30,14 @@ internal sealed class ConfigBuilder
     /// <exception cref="ConfigException">The first error found, or all invalid values in one message.</exception>
     public AgentConfig Build(bool definitionsOnly)
     {
+        ApiVersion version = ReadApiVersion();
         var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces);
-        PortConfig ports = addressBuilder.BuildPorts();
+        PortConfig ports = addressBuilder.BuildPorts(version);
         AddressConfig addresses = addressBuilder.Build(ports);
         var sections = new SectionBuilder(_reader, _environment, _devMode);
         var config = new AgentConfig
         {
+            ApiVersion = version,
             Ports = ports,
             Addresses = addresses,
             Node = sections.Node(),
@@ -70,6 +73,12 @@ internal sealed class ConfigBuilder
         if (!definitionsOnly) MissingGuards.Check(_reader);
         ConfigWarnings.Add(config, _reader.Explicit);
         return WithBootstrap(config);
+    }
+
+    private ApiVersion ReadApiVersion()
+    {
+        string name = _reader.Text("api_version");
+        return ApiVersion.Find(name) ?? throw new ConfigException(ApiVersion.DescribeInvalid("api_version", name));
     }
 
     private IEnumerable<BlockFields> Blocks(string key) =>

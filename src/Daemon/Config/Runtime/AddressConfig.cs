@@ -64,6 +64,11 @@ internal sealed record PortConfig
 
     public int Grpc { get; init; } = KeyDefaults.Int("ports.grpc");
 
+    public int GrpcTls { get; init; } = -1;
+
+    /// <summary>Whether no source sets <c>ports.grpc_tls</c>. If a default port is in use, the agent starts without it.</summary>
+    public bool GrpcTlsIsDefault { get; init; } = true;
+
     public int SerfLan { get; init; } = KeyDefaults.Int("ports.serf_lan");
 
     public int SerfWan { get; init; } = KeyDefaults.Int("ports.serf_wan");

@@ -15,6 +15,7 @@ internal static class FlagTable
         new("allow-write-http-from", "http_config.allow_write_http_from",
             "Only allow write endpoint calls from given network. CIDR format, can be specified multiple times."),
         new("alt-domain", "alt_domain", "Alternate domain to use for DNS interface."),
+        new("api-version", "api_version", "The Consul version to behave as where versions conflict: 1.10 or 1.21."),
         new("auto-reload-config", "auto_reload_config", "Watches config files for changes and auto reloads the files when modified."),
         new("bind", "bind_addr", "Sets the bind address for cluster communication."),
         new("bootstrap", "bootstrap", "Allows this server to elect itself leader. Set it on a single server only."),

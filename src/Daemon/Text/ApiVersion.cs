@@ -1,0 +1,54 @@
+namespace Consul.Fast.Daemon.Text;
+
+/// <summary>
+/// The Consul version that the agent behaves as where two versions conflict, selected by <c>api_version</c>. Each conflicting behavior is
+/// one property here and one row in <c>docs/reference/compatibility.md</c>. Additions that conflict with nothing are always on. Servers
+/// may differ in this setting, so the state machine never reads it.
+/// </summary>
+internal sealed class ApiVersion
+{
+    private readonly bool _is121;
+
+    private ApiVersion(string name, string release, string buildDate, bool is121)
+    {
+        Name = name;
+        Release = release;
+        BuildDate = buildDate;
+        _is121 = is121;
+    }
+
+    /// <summary>The default.</summary>
+    public static ApiVersion V110 { get; } = new("1.10", "1.10.12", "2022-07-13T00:00:00Z", is121: false);
+
+    public static ApiVersion V121 { get; } = new("1.21", "1.21.4", "2025-08-13T00:00:00Z", is121: true);
+
+    /// <summary>The value of <c>api_version</c>.</summary>
+    public string Name { get; }
+
+    /// <summary>The Consul version that the agent reports. Peers and tools enable features based on it.</summary>
+    public string Release { get; }
+
+    /// <summary>The reported build date: the day on which Consul published <see cref="Release"/>.</summary>
+    public string BuildDate { get; }
+
+    /// <summary>Whether <c>connect.enabled</c> is true by default.</summary>
+    public bool EnablesConnectByDefault => _is121;
+
+    /// <summary>Whether <c>peering.enabled</c> is true by default.</summary>
+    public bool EnablesPeeringByDefault => _is121;
+
+    /// <summary>The default of <c>ports.grpc_tls</c> on servers; -1 for none.</summary>
+    public int DefaultGrpcTlsPort => _is121 ? 8503 : -1;
+
+    /// <summary>Whether <c>start_join</c> and <c>start_join_wan</c> are other names of the <c>retry_join</c> keys.</summary>
+    public bool RetriesStartJoin => _is121;
+
+    /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
+    public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
+
+    /// <summary>Returns the error message for a value that <see cref="Find"/> does not know.</summary>
+    public static string DescribeInvalid(string setting, string name) =>
+        $"{setting} must be \"{V110.Name}\" or \"{V121.Name}\", not \"{name}\"";
+
+    public override string ToString() => Name;
+}
