@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Pools;
 
@@ -57,6 +58,7 @@ internal static class LocalMember
 
     private static void AddServerTags(AgentConfig config, SortedDictionary<string, string> tags, int rpcPort, int wanPort)
     {
+        tags[ServerTags.LevelTag] = StateFeature.SupportedLevel.ToString(CultureInfo.InvariantCulture);
         tags["ft_fs"] = "1";
         tags["ft_si"] = "1";
         tags["port"] = Port(rpcPort, config.Addresses.RpcAdvertise.Port);

@@ -12,6 +12,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds the cluster ID. Consul servers do not set it.</summary>
     public const string ClusterTag = "cluster";
 
+    /// <summary>The tag that holds the highest state level that the server can apply. Consul servers do not set it.</summary>
+    public const string LevelTag = "cf_level";
+
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
 
@@ -53,6 +56,9 @@ internal sealed record ServerTags
 
     /// <summary>The cluster ID of the server's Raft log; empty if the server has none yet or does not advertise it.</summary>
     public string Cluster { get; init; } = "";
+
+    /// <summary>The highest state level that the server can apply; 0 for Consul and for releases without state levels.</summary>
+    public int Level { get; init; }
 
     /// <summary>Whether the server is a non-voter.</summary>
     public bool ReadReplica { get; init; }
@@ -98,6 +104,7 @@ internal sealed record ServerTags
             Build = build,
             UseTls = Has(member, "use_tls"),
             Cluster = member.Tag(ClusterTag),
+            Level = TryNumber(member, LevelTag, out int level) ? level : 0,
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),

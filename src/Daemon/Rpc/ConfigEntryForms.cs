@@ -1,5 +1,6 @@
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc;
 
@@ -56,7 +57,7 @@ internal static class ConfigEntryForms
 
     /// <summary>Wraps a reply in a byte string.</summary>
     public static ReplyForm<T> Wrapped<T>(RpcEncoder<RpcResult<T>> write, RpcDecoder<RpcResult<T>> read) => new(
-        (writer, reply) => ConfigEntryCodec.WriteWrapped(writer, inner => write(inner, reply)),
+        (writer, reply) => LevelBuffer.WriteWrapped(writer, inner => write(inner, reply)),
         (ref reader) =>
         {
             var inner = new MsgPackReader(reader.ReadBytesInPlace(out _));

@@ -13,6 +13,8 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
 {
     private readonly IBufferWriter<byte> _output = output;
 
+    public IBufferWriter<byte> Output => _output;
+
     public void WriteNil() => WriteByte(MsgPackCode.Nil);
 
     public void WriteBool(bool value) => WriteByte(value ? MsgPackCode.True : MsgPackCode.False);

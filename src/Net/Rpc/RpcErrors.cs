@@ -36,6 +36,9 @@ public static class RpcErrors
     public const string LeadFailed = "rpc error: lead thread didn't get connection";
     public const string PoolShutdown = "rpc error: shutdown";
 
+    /// <summary>Follows the name of a feature that needs a state level which some server does not support.</summary>
+    public const string NeedNewerServers = " need newer servers: ";
+
     /// <summary>The error for a cancelled RPC.</summary>
     public const string Canceled = "context canceled";
 
@@ -99,6 +102,9 @@ public static class RpcErrors
     public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
 
     public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
+
+    /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
+    public static bool IsStateLevel(string error) => error.Contains(NeedNewerServers, StringComparison.Ordinal);
 
     public static bool IsPoolShutdown(string error) => error.EndsWith(PoolShutdown, StringComparison.Ordinal);
 

@@ -1,5 +1,5 @@
-using System.Buffers;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
@@ -16,7 +16,7 @@ public static class ConfigEntryCodec
                 ServiceConfigEntryCodec.Write(writer, service);
                 break;
             case ProxyConfigEntry proxies:
-                WriteWrapped(writer, inner => ProxyConfigEntryCodec.Write(inner, proxies));
+                LevelBuffer.WriteWrapped(writer, inner => ProxyConfigEntryCodec.Write(inner, proxies));
                 break;
             case ServiceRouterConfigEntry router:
                 ServiceRouterConfigEntryCodec.Write(writer, router);
@@ -74,13 +74,5 @@ public static class ConfigEntryCodec
                 reader.Fail();
                 return null;
         }
-    }
-
-    /// <summary>Writes a byte string that wraps nested msgpack objects.</summary>
-    public static void WriteWrapped(MsgPackWriter writer, Action<MsgPackWriter> write)
-    {
-        var inner = new ArrayBufferWriter<byte>();
-        write(new MsgPackWriter(inner));
-        writer.WriteBytes(inner.WrittenSpan);
     }
 }

@@ -1,4 +1,5 @@
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
@@ -11,7 +12,7 @@ public static class ConfigEntryRequestCodec
     public static void Write(MsgPackWriter writer, ConfigEntryRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        ConfigEntryCodec.WriteWrapped(writer, inner =>
+        LevelBuffer.WriteWrapped(writer, inner =>
         {
             inner.WriteString(request.Entry.EntryKind);
             inner.WriteMapHeader(4);

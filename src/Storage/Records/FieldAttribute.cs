@@ -43,6 +43,18 @@ public sealed class FieldAttribute(string? name = null) : Attribute
     /// <summary>Ignores the field in comparisons. CreateIndex and ModifyIndex are always ignored.</summary>
     public bool NotCompared { get; set; }
 
+    /// <summary>
+    /// The state level that a command needs if this field is set. Such a field is omitted from msgpack when it is empty, so records that do
+    /// not use it keep their bytes.
+    /// </summary>
+    public int Level { get; set; }
+
+    /// <summary>A plural noun that names a field with a <see cref="Level"/> in error messages.</summary>
+    public string? Feature { get; set; }
+
+    /// <summary>The field only describes its record. If the cluster cannot reach its level, the write succeeds without it.</summary>
+    public bool Describes { get; set; }
+
     /// <summary>The protobuf field number. Fields without a number are not encoded in protobuf.</summary>
     public int Number { get; set; }
 

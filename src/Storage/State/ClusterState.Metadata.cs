@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -7,6 +8,12 @@ namespace Consul.Fast.Storage.State;
 /// <summary>System metadata queries.</summary>
 public sealed partial class ClusterState
 {
+    private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
+
+    /// <summary>The state level: every server of the cluster can apply content up to this level.</summary>
+    public int Level =>
+        int.TryParse(Row(SystemMetadataCommands.Table, s_levelKey, null)?.Value, CultureInfo.InvariantCulture, out int level) ? level : 0;
+
     /// <summary>Returns a system metadata value, or null if it is not set.</summary>
     /// <param name="key">One of the keys defined in <see cref="SystemMetadataEntry"/>.</param>
     public string? SystemMetadata(string key, WatchSet? watches) => Row(SystemMetadataCommands.Table, RowKey.OfName(key), watches)?.Value;

@@ -18,14 +18,17 @@ internal enum FieldFlags
     Internal = 1024,
     NotInFiles = 2048,
     NameInFiles = 4096,
+    Describes = 8192,
 }
 
 /// <param name="GoType">The Go type name used in error messages, for named types.</param>
 /// <param name="Aliases">Alternative names accepted in JSON bodies.</param>
 /// <param name="Number">The protobuf field number; 0 if the field is not encoded in protobuf.</param>
 /// <param name="FileKey">The key in configuration files; empty for the name in snake case.</param>
+/// <param name="Level">The state level that the field needs when it is set.</param>
+/// <param name="Feature">The name of a field with a level in error messages; empty to derive it from the key.</param>
 internal sealed record FieldOptions(
-    FieldFlags Flags, string GoType, EquatableList<string> Aliases, int Number, string FileKey)
+    FieldFlags Flags, string GoType, EquatableList<string> Aliases, int Number, string FileKey, int Level, string Feature)
 {
     public bool Has(FieldFlags flag) => (Flags & flag) != 0;
 }

@@ -9,10 +9,11 @@ namespace Consul.Fast.Storage.Generator.Model;
 /// <param name="Parts">The inlined parts and their types.</param>
 /// <param name="RaftIndex">The protobuf field number of the Raft indexes; 0 if there is none.</param>
 /// <param name="EnterpriseMeta">The protobuf field number of the always-empty enterprise metadata; 0 if there is none.</param>
+/// <param name="IsLeveled">The struct computes a state level from its values.</param>
 internal sealed record StructModel(
     string Namespace, string Name, string GoName, bool IsPublic, bool IsValueType, int ConstructorProperties, bool HasZero, bool IsLenient,
     bool IsReply, EquatableList<FieldModel> Fields, EquatableList<(string Member, string Type)> Parts,
-    int RaftIndex, int EnterpriseMeta)
+    int RaftIndex, int EnterpriseMeta, bool IsLeveled)
 {
     /// <summary>Whether the struct has a protobuf encoding.</summary>
     public bool IsNumbered => Fields.Any(static item => item.Number > 0);

@@ -9,6 +9,7 @@ internal static class Attributes
     public const string Struct = Space + "ConsulStructAttribute";
     public const string Field = Space + "FieldAttribute";
     public const string Inline = Space + "InlineAttribute";
+    public const string Leveled = Space + "ILeveled";
     public const string Comparisons = Space + "ComparisonsAttribute";
     public const string JsonWriters = "Consul.Fast.Daemon.Json.JsonWritersAttribute";
     public const string JsonReaders = "Consul.Fast.Daemon.Json.JsonReadersAttribute";
@@ -36,7 +37,8 @@ internal static class Attributes
         string[] names = aliases.Kind == TypedConstantKind.Array ? [.. aliases.Values.Select(static value => (string)value.Value!)] : [];
         return new FieldOptions(
             flags, Named(attribute, "GoType").Value as string ?? "", new EquatableList<string>(names), Number(attribute, "Number"),
-            Named(attribute, "FileKey").Value as string ?? "");
+            Named(attribute, "FileKey").Value as string ?? "", Number(attribute, "Level"),
+            Named(attribute, "Feature").Value as string ?? "");
     }
 
     /// <summary>Returns the names of the options set to true.</summary>

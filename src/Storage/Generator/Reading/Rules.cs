@@ -36,6 +36,10 @@ internal static class Rules
     public static readonly DiagnosticDescriptor SameNumber = Rule(
         "CONSUL009", "Two fields have the same number", "{0}.{1} has the number {2} like another field");
 
+    public static readonly DiagnosticDescriptor NeverEmpty = Rule(
+        "CONSUL010", "A field with a state level is never empty",
+        "{0}.{1} has a level, so it must be nullable, or {2} must have a static field None with nothing set");
+
     private static DiagnosticDescriptor Rule(string id, string title, string message) =>
         new(id, title, message, "Consul.Fast", DiagnosticSeverity.Error, isEnabledByDefault: true);
 }

@@ -30,6 +30,8 @@ internal static class StructCheck
                 findings.Add(Finding.Of(fault.Rule, property, type.Name, property.Name, fault.Type));
             }
 
+            foreach (FieldModel field in StructReader.FieldsOf(property).Where(IsLeveledAndNeverEmpty))
+                findings.Add(Finding.Of(Rules.NeverEmpty, property, type.Name, property.Name, field.Type.SimpleName));
             foreach (FieldModel field in StructReader.FieldsOf(property).Where(field => !keys.Add(field.Key)))
                 findings.Add(Finding.Of(Rules.SameName, property, type.Name, property.Name, field.Key));
         }
@@ -45,6 +47,9 @@ internal static class StructCheck
         bool needsDefault = model is { Shape: Shape.Struct, IsNullable: false, HasZero: false };
         return needsDefault && !HasPlainDefault(part) ? (Rules.NoDefault, part.Name) : null;
     }
+
+    private static bool IsLeveledAndNeverEmpty(FieldModel field) =>
+        field is { Options.Level: > 0, Type: { Shape: Shape.Struct, IsNullable: false, IsValueType: false, HasZero: false } };
 
     private static bool HasCodec(INamedTypeSymbol type) =>
         Attributes.Find(type, Attributes.Struct) is not null

@@ -17,7 +17,8 @@ internal static class StructReader
             TypeReader.ZeroOf(type) is not null, Attributes.IsSet(declared, "Lenient"), Attributes.IsSet(declared, "IsReply"),
             new EquatableList<FieldModel>([.. properties.SelectMany(FieldsOf)]),
             new EquatableList<(string Member, string Type)>([.. parts.Select(static part => (part.Name, TypeReader.FullName(part.Type)))]),
-            Attributes.Number(declared, "RaftIndex"), Attributes.Number(declared, "EnterpriseMeta"));
+            Attributes.Number(declared, "RaftIndex"), Attributes.Number(declared, "EnterpriseMeta"),
+            type.AllInterfaces.Any(static implemented => implemented.ToDisplayString() == Attributes.Leveled));
     }
 
     /// <summary>Returns the field for a property, or the inlined fields if the property is an inlined part.</summary>

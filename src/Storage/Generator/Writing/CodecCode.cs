@@ -84,14 +84,30 @@ internal static class CodecCode
             code.Open("if (value is null)").Line("writer.WriteNil();").Line("return;").Close().Line();
         }
 
+        if (model.IsLeveled) code.Line("LevelBuffer.Inspect(writer, value);");
         code.Line($"writer.WriteMapHeader({sorted.Length}{Omitted(sorted)});");
         foreach (FieldModel field in sorted) AddField(code, field);
         code.Close();
     }
 
     /// <summary>Returns the condition under which a field is omitted, or null if it is always written.</summary>
-    private static string? Omission(FieldModel field) =>
-        field.Options.Has(FieldFlags.OmitEmptyInMsgPack) ? ValueCode.IsUnset(field.Type, field.Of("value")) : null;
+    private static string? Omission(FieldModel field)
+    {
+        if (field.Options.Level > 0) return LevelOmission(field);
+        return field.Options.Has(FieldFlags.OmitEmptyInMsgPack) ? ValueCode.IsUnset(field.Type, field.Of("value")) : null;
+    }
+
+    /// <summary>Returns the omission condition of a field with a state level. Evaluating it reports the level to the output.</summary>
+    private static string LevelOmission(FieldModel field)
+    {
+        string value = $"value.{field.Member}";
+        string isEmpty = field.Type is { IsNullable: true, IsCounted: true }
+            ? $"{value} is not {{ Count: > 0 }}"
+            : ValueCode.IsUnset(field.Type, value) ?? "false";
+        string name = field.Options.Feature.Length > 0 ? field.Options.Feature : $"records with the field {field.Key}";
+        string describes = field.Options.Has(FieldFlags.Describes) ? "true" : "false";
+        return $"({isEmpty} || LevelBuffer.Omits(writer, new StateFeature({field.Options.Level}, \"{name}\"), {describes}))";
+    }
 
     private static void AddRead(CodeText code, StructModel model, FieldModel[] sorted)
     {
