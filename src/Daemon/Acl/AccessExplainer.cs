@@ -21,25 +21,25 @@ internal sealed record AccessExplanation(bool IsAllowed, IReadOnlyList<DecidingR
 /// Finds the rules that determine an ACL decision. The decision itself comes from the <see cref="Authorizer"/>, so the two never disagree.
 /// </summary>
 /// <param name="fallback">The authorizer that applies when no rule matches.</param>
-internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback)
+/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
+internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback, bool readRestricts = false)
 {
     /// <param name="wanted">The requested access: read, write or, for keys, list.</param>
     public AccessExplanation Explain(AccessResource resource, AccessLevel wanted, string name)
     {
-        // Mesh access follows the operator rule unless a policy denies it.
-        if (resource == AccessResource.Mesh && !sources.Any(static source => source.Rules.DeniesMesh)) resource = AccessResource.Operator;
+        resource = Authorizer.Create(sources.Select(static source => source.Rules), fallback, readRestricts).FindDeciding(resource);
         bool isAllowed = IsAllowed(sources.Select(static source => source.Rules), resource, wanted, name);
         DecidingRule[] deciding = IsPlain(resource) ? [.. Settings(resource)] : [.. Matching(resource, wanted, name, isAllowed)];
         return new AccessExplanation(isAllowed, deciding, isAllowed ? null : Remedy(resource, wanted, name));
     }
 
     /// <summary>Returns true for resources whose rules have no name.</summary>
-    public static bool IsPlain(AccessResource resource) =>
-        resource is AccessResource.Acl or AccessResource.Keyring or AccessResource.Mesh or AccessResource.Operator;
+    public static bool IsPlain(AccessResource resource) => resource is
+        AccessResource.Acl or AccessResource.Keyring or AccessResource.Mesh or AccessResource.Operator or AccessResource.Peering;
 
     private bool IsAllowed(IEnumerable<AccessRules> rules, AccessResource resource, AccessLevel wanted, string name)
     {
-        var rights = Authorizer.Create(rules, fallback);
+        var rights = Authorizer.Create(rules, fallback, readRestricts);
         return wanted switch
         {
             AccessLevel.Read => rights.MayRead(resource, name),
@@ -61,7 +61,8 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
     {
         AccessResource.Acl => rules.Acl,
         AccessResource.Keyring => rules.Keyring,
-        AccessResource.Mesh => rules.DeniesMesh ? AccessLevel.Deny : AccessLevel.None,
+        AccessResource.Mesh => rules.Mesh,
+        AccessResource.Peering => rules.Peering,
         _ => rules.Operator,
     };
 
@@ -108,7 +109,9 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         {
             AccessResource.Acl => new AccessRules { Acl = wanted },
             AccessResource.Keyring => new AccessRules { Keyring = wanted },
-            AccessResource.Operator or AccessResource.Mesh => new AccessRules { Operator = wanted },
+            AccessResource.Operator => new AccessRules { Operator = wanted },
+            AccessResource.Mesh => new AccessRules { Mesh = wanted },
+            AccessResource.Peering => new AccessRules { Peering = wanted },
             AccessResource.Intention when name == "*" =>
                 Named(new AccessRule(AccessResource.Service, IsPrefix: true, "", AccessLevel.Read, wanted)),
             AccessResource.Intention => Named(new AccessRule(AccessResource.Service, IsPrefix: false, name, AccessLevel.Read, wanted)),

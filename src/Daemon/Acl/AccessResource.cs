@@ -18,7 +18,7 @@ internal enum AccessResource
     /// <summary>The gossip encryption keys. Has no name.</summary>
     Keyring,
 
-    /// <summary>Mesh-wide and gateway config entries. Has no name; follows <see cref="Operator"/> unless explicitly denied.</summary>
+    /// <summary>Mesh-wide and gateway config entries. Has no name; follows <see cref="Operator"/> if there is no rule for it.</summary>
     Mesh,
 
     /// <summary>Nodes, by node name.</summary>
@@ -26,6 +26,9 @@ internal enum AccessResource
 
     /// <summary>Raft, Autopilot and the CA. Has no name.</summary>
     Operator,
+
+    /// <summary>Cluster peering. Has no name; follows <see cref="Operator"/> if there is no rule for it.</summary>
+    Peering,
 
     /// <summary>Prepared queries, by query name.</summary>
     Query,

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Acl.Rules;
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>The rules of one policy. Immutable, so any number of authorizers can share it.</summary>
-internal sealed class AccessRules
+internal sealed record AccessRules
 {
     /// <summary>The current rule syntax.</summary>
     public const int CurrentSyntax = 0;
@@ -20,8 +20,9 @@ internal sealed class AccessRules
 
     public AccessLevel Operator { get; init; }
 
-    /// <summary>Whether the rules contain <c>mesh = "deny"</c>.</summary>
-    public bool DeniesMesh { get; init; }
+    public AccessLevel Mesh { get; init; }
+
+    public AccessLevel Peering { get; init; }
 
     /// <summary>The named rules in source order, including duplicates.</summary>
     public IReadOnlyList<AccessRule> Named { get; init; } = [];

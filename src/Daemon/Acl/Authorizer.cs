@@ -25,7 +25,11 @@ internal sealed class Authorizer
     private readonly AccessLevel _acl;
     private readonly AccessLevel _keyring;
     private readonly AccessLevel _operator;
-    private readonly bool _deniesMesh;
+
+    // None if the operator rule decides.
+    private readonly AccessLevel _mesh;
+    private readonly AccessLevel _peering;
+
     private readonly bool _isOpen;
     private Denial? _denial;
 
@@ -37,13 +41,15 @@ internal sealed class Authorizer
         ReadsNodes = ReadsServices = ReadsKeys = isOpen;
     }
 
-    private Authorizer(RuleMerger merged, Authorizer fallback)
+    private Authorizer(RuleMerger merged, Authorizer fallback, bool readRestricts)
     {
         _isOpen = fallback._isOpen;
         _acl = merged.Acl == AccessLevel.None ? fallback._acl : merged.Acl;
         _keyring = merged.Keyring == AccessLevel.None ? fallback._keyring : merged.Keyring;
         _operator = merged.Operator == AccessLevel.None ? fallback._operator : merged.Operator;
-        _deniesMesh = merged.DeniesMesh;
+        bool ignoresRead = !readRestricts && _operator == AccessLevel.Write;
+        _mesh = ignoresRead && merged.Mesh == AccessLevel.Read ? AccessLevel.None : merged.Mesh;
+        _peering = ignoresRead && merged.Peering == AccessLevel.Read ? AccessLevel.None : merged.Peering;
         _keys = merged.KeyTable();
         foreach (AccessResource resource in RuleMerger.NamedByText) _tables[(int)resource] = merged.Table(resource);
         ReadsNodes = MayReadAll(AccessResource.Node);
@@ -67,11 +73,12 @@ internal sealed class Authorizer
 
     /// <param name="policies">The token's policies, in any order. They are not modified.</param>
     /// <param name="fallback">The authorizer that applies when no rule matches; one of the three built-in authorizers.</param>
-    public static Authorizer Create(IEnumerable<AccessRules> policies, Authorizer fallback)
+    /// <param name="readRestricts">Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</param>
+    public static Authorizer Create(IEnumerable<AccessRules> policies, Authorizer fallback, bool readRestricts = false)
     {
         var merged = new RuleMerger();
         foreach (AccessRules rules in policies) merged.Add(rules);
-        return merged.IsEmpty ? fallback : new Authorizer(merged, fallback);
+        return merged.IsEmpty ? fallback : new Authorizer(merged, fallback, readRestricts);
     }
 
     /// <summary>Returns the authorizer for a configured default policy: <c>allow</c> or <c>deny</c>.</summary>
@@ -116,11 +123,18 @@ internal sealed class Authorizer
     /// <summary>Returns whether any node, service or session might be writable. False means that none is.</summary>
     public bool MayWriteAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Write) == true;
 
+    /// <summary>Returns the resource whose rule decides. Mesh and peering fall back to the operator rule.</summary>
+    public AccessResource FindDeciding(AccessResource resource) => resource switch
+    {
+        AccessResource.Mesh when _mesh == AccessLevel.None => AccessResource.Operator,
+        AccessResource.Peering when _peering == AccessLevel.None => AccessResource.Operator,
+        _ => resource,
+    };
+
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
     {
         if (Grants(resource, name, wanted)) return true;
-        if (resource == AccessResource.Mesh && !_deniesMesh) resource = AccessResource.Operator;
-        _denial?.Note(resource, name.ToString(), wanted);
+        _denial?.Note(FindDeciding(resource), name.ToString(), wanted);
         return false;
     }
 
@@ -132,7 +146,8 @@ internal sealed class Authorizer
             case AccessResource.Snapshot: return _acl.Grants(AccessLevel.Write);
             case AccessResource.Keyring: return _keyring.Grants(wanted);
             case AccessResource.Operator: return _operator.Grants(wanted);
-            case AccessResource.Mesh: return !_deniesMesh && _operator.Grants(wanted);
+            case AccessResource.Mesh: return (_mesh == AccessLevel.None ? _operator : _mesh).Grants(wanted);
+            case AccessResource.Peering: return (_peering == AccessLevel.None ? _operator : _peering).Grants(wanted);
             case AccessResource.Key: return MayKey(name, wanted);
             case AccessResource.Intention when name is "*": return MayAllIntentions(wanted);
             default: return Decide(_tables[(int)resource]?.Find(name) ?? AccessLevel.None, wanted);

@@ -39,8 +39,7 @@ internal sealed class Denial
     {
         if (_last is not var (resource, name, level)) return AccessErrors.PermissionDenied;
         string right = $"permission '{resource}:{level}'".ToLowerInvariant();
-        if (resource is not (AccessResource.Acl or AccessResource.Keyring or AccessResource.Mesh or AccessResource.Operator))
-            right += $" on {Quote(name)}";
+        if (!AccessExplainer.IsPlain(resource)) right += $" on {Quote(name)}";
         return AccessErrors.PermissionDenied + (caller.IsAnonymous
             ? $"{Anonymous}{right}. The anonymous token is used implicitly when a request does not specify a token."
             : $"{Named}'{caller.AccessorId}' lacks {right}");

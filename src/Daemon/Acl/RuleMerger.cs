@@ -24,17 +24,20 @@ internal sealed class RuleMerger
 
     public AccessLevel Operator { get; private set; }
 
-    public bool DeniesMesh { get; private set; }
+    public AccessLevel Mesh { get; private set; }
 
-    public bool IsEmpty =>
-        _named.Count == 0 && !DeniesMesh && Acl == AccessLevel.None && Keyring == AccessLevel.None && Operator == AccessLevel.None;
+    public AccessLevel Peering { get; private set; }
+
+    public bool IsEmpty => _named.Count == 0 && Acl == AccessLevel.None && Keyring == AccessLevel.None && Operator == AccessLevel.None
+        && Mesh == AccessLevel.None && Peering == AccessLevel.None;
 
     public void Add(AccessRules rules)
     {
         Acl = AccessLevels.Stronger(Acl, rules.Acl);
         Keyring = AccessLevels.Stronger(Keyring, rules.Keyring);
         Operator = AccessLevels.Stronger(Operator, rules.Operator);
-        DeniesMesh |= rules.DeniesMesh;
+        Mesh = AccessLevels.Stronger(Mesh, rules.Mesh);
+        Peering = AccessLevels.Stronger(Peering, rules.Peering);
         foreach (AccessRule rule in rules.Named)
         {
             ref Levels levels = ref CollectionsMarshal.GetValueRefOrAddDefault(_named, (rule.Resource, rule.Name), out _);

@@ -24,13 +24,13 @@ internal sealed class RulesReview
     /// <summary>Warnings about the parts of the rules that have no effect. The number and length of the warnings are bounded.</summary>
     public IReadOnlyList<string> Warnings => _omitted == 0 ? _warnings : [.. _warnings, $"{_omitted} more warnings are not shown"];
 
-    private bool AllowsDuplicates { get; init; }
+    private bool IsStored { get; init; }
 
     /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
-    /// <param name="isStored">True if the rules are already stored, in which case a duplicate key is only a warning.</param>
+    /// <param name="isStored">True if the rules are already stored, in which case fewer problems are errors.</param>
     public static RulesReview Of(string text, int syntax, bool isStored)
     {
-        var review = new RulesReview { AllowsDuplicates = isStored };
+        var review = new RulesReview { IsStored = isStored };
         try
         {
             new RulesDecoder(syntax == AccessRules.OldSyntax, review).Decode(RulesText.Read(text, out bool hasTrailingText));
@@ -56,8 +56,15 @@ internal sealed class RulesReview
     /// <inheritdoc cref="Warn"/>
     public void ReportDuplicate(string place, string message)
     {
-        if (AllowsDuplicates) Warn(place, message + "; \"deny\" takes precedence, otherwise the last value");
+        if (IsStored) Warn(place, message + "; \"deny\" takes precedence, otherwise the last value");
         else Error ??= RulesException.Of(Locate(place, message + "; remove all but one")).Message;
+    }
+
+    /// <summary>Reports an invalid level of a setting that earlier versions ignored.</summary>
+    public void ReportInvalid(string place, string setting, string quotedLevel)
+    {
+        if (IsStored) Warn(place, $"\"{setting}\" is ignored, because it is not \"read\", \"write\" or \"deny\"");
+        else Error ??= $"Invalid {setting} policy: {quotedLevel}";
     }
 
     private static bool HasTextAfterCrInComment(string line)

@@ -28,7 +28,8 @@ public sealed class AccessExplainerTests
     [InlineData("operator = \"write\"", true, "operator = \"write\"", null)]
     [InlineData("operator = \"read\"", false, "operator = \"read\"", "operator = \"write\"")]
     [InlineData("operator = \"write\" mesh = \"deny\"", false, "mesh = \"deny\"", null)]
-    public void Mesh_follows_the_operator_rule_unless_it_is_denied(string rules, bool isAllowed, string deciding, string? remedy)
+    [InlineData("mesh = \"read\"", false, "mesh = \"read\"", "mesh = \"write\"")]
+    public void Mesh_follows_the_operator_rule_unless_it_has_its_own(string rules, bool isAllowed, string deciding, string? remedy)
     {
         AccessExplanation explained = new AccessExplainer([Source("a", rules)], Authorizer.DenyAll).Explain(AccessResource.Mesh, AccessLevel.Write, "");
         Assert.Equal((isAllowed, deciding, remedy), (explained.IsAllowed, Assert.Single(explained.Rules).Text, explained.Remedy));

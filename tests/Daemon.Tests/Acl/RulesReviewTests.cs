@@ -42,7 +42,7 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     [InlineData("""service "s" { policy = "write" intention = "deny" }""", """At 1:32: unknown key "intention" in service "s" is ignored; did you mean "intentions"?""")]
     [InlineData("""key { policy = "deny" }""", """At 1:7: "policy" is ignored, because its key rule has no name""")]
     [InlineData("""operator = "Write" """, """At 1:1: operator = "Write" is ignored; write the level in lower case""")]
-    [InlineData("""mesh = "write" """, """At 1:1: "mesh" is ignored unless it is "deny"; use "operator" to grant access""")]
+    [InlineData("""mesh = "Write" """, """At 1:1: mesh = "Write" is ignored; write the level in lower case""")]
     [InlineData("""{} {"acl": "deny"}""", "the text after the JSON object is ignored")]
     public void Ignored_parts_cause_a_warning(string text, string warning)
     {
@@ -66,7 +66,6 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
         Assert.Equal("read", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "write" policy = "read" }"""), "a"));
         Assert.Equal("write", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "bogus" policy = "write" }"""), "a"));
         Assert.False(Authorizer.Create([Rights.Parse("""keyring = "DENY" """)], Authorizer.AllowAll).MayRead(AccessResource.Keyring));
-        Assert.False(Rights.Of("""mesh = "write" """).MayWrite(AccessResource.Mesh));
         foreach (string mesh in new[] { """mesh = "read" """, """mesh = "bogus" """, "mesh { a = 1 }", "mesh = true" })
             Assert.True(Rights.Of($"""operator = "write" {mesh}""").MayWrite(AccessResource.Mesh));
     }

@@ -62,7 +62,7 @@ public sealed class RulesTests
     [InlineData("sentinel { code = \"x\" enforcementlevel = 3 }")]
     [InlineData("namespace \"x\" { key \"a\" { policy = \"nonsense\" } }")]
     [InlineData("partition \"p\" { }")]
-    [InlineData("mesh = \"write\"")]
+    [InlineData("mesh = \"bogus\" peering { a = 1 }")]
     [InlineData("policy = \"read\"")]
     [InlineData("id = \"x\"")]
     [InlineData("key { policy = \"read\" }")]

@@ -14,7 +14,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
 {
     private const int MaxQuotedLength = 64;
 
-    private static readonly string[] s_settings = ["acl", "keyring", "mesh", "operator"];
+    private static readonly string[] s_settings = ["acl", "keyring", "mesh", "operator", "peering"];
     private static readonly string[] s_fields = ["policy"];
     private static readonly string[] s_serviceFields = ["policy", "intentions"];
 
@@ -38,7 +38,8 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
             Acl = SettingLevel(acl),
             Keyring = SettingLevel(keyring),
             Operator = SettingLevel(operators),
-            DeniesMesh = DecodeMesh(items),
+            Mesh = DecodeNewerSetting(items, "mesh"),
+            Peering = DecodeNewerSetting(items, "peering"),
             Named = [.. kinds.SelectMany((kind, i) => written[i].Select(rule => Convert(kind, rule)))],
         };
     }
@@ -54,20 +55,26 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     private static bool IsDeny(string level) => level.Equals("deny", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Consul 1.10 ignores <c>mesh</c>, so stored policies hold any value. Only "deny" takes effect: any other level would change what
-    /// existing tokens may do.
+    /// Decodes <c>mesh</c> or <c>peering</c>. Consul 1.10 ignores both, so stored policies hold any value, and an invalid one is only
+    /// reported. In the legacy syntax, only "deny" takes effect.
     /// </summary>
-    private bool DecodeMesh(IReadOnlyList<RuleItem> items)
+    private AccessLevel DecodeNewerSetting(IReadOnlyList<RuleItem> items, string word)
     {
-        bool denies = false;
-        foreach (RuleItem item in FindSingle(items, "mesh", ""))
+        AccessLevel level = AccessLevel.None;
+        foreach (RuleItem item in FindSingle(items, word, ""))
         {
-            if (item is { Keys.Count: 1, Value: RuleText level } && IsDeny(level.Text)) denies = true;
-            else review?.Warn(item.Place, "\"mesh\" is ignored unless it is \"deny\"; use \"operator\" to grant access");
+            string? text = item is { Keys.Count: 1, Value: RuleText value } ? value.Text : null;
+            if (text == "" || level == AccessLevel.Deny) continue;
+            if (old && !IsDeny(text ?? "")) review?.Warn(item.Place, $"\"{word}\" is ignored in legacy rules unless it is \"deny\"");
+            else if (text is null || !IsValid(text, hasList: false)) review?.ReportInvalid(item.Place, word, Quote(text ?? ""));
+            else if ((level = SettingLevel(text)) == AccessLevel.None) WarnAboutCase(item.Place, word, text);
         }
 
-        return denies;
+        return level;
     }
+
+    private void WarnAboutCase(string place, string word, string level) =>
+        review?.Warn(place, $"{word} = {Quote(level)} is ignored; write the level in lower case");
 
     private static void CheckSetting(string word, string level)
     {
@@ -120,8 +127,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     private string Setting(IReadOnlyList<RuleItem> items, string word)
     {
         string level = ReadLevel(items, word, $"root.{word}", "");
-        if (level.Length > 0 && SettingLevel(level) == AccessLevel.None)
-            review?.Warn(Find(items, word).Last().Place, $"{word} = {Quote(level)} is ignored; write the level in lower case");
+        if (level.Length > 0 && SettingLevel(level) == AccessLevel.None) WarnAboutCase(Find(items, word).Last().Place, word, level);
         return level;
     }
 

@@ -38,8 +38,8 @@ internal sealed class AclExplainCommand : ClientCommand
           the result, and which rule would allow it. Requires a token with acl:read.
 
           RESOURCE is one of acl, agent, event, intention, key, keyring, mesh, node,
-          operator, query, service or session. LEVEL is read, write or, for keys only,
-          list.
+          operator, peering, query, service or session. LEVEL is read, write or, for
+          keys only, list.
 
               $ consul-fast acl explain -id 4be56c77 key:write app/config
               $ consul-fast acl explain -secret 3f1c... service:read web
@@ -78,9 +78,7 @@ internal sealed class AclExplainCommand : ClientCommand
         if (TooMany(arguments, 2) is { } tooMany) return tooMany;
         string[] words = arguments[0].Split(':');
         if (words.Length != 2) return $"Invalid argument {GoText.Quote(arguments[0])}: specify a resource and an access level, {Example}";
-        // The HTTP API has no mesh resource, as in Consul 1.10, but policies can deny it and denials name it.
-        if ((words[0] == "mesh" ? AccessResource.Mesh : AclQuestions.ResourceOf(words[0])) is not { } found)
-            return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
+        if (AclQuestions.ResourceOf(words[0]) is not { } found) return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
         (resource, level) = (found, AccessLevels.Parse(words[1]));
         if (level is AccessLevel.None or AccessLevel.Deny || (level == AccessLevel.List && found != AccessResource.Key))
             return $"Invalid access level for {words[0]} resource: {words[1]}";
