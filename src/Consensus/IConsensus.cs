@@ -102,12 +102,9 @@ public static class RaftErrors
     public const string Shutdown = "raft is already shutdown";
     public const string EnqueueTimeout = "timed out enqueuing operation";
     public const string NothingNew = "nothing new to snapshot";
-    public const string CannotSnapshotNow = "cannot take snapshot now";
     public const string SnapshotRestored = "snapshot restored while committing log";
     public const string TransferInProgress = "leadership transfer in progress";
     public const string HasLeader = "the cluster has a leader";
 
     public static bool IsNothingNew(string error) => error.EndsWith(NothingNew, StringComparison.Ordinal);
-
-    public static bool IsCannotSnapshotNow(string error) => error.StartsWith(CannotSnapshotNow, StringComparison.Ordinal);
 }

@@ -151,7 +151,9 @@ internal sealed class ApplyLoop(
             if (bytes >= MaxBatchBytes) end = i + 1;
             if (entry.Type == EntryType.Command) _commands[commands++] = entry;
             else if (ConfigurationCodec.TryDecode(entry, out ClusterConfiguration decoded)) _configuration = new(decoded, entry.Index);
-            if (entry.Type is not (EntryType.Command or EntryType.Barrier)) continue;
+            // A snapshot must not be older than its configuration, and a server without a leader gets no later command.
+            bool isConfiguration = _configuration.Index == entry.Index && machineIndex > 0;
+            if (!isConfiguration && entry.Type is not (EntryType.Command or EntryType.Barrier)) continue;
             machineIndex = entry.Index;
             machineTerm = entry.Term;
         }
@@ -251,12 +253,12 @@ internal readonly record struct CommittedEntry(ulong Index, LogEntry? Entry, Pro
 
 /// <summary>State captured for a snapshot.</summary>
 /// <param name="State">Null when nothing was ever applied.</param>
-/// <param name="Index">Index of the last command or barrier in the state; other entry types do not advance it.</param>
+/// <param name="Index">Index of the last command, barrier or configuration in the state.</param>
 /// <param name="Configuration">The committed configuration at that point.</param>
 internal sealed record MachineCapture(IStateCapture? State, ulong Index, ulong Term, ConfigurationPoint Configuration);
 
 /// <summary>State captured for a rollback.</summary>
-/// <param name="MachineIndex">Index of the last command or barrier in the state.</param>
+/// <param name="MachineIndex">Index of the last command, barrier or configuration in the state.</param>
 /// <param name="AppliedIndex">Index of the last applied entry of any type.</param>
 internal sealed record EarlierState(
     IStateCapture State, ulong MachineIndex, ulong MachineTerm, ConfigurationPoint Configuration, ulong AppliedIndex);

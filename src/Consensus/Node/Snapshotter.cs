@@ -63,12 +63,6 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         {
             MachineCapture capture = await _apply.RunAsync(static loop => loop.Capture()).WaitAsync(linked.Token).ConfigureAwait(false);
             if (capture.State is null) return (null, RaftErrors.NothingNew);
-            if (capture.Configuration.Index > capture.Index)
-            {
-                return (null, $"{RaftErrors.CannotSnapshotNow}, wait until the configuration entry at " +
-                    $"{capture.Configuration.Index} has been applied (have applied {capture.Index})");
-            }
-
             Log.SnapshotStarting(_logger, capture.Index);
             long writing = Stopwatch.GetTimestamp();
             SnapshotMeta snapshot = await WriteAsync(capture, linked.Token).ConfigureAwait(false);

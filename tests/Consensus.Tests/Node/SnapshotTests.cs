@@ -20,18 +20,16 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_snapshot_waits_for_a_configuration_newer_than_the_last_command()
+    public async Task A_snapshot_includes_a_configuration_newer_than_the_last_command()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("one");
         ProposalResult change = await server.Node.ChangeConfigurationAsync(
             new ConfigurationChange(ConfigurationChangeKind.AddNonVoter, "b", "127.0.0.2:8300"));
         Assert.Equal(4ul, change.Index);
-        Assert.Equal(
-            "cannot take snapshot now, wait until the configuration entry at 4 has been applied (have applied 3)",
-            (await server.Node.SnapshotAsync()).Error);
-        await server.Node.BarrierAsync();
-        Assert.Equal(5ul, (await server.Node.SnapshotAsync()).Snapshot!.Index);
+        SnapshotMeta snapshot = (await server.Node.SnapshotAsync()).Snapshot!;
+        Assert.Equal((4ul, 4ul, 2), (snapshot.Index, snapshot.ConfigurationIndex, snapshot.Configuration.Servers.Count));
+        Assert.Equal("one", await ReadAsync(server.Snapshots.Open(snapshot)));
     }
 
     [Fact]

@@ -42,14 +42,6 @@ internal sealed class SnapshotService(
         if (!request.AllowStale && await gate.ConfirmAsync(request.Cancellation) is { } unconfirmed)
             return RpcResult<Stream>.Fail(unconfirmed);
         (SnapshotMeta? snapshot, string? error) = await server.Consensus.SnapshotAsync(request.Cancellation);
-        // After a configuration change, Raft cannot snapshot until another entry is applied. An idle cluster may not write one soon, so
-        // commit a barrier.
-        if (RaftErrors.IsCannotSnapshotNow(error ?? "")
-            && ProposalError.Of(await server.Consensus.BarrierAsync(request.Cancellation)) is null)
-        {
-            (snapshot, error) = await server.Consensus.SnapshotAsync(request.Cancellation);
-        }
-
         if (snapshot is null) return RpcResult<Stream>.Fail(SaveFailed + error);
         (PackingStream? archive, string? fault) = await PackAsync(snapshot);
         return archive is null ? RpcResult<Stream>.Fail(fault!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));
