@@ -184,6 +184,13 @@ internal sealed class AppendPipeline(
     {
         (IReadOnlyList<LogEntry>? entries, string error) = request.Entries is null
             ? await LoadFromDiskAsync(loader, request).ConfigureAwait(false) : Load(loader, request);
+        // The level may have been raised since the connection was opened.
+        if (RaftWire.CheckLevel(connection.PeerLevel, settings.Peers.RequiredLevel) is { } outdated)
+        {
+            connection.Abort(new CloseReason(CloseKind.Local, outdated));
+            (entries, error) = (null, outdated);
+        }
+
         if (entries is null)
         {
             reports.AppendFailed(error);

@@ -12,6 +12,12 @@ public interface IRaftPeerPolicy
     /// <summary>The reason this server must not exchange requests with any peer; null if it is not fenced.</summary>
     string? FenceReason { get; }
 
+    /// <summary>The highest state level that this server can apply. Peers exchange their levels when they connect.</summary>
+    int Level => 0;
+
+    /// <summary>The state level of the log. No requests are exchanged with a peer of a lower level, which would misapply the log.</summary>
+    int RequiredLevel => 0;
+
     /// <summary>Checks a peer that sent no cluster ID, by the <c>ip:port</c> in its request.</summary>
     /// <returns>Null to accept the peer, otherwise the reason for rejecting it.</returns>
     string? CheckUnidentifiedPeer(string address);

@@ -27,6 +27,9 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
     public bool IsBroken => connection.CloseReason is not null;
 
+    /// <summary>The state level that the peer reported when the connection was opened.</summary>
+    public int PeerLevel { get; set; }
+
     /// <summary>When the connection became idle. Used by the owner of the idle connection.</summary>
     public long IdleSince { get; set; }
 

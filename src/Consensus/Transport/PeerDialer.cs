@@ -36,23 +36,25 @@ internal sealed class PeerDialer : IDisposable
         PeerConnection connection = new(dialed.Connection, address.Text, _settings.Timers);
         _open.TryAdd(connection, true);
         if (IsStopping) connection.Abort(CloseReason.Shutdown);
-        string cluster = _settings.Peers.Cluster;
-        if (cluster.Length == 0 || await GreetAsync(connection, cluster).ConfigureAwait(false) is not { } refusal) return (connection, "");
+        bool hasGreeting = _settings.Peers.Cluster.Length > 0 || _settings.Peers.Level > 0;
+        if (!hasGreeting || await GreetAsync(connection).ConfigureAwait(false) is not { } refusal) return (connection, "");
         if (RaftWire.ReadExpectedCluster(refusal) is { } other) _settings.Peers.OnOtherCluster(other);
         await CloseAsync(connection).ConfigureAwait(false);
         return (null, refusal);
     }
 
-    /// <summary>Sends the local cluster ID as the first message. Returns null if the peer accepts it, otherwise the error.</summary>
-    private async ValueTask<string?> GreetAsync(PeerConnection connection, string cluster)
+    /// <summary>Sends the local cluster ID and state level. Returns null if both sides accept each other, otherwise the error.</summary>
+    private async ValueTask<string?> GreetAsync(PeerConnection connection)
     {
         connection.LimitAnswer(_settings.Timeout);
         try
         {
-            RequestEncoder.WriteGreeting(connection.Output, cluster);
+            RequestEncoder.WriteGreeting(connection.Output, _settings.Peers.Cluster, _settings.Peers.Level);
             await connection.Output.FlushAsync().ConfigureAwait(false);
             PeerAnswer answer = await connection.ReadAnswerAsync(RaftRpc.RequestVote).ConfigureAwait(false);
-            return answer.Error == RaftWire.UnsupportedProtocol ? null : answer.Error;
+            if (RaftWire.ReadAcceptedLevel(answer.Error) is not { } level) return answer.Error;
+            connection.PeerLevel = level;
+            return RaftWire.CheckLevel(level, _settings.Peers.RequiredLevel);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {

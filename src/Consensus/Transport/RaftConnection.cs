@@ -25,6 +25,7 @@ internal sealed class RaftConnection
     private readonly TaskCompletionSource _aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _readerIsLent;
     private string _served = "";
+    private int _peerLevel;
 
     /// <summary>True once the peer has sent this cluster's ID, or its address has passed the peer policy.</summary>
     private bool _isPeerAccepted;
@@ -94,7 +95,7 @@ internal sealed class RaftConnection
             _reader.Release();
             if (!decoded) return $"{rpc} has unexpected fields";
             if (HasClusterChanged()) return "the cluster was recovered after this connection was opened";
-            string? rejection = request.IsSupported ? CheckPeer(request.Request) : Greet(request.Cluster);
+            string? rejection = request.IsSupported ? CheckPeer(request.Request) : Greet(request);
             if (await _answers.ReserveAsync(bytes).ConfigureAwait(false) is not { } slot) return null;
             if (rpc == RaftRpc.InstallSnapshot)
             {
@@ -128,6 +129,7 @@ internal sealed class RaftConnection
     private string? CheckPeer(RaftRequest request)
     {
         if (_peers.FenceReason is { } fenced) return fenced;
+        if (RaftWire.CheckLevel(_peerLevel, _peers.RequiredLevel) is { } outdated) return outdated;
         if (_isPeerAccepted || RaftWire.SenderOf(request) is not { } sender) return null;
         string? error = _peers.CheckUnidentifiedPeer(sender);
         if (error is null) _isPeerAccepted = true;
@@ -136,12 +138,15 @@ internal sealed class RaftConnection
     }
 
     /// <summary>Returns the error for a request with an unsupported protocol version, which is how a peer sends its cluster ID.</summary>
-    private string Greet(string? named)
+    private string Greet(WireRequest greeting)
     {
-        string own = _peers.Cluster;
-        if (string.IsNullOrEmpty(named) || own.Length == 0) return RaftWire.UnsupportedProtocol;
+        (string own, string? named) = (_peers.Cluster, greeting.Cluster);
+        // A probe looks like a greeting without a level.
+        _peerLevel = Math.Max(_peerLevel, greeting.Level);
+        string accepted = RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
+        if (string.IsNullOrEmpty(named) || own.Length == 0) return accepted;
         _isPeerAccepted = named == own;
-        if (_isPeerAccepted) return RaftWire.UnsupportedProtocol;
+        if (_isPeerAccepted) return accepted;
         string error = RaftWire.WrongCluster(named, own);
         Log.ForeignPeer(_logger, _connection.RemoteEndPoint, error);
         return error;

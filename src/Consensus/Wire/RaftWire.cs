@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Wire;
@@ -34,6 +35,7 @@ internal static class RaftWire
     /// <summary>The error for a request with an unsupported protocol version.</summary>
     public const string UnsupportedProtocol = "operation not supported with current protocol version";
 
+    private const string LevelPrefix = UnsupportedProtocol + "; state level ";
     private const string WrongClusterPrefix = "part of wrong cluster '";
     private const string ExpectedPrefix = "' (expected '";
     private const string ExpectedSuffix = "')";
@@ -45,6 +47,25 @@ internal static class RaftWire
     public static string? ReadExpectedCluster(string error) =>
         error.StartsWith(WrongClusterPrefix, StringComparison.Ordinal) && error.Split(ExpectedPrefix) is [_, var rest]
             && rest.EndsWith(ExpectedSuffix, StringComparison.Ordinal) ? rest[..^ExpectedSuffix.Length] : null;
+
+    /// <summary>
+    /// Returns the error that accepts a greeting. It carries this server's state level only for a peer that sent its own, because other
+    /// peers take any addition for a rejection.
+    /// </summary>
+    public static string AcceptGreeting(int level, int peerLevel) =>
+        peerLevel == 0 ? UnsupportedProtocol : LevelPrefix + level.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Extracts the peer's state level from an <see cref="AcceptGreeting"/> error. Returns null for any other error.</summary>
+    public static int? ReadAcceptedLevel(string error)
+    {
+        if (error == UnsupportedProtocol) return 0;
+        return error.StartsWith(LevelPrefix, StringComparison.Ordinal)
+            && int.TryParse(error.AsSpan(LevelPrefix.Length), CultureInfo.InvariantCulture, out int level) ? level : null;
+    }
+
+    /// <summary>Returns the error for a peer that cannot apply the log, or null if it can.</summary>
+    public static string? CheckLevel(int peerLevel, int requiredLevel) => peerLevel >= requiredLevel ? null
+        : $"the cluster has state level {requiredLevel}, but the peer supports only level {peerLevel} and must be upgraded";
 
     /// <summary>Returns the sender's <c>ip:port</c> from a request, or null for TimeoutNow, which has no sender field.</summary>
     public static string? SenderOf(RaftRequest request) => request switch

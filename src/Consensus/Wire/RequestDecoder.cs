@@ -71,6 +71,7 @@ internal static class RequestDecoder
         ulong lastLogTerm = 0;
         bool transfer = false;
         string cluster = "";
+        int level = 0;
         for (int fields = reader.ReadMapHeader(); fields > 0 && !reader.Failed; fields--)
         {
             ReadOnlySpan<byte> key = reader.ReadKey();
@@ -79,12 +80,14 @@ internal static class RequestDecoder
             else if (key.SequenceEqual("LastLogTerm"u8)) lastLogTerm = reader.ReadUInt64();
             else if (key.SequenceEqual("LeadershipTransfer"u8)) transfer = reader.ReadBool();
             else if (key.SequenceEqual("Cluster"u8)) cluster = reader.ReadString();
+            else if (key.SequenceEqual("Level"u8)) level = reader.ReadInt32();
             else if (key.SequenceEqual("ProtocolVersion"u8)) version = reader.ReadInt64();
             else if (key.SequenceEqual("Term"u8)) term = reader.ReadUInt64();
             else reader.Skip();
         }
 
-        return new WireRequest(new VoteRequest(term, candidate, lastLogIndex, lastLogTerm, transfer), version) { Cluster = cluster };
+        var vote = new VoteRequest(term, candidate, lastLogIndex, lastLogTerm, transfer);
+        return new WireRequest(vote, version) { Cluster = cluster, Level = level };
     }
 
     /// <summary>Decodes a pre-vote, which has the fields of a vote request except <c>LeadershipTransfer</c>.</summary>

@@ -9,6 +9,9 @@ internal readonly record struct WireRequest(RaftRequest Request, long ProtocolVe
     /// <summary>The cluster ID that a peer sends when it opens a connection; null or empty for none.</summary>
     public string? Cluster { get; init; }
 
+    /// <summary>The state level that a peer sends when it opens a connection.</summary>
+    public int Level { get; init; }
+
     /// <summary>The format version of a snapshot request.</summary>
     public long SnapshotVersion { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry;
@@ -38,7 +39,8 @@ internal sealed class ClientNode : IAsyncDisposable
         var caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time);
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
-            new RemoteMethods(caller), new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
+            new RemoteMethods(caller, Outdated, config.Node.Datacenter),
+            new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (!config.Acl.Enabled) return;
         var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);
         Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
@@ -46,6 +48,8 @@ internal sealed class ClientNode : IAsyncDisposable
 
     /// <summary>The servers of the local datacenter; empty until they are discovered.</summary>
     public ServerList Servers { get; } = new();
+
+    public OutdatedServers Outdated { get; } = new();
 
     public RpcServices Services { get; }
 

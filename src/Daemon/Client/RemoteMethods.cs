@@ -1,10 +1,13 @@
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>Forwards every RPC to a server. Thread safe.</summary>
-internal sealed class RemoteMethods(ServerCaller caller) : IMethodBinder
+/// <param name="datacenter">The local datacenter, whose servers also forward the RPCs for other datacenters.</param>
+internal sealed class RemoteMethods(ServerCaller caller, OutdatedServers outdated, string datacenter) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        request => caller.CallAsync(method, request);
+        request => method.Route == MethodRoute.Write && outdated.Check(request, method.WriteRequest, datacenter) is { } error
+            ? new(RpcResult<TReply>.Fail(error)) : caller.CallAsync(method, request);
 }

@@ -247,6 +247,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         {
             var finder = new ServerFinder(_client!.Servers, _config.Node.Datacenter, _context.Logging.CreateLogger("agent.client"));
             finder.ServerUp += _local.Agent.Syncer.TriggerFull;
+            _pools.LanEvents.MemberChanged += _client.Outdated.OnMemberEvent;
             _pools.LanEvents.MemberChanged += finder.OnMemberEvent;
         }
 

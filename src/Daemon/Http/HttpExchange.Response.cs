@@ -90,6 +90,10 @@ internal sealed partial class HttpExchange
         {
             Error(StatusCodes.Status403Forbidden, error);
         }
+        else if (RpcErrors.IsStateLevel(error))
+        {
+            Text(StatusCodes.Status400BadRequest, error);
+        }
         else if (RpcErrors.IsRateLimited(error))
         {
             Empty(StatusCodes.Status429TooManyRequests);

@@ -18,6 +18,8 @@ internal sealed record ServerTags
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
 
+    private static readonly Version s_consulWithLevel1 = new(1, 17, 0);
+
     /// <summary>The member name. In the WAN pool it has a datacenter suffix.</summary>
     public required string Name { get; init; }
 
@@ -60,6 +62,13 @@ internal sealed record ServerTags
     /// <summary>The highest state level that the server can apply; 0 for Consul and for releases without state levels.</summary>
     public int Level { get; init; }
 
+    /// <summary>The Consul.Fast version; empty for Consul and for releases that do not advertise it.</summary>
+    public string Product { get; init; } = "";
+
+    /// <summary>The member name with its product and version, for error messages.</summary>
+    public string NameAndVersion => Product.Length > 0 ? $"{Name} (Consul.Fast {Product})"
+        : Cluster.Length > 0 ? $"{Name} (an earlier Consul.Fast)" : $"{Name} (Consul {Build})";
+
     /// <summary>Whether the server is a non-voter.</summary>
     public bool ReadReplica { get; init; }
 
@@ -71,6 +80,9 @@ internal sealed record ServerTags
 
     /// <summary>The address for sending RPCs to the server.</summary>
     public RpcServerAddress RpcAddress => new(Datacenter, ShortName, Address, Version);
+
+    /// <summary>Returns whether the server keeps content of this state level when it receives it in an RPC or by replication.</summary>
+    public bool Accepts(int level) => level <= Level || (level == 1 && BuildVersion.IsAtLeast(Build, s_consulWithLevel1));
 
     /// <summary>Formats the server for log messages.</summary>
     public override string ToString() => $"{Name} (Addr: tcp/{Address}) (DC: {Datacenter})";
@@ -105,6 +117,7 @@ internal sealed record ServerTags
             UseTls = Has(member, "use_tls"),
             Cluster = member.Tag(ClusterTag),
             Level = TryNumber(member, LevelTag, out int level) ? level : 0,
+            Product = member.Tag(LocalMember.ProductTag),
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),

@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
@@ -46,6 +47,9 @@ internal interface IServerContext
 
     /// <inheritdoc cref="Admission.ServerFence.Reason"/>
     string? FenceReason => null;
+
+    /// <summary>Returns the servers against which a write is checked before it is forwarded to a datacenter; null for none.</summary>
+    OutdatedServers? FindOutdated(string datacenter) => null;
 
     /// <summary>Finds a server in the LAN pool by Raft ID. Returns null if the pool does not know it.</summary>
     ServerIdentity? FindServer(string raftId);

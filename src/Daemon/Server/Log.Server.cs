@@ -108,6 +108,13 @@ internal static partial class ServerLog
     [LoggerMessage(5431, LogLevel.Information, "snapshot restored: id={Id} index={Index}")]
     public static partial void SnapshotRestored(ILogger logger, string id, ulong index);
 
+    [LoggerMessage(5485, LogLevel.Warning,
+        "raised the cluster's state level; servers of earlier versions can no longer join: level={Level} feature=\"{Feature}\"")]
+    public static partial void StateLevelRaised(ILogger logger, int level, string feature);
+
+    [LoggerMessage(5486, LogLevel.Warning, "storing registrations without their newer descriptive fields: {Cause}")]
+    public static partial void FieldsTrimmed(ILogger logger, string cause);
+
     [LoggerMessage(5484, LogLevel.Error, "another server enforces ACLs, but this server allows all requests: server={Server}")]
     public static partial void AccessNotControlled(ILogger logger, string server);
 }

@@ -9,6 +9,7 @@ using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
@@ -37,6 +38,8 @@ internal sealed class ServerContext(
 
     /// <summary>The <c>agent.server</c> logger.</summary>
     public ILogger Logger { get; } = agent.Loggers.CreateLogger("agent.server");
+
+    public StateLevelGate Levels => raft.Levels;
 
     public StateStore Store { get; } = raft.Store;
 
@@ -67,6 +70,10 @@ internal sealed class ServerContext(
     public ILogger CreateLogger(string name) => agent.Loggers.CreateLogger(name);
 
     public ValueTask<IReadOnlyList<string>> DatacentersByDistanceAsync() => network.Datacenters.ByDistanceAsync();
+
+    /// <remarks>Once the cluster has the highest level, so does its leader, whichever other servers are in the pool.</remarks>
+    public OutdatedServers? FindOutdated(string datacenter) =>
+        datacenter == Datacenter && raft.Storage.Level == StateFeature.SupportedLevel ? null : network.Outdated;
 
     public ServerIdentity? FindServer(string raftId) => (network.Servers.ById(raftId) ?? FindDeparted(raftId)) is { } server
         ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture)) : null;

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Admission;
@@ -21,6 +22,9 @@ internal sealed record ServerNetwork(
     /// </summary>
     private static readonly YamuxSettings PoolYamux =
         new() { KeepAliveInterval = TimeSpan.FromSeconds(5), PingTimeout = TimeSpan.FromSeconds(5) };
+
+    /// <summary>The servers of all datacenters that cannot receive every request.</summary>
+    public OutdatedServers Outdated { get; } = new();
 
     public static ServerNetwork Create(ServerDependencies agent)
     {

@@ -175,6 +175,7 @@ internal sealed class ServerNode : IAsyncDisposable
     public void OnMemberEvent(MemberEvent happened)
     {
         Network.Servers.OnMemberEvent(happened);
+        Network.Outdated.OnMemberEvent(happened);
         if (ServerTags.TryRead(happened.Member, out ServerTags server) && server.Segment.Length == 0)
         {
             if (happened.Kind == MemberEventKind.Join) ServerLog.LanServerAdded(Logger, server.ToString());
@@ -188,7 +189,11 @@ internal sealed class ServerNode : IAsyncDisposable
     }
 
     /// <summary>Handles a WAN member event. Does not block.</summary>
-    public void OnWanEvent(MemberEvent happened) => Network.Datacenters.OnMemberEvent(happened);
+    public void OnWanEvent(MemberEvent happened)
+    {
+        if (happened.Member.Tag("dc") != _server.Datacenter) Network.Outdated.OnMemberEvent(happened);
+        Network.Datacenters.OnMemberEvent(happened);
+    }
 
     private void OnServerNews(Member member, ServerTags server)
     {
@@ -251,6 +256,7 @@ internal sealed class ServerNode : IAsyncDisposable
         await Raft.Transport.DisposeAsync();
         // Dispose these late, because an operator RPC may have been queued on them until now.
         _leadership.Autopilot.Dispose();
+        Raft.Levels.Dispose();
         _snapshots.Dispose();
         _keyrings.Dispose();
         Raft.Storage.Dispose();

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Admission;
+using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging;
@@ -11,7 +12,8 @@ namespace Consul.Fast.Daemon.Server;
 
 /// <summary>A server's Raft node with its stores, state machine and transport.</summary>
 internal sealed record ServerRaft(
-    ServerStorage Storage, StateStore Store, ServerFence Fence, RaftPeerPolicy Peers, RaftTransport Transport, RaftNode Node)
+    ServerStorage Storage, StateStore Store, ServerFence Fence, RaftPeerPolicy Peers, RaftTransport Transport, RaftNode Node,
+    StateLevelGate Levels)
 {
     /// <summary>Creates the Raft node without starting it.</summary>
     public static ServerRaft Create(ServerDependencies agent, ServerStorage storage, ServerNetwork network)
@@ -19,10 +21,14 @@ internal sealed record ServerRaft(
         AgentConfig config = agent.Config;
         if (storage.IsEmpty) ResetClusterId(agent.Cluster, config);
         ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
-        var store = new StateStore(new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"));
+        var store = new StateStore(new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"))
+        {
+            LevelApplying = storage.RaiseLevel,
+        };
         var fence = new ServerFence(agent.Cluster, config.Node.Name);
         var node = new Deferred<RaftNode>();
-        var peers = new RaftPeerPolicy(agent.Cluster, fence, () => node.Value, network.Servers, network.Probe, agent.Time);
+        var peers = new RaftPeerPolicy(
+            agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time);
         var transport = new RaftTransport(new()
         {
             Log = storage.Log,
@@ -38,11 +44,21 @@ internal sealed record ServerRaft(
         node.Set(new RaftNode(
             RaftSettings.From(config) with { Metrics = agent.Metrics }, storage.Log, storage.Snapshots, store, agent.Timers, agent.Time,
             logger, transport));
-        return new ServerRaft(storage, store, fence, peers, transport, node.Value);
+        var levels = new StateLevelGate(
+            node.Value, store, network.Servers.ById, () => ListSecondaryMembers(agent), agent.Loggers.CreateLogger("agent.server"));
+        return new ServerRaft(storage, store, fence, peers, transport, node.Value, levels);
     }
 
     /// <summary>Returns whether Raft has any state, on disk or in memory.</summary>
     public bool HasState() => Node.Status is not { LastLogIndex: 0, LastSnapshotIndex: 0 };
+
+    /// <summary>Lists the WAN members of the other datacenters, if this is the primary datacenter.</summary>
+    private static IEnumerable<Member> ListSecondaryMembers(ServerDependencies agent)
+    {
+        string datacenter = agent.Config.Node.Datacenter;
+        return agent.Wan is { } wan && agent.Config.Node.PrimaryDatacenter == datacenter
+            ? wan.Members.Where(member => member.Tag("dc") != datacenter) : [];
+    }
 
     /// <summary>
     /// Resets the cluster ID for an empty log. A server that bootstraps alone creates a new ID immediately, so that no peer ever sees it

@@ -10,6 +10,7 @@ namespace Consul.Fast.Daemon.Server;
 internal sealed class ServerStorage : IDisposable
 {
     private readonly DataDirectoryLock? _lock;
+    private volatile int _level;
 
     private ServerStorage(ILogStore log, ISnapshotStore snapshots, string temporaryDirectory, DataDirectoryLock? directoryLock)
     {
@@ -17,6 +18,7 @@ internal sealed class ServerStorage : IDisposable
         Log = log;
         Snapshots = snapshots;
         _lock = directoryLock;
+        if (directoryLock is not null) _level = FormatVersion.ReadLevel(temporaryDirectory);
     }
 
     public ILogStore Log { get; }
@@ -28,6 +30,9 @@ internal sealed class ServerStorage : IDisposable
 
     /// <summary>Where snapshots are unpacked. It is on the data volume, so that a snapshot can be as large as the data.</summary>
     public string TemporaryDirectory { get; }
+
+    /// <summary>The highest state level that this server has applied. It is known before the log is replayed.</summary>
+    public int Level => _level;
 
     /// <summary>Returns the path of a file in the Raft directory, or null in dev mode.</summary>
     public static string? FilePath(AgentConfig config, string name) => IsOnDisk(config) ? Path.Combine(RaftDirectory(config), name) : null;
@@ -69,6 +74,15 @@ internal sealed class ServerStorage : IDisposable
             held.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Records that the state reaches a level. Called by the apply loop.</summary>
+    /// <exception cref="IOException">The level cannot be stored.</exception>
+    public void RaiseLevel(int level)
+    {
+        if (level <= _level) return;
+        if (_lock is not null) FormatVersion.WriteLevel(TemporaryDirectory, level);
+        _level = level;
     }
 
     public void Dispose()

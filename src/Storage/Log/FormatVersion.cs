@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Log;
 
@@ -14,8 +15,11 @@ public sealed class DataFormatException(string message) : IOException(message);
 /// </summary>
 public static class FormatVersion
 {
-    /// <summary>The newest format that this binary reads, and the one it writes.</summary>
-    public const int Supported = 2;
+    /// <summary>The newest format that this binary reads.</summary>
+    public const int Supported = LevelZero + StateFeature.SupportedLevel;
+
+    /// <summary>The format of a new directory. Each state level adds one, and changes nothing else in the files.</summary>
+    private const int LevelZero = 2;
 
     /// <summary>The format that predates salted checksums; its salt is 0.</summary>
     private const int Unsalted = 1;
@@ -29,14 +33,23 @@ public static class FormatVersion
     {
         Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var path = Path.Combine(directory, FileName);
-        if (File.Exists(path)) return Read(path);
+        if (File.Exists(path)) return Read(path).Salt;
         var log = Path.Combine(directory, FasterRaftLog.DirectoryName);
         if (Directory.Exists(log) && Directory.EnumerateFiles(log).Any())
             throw new DataFormatException($"data directory {directory} holds a log but no {FileName} file");
-        return Mark(directory, path);
+        var salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
+        Write(directory, LevelZero, salt);
+        return salt;
     }
 
-    private static uint Read(string path)
+    /// <summary>Returns the highest state level that was applied from a directory that has passed <see cref="Check"/>.</summary>
+    public static int ReadLevel(string directory) => Math.Max(0, Read(Path.Combine(directory, FileName)).Format - LevelZero);
+
+    /// <summary>Durably records a state level, so that a binary that cannot apply it rejects the directory.</summary>
+    public static void WriteLevel(string directory, int level) =>
+        Write(directory, LevelZero + level, Read(Path.Combine(directory, FileName)).Salt);
+
+    private static (int Format, uint Salt) Read(string path)
     {
         var text = File.ReadAllText(path).Trim();
         var parts = text.Split(' ');
@@ -45,25 +58,24 @@ public static class FormatVersion
         if (format > Supported)
             throw new DataFormatException(
                 $"data directory was written by a newer version (format {format}, this binary supports {Supported})");
-        if (format == Unsalted && parts.Length == 1) return 0;
+        if (format == Unsalted && parts.Length == 1) return (format, 0);
         if (format == Unsalted || parts.Length != 2
             || !uint.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var salt))
             throw new DataFormatException($"{path} does not contain the salt for format {format}: \"{text}\"");
-        return salt;
+        return (format, salt);
     }
 
-    private static uint Mark(string directory, string path)
+    private static void Write(string directory, int format, uint salt)
     {
-        var salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
+        var path = Path.Combine(directory, FileName);
         var temporary = path + ".tmp";
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
         {
-            file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Supported} {salt:x8}\n")));
+            file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{format} {salt:x8}\n")));
             DiskSync.SyncFile(file);
         }
         DiskSync.SyncParentDirectory(directory);
         File.Move(temporary, path, overwrite: true);
         DiskSync.SyncDirectory(directory);
-        return salt;
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -11,8 +10,7 @@ public sealed partial class ClusterState
     private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
 
     /// <summary>The state level: every server of the cluster can apply content up to this level.</summary>
-    public int Level =>
-        int.TryParse(Row(SystemMetadataCommands.Table, s_levelKey, null)?.Value, CultureInfo.InvariantCulture, out int level) ? level : 0;
+    public int Level => SystemMetadataCommands.ParseLevel(Row(SystemMetadataCommands.Table, s_levelKey, watches: null)?.Value);
 
     /// <summary>Returns a system metadata value, or null if it is not set.</summary>
     /// <param name="key">One of the keys defined in <see cref="SystemMetadataEntry"/>.</param>

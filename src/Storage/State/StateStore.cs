@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -29,6 +31,9 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
     public ClusterState Current => Volatile.Read(ref _current);
 
     public WatchHub Watches { get; } = watches;
+
+    /// <summary>Called with a state's level before the state is published, if the level may have changed. May block or throw.</summary>
+    public Action<int>? LevelApplying { get; init; }
 
     /// <summary>Returns a key's remaining lock-delay, or zero if there is none. Local to this server and measured by its clock.</summary>
     public TimeSpan KvLockDelay(ReadOnlySpan<byte> key) => _lockDelays.Remaining(key);
@@ -61,6 +66,8 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
     {
         long start = Stopwatch.GetTimestamp();
         RestoredState restored = SnapshotReader.Read(state, _current.Tables);
+        if (AnnounceLevel(new ClusterState(restored.Tables, version: 0, previous: null).Level) is { } error)
+            throw new InvalidDataException(error);
         Replace(restored.Tables, restored.Chunks);
         foreach (string skipped in restored.Skipped) StorageLog.SkippedRecords(_logger, skipped);
         metrics?.SetGauge("raft.fsm.lastRestoreDuration", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
@@ -109,8 +116,20 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
             return null;
         }
 
-        _timings.Record(RaftCommands.TypeOf(command), _edit.Operation, _edit.EntryKind, start);
+        CommandType type = RaftCommands.TypeOf(command);
+        if (type == CommandType.SystemMetadata && AnnounceLevel(SystemMetadataCommands.LevelOf(_edit)) is { } error)
+            throw new FatalApplyException(index, type, error);
+        _timings.Record(type, _edit.Operation, _edit.EntryKind, start);
         return result;
+    }
+
+    /// <returns>Null on success, or the error if this binary cannot apply the level.</returns>
+    private string? AnnounceLevel(int level)
+    {
+        if (level > StateFeature.SupportedLevel)
+            return $"the state has level {level}, but this version supports only level {StateFeature.SupportedLevel}; upgrade this server";
+        LevelApplying?.Invoke(level);
+        return null;
     }
 
     private void Publish()

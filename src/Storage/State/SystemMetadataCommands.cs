@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
@@ -48,6 +49,10 @@ internal static class SystemMetadataCommands
     }
 
     public static string? ValueOf(StateEdit edit, string name) => edit.Get(Table, RowKey.OfName(name))?.Value;
+
+    public static int LevelOf(StateEdit edit) => ParseLevel(ValueOf(edit, SystemMetadataEntry.StateLevel));
+
+    public static int ParseLevel(string? value) => int.TryParse(value, CultureInfo.InvariantCulture, out int level) ? level : 0;
 
     private static void Delete(StateEdit edit, ulong index, string name)
     {

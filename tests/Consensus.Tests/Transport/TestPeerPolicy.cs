@@ -9,6 +9,10 @@ internal sealed class TestPeerPolicy(string cluster) : IRaftPeerPolicy
 
     public string? FenceReason { get; init; }
 
+    public int Level { get; init; }
+
+    public int RequiredLevel { get; set; }
+
     /// <summary>The address that is rejected unless it sends a cluster ID.</summary>
     public string? UnknownAddress { get; init; }
 

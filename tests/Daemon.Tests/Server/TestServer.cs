@@ -66,7 +66,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (acl is not null) access ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new() };
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
-        Commands = new CommandProposer(Raft);
+        Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, NullLogger.Instance);
+        Commands = new CommandProposer(Raft, levels: Levels);
         Gate = new LeaderGate(this);
         Queries = new BlockingQuery(this, Gate);
         Coordinates = new CoordinateBatcher(Commands, TimeSpan.FromHours(1), Time, NullLogger.Instance);
@@ -97,6 +98,25 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
             new(new RoutedMethods(Local, leader, OtherDatacenters, Acl, limiter),
                 new RoutedSnapshots(route, archives, new GuardedSnapshots(_snapshots, Tokens), remoteArchives, limiter));
     }
+
+    public StateLevelGate Levels { get; }
+
+    /// <summary>Returns the tags by which the gate judges a server of the Raft configuration. By default, every server is current.</summary>
+    public Func<string, ServerTags?> FindLevelTags { get; set; } = static id => new ServerTags
+    {
+        Name = id,
+        ShortName = id,
+        Id = id,
+        Datacenter = "dc1",
+        Segment = "",
+        Address = new(System.Net.IPAddress.Loopback, 8300),
+        Version = 2,
+        Build = "1.10.12",
+        Level = Storage.Records.StateFeature.SupportedLevel,
+    };
+
+    /// <summary>The WAN members that replicate from this server's datacenter.</summary>
+    public List<Gossip.Membership.Member> SecondaryMembers { get; } = [];
 
     /// <summary>The RPC methods that this server handles locally.</summary>
     public MethodTable Local { get; }

@@ -15,7 +15,7 @@ public sealed class FormatVersionTests : IDisposable
         File.WriteAllText(_directory.Sub("version"), "7\n");
 
         var error = Assert.Throws<DataFormatException>(() => LogFixture.Open(_directory.Path));
-        Assert.Equal("data directory was written by a newer version (format 7, this binary supports 2)", error.Message);
+        Assert.Equal("data directory was written by a newer version (format 7, this binary supports 3)", error.Message);
     }
 
     [Theory]
@@ -47,6 +47,20 @@ public sealed class FormatVersionTests : IDisposable
         File.WriteAllText(_directory.Sub("version"), "1\n");
 
         Assert.Equal(0u, FormatVersion.Check(_directory.Path));
+    }
+
+    [Theory]
+    [InlineData("1\n", 0u, "3 00000000\n")]
+    [InlineData("2 1f3c07aa\n", 0x1f3c07aau, "3 1f3c07aa\n")]
+    public void State_level_raises_the_format_and_keeps_the_salt(string before, uint salt, string after)
+    {
+        File.WriteAllText(_directory.Sub("version"), before);
+        Assert.Equal(0, FormatVersion.ReadLevel(_directory.Path));
+
+        FormatVersion.WriteLevel(_directory.Path, 1);
+
+        Assert.Equal(after, File.ReadAllText(_directory.Sub("version")));
+        Assert.Equal((1, salt), (FormatVersion.ReadLevel(_directory.Path), FormatVersion.Check(_directory.Path)));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Admission;
 
@@ -9,10 +10,11 @@ namespace Consul.Fast.Daemon.Server.Admission;
 /// send no cluster ID. Once this server has one, it accepts such a peer only if the peer is in its own configuration or in that of
 /// another member, which covers a leader that was added while this server was down. Thread safe.
 /// </summary>
+/// <param name="appliedLevel">Returns the highest state level that this server has applied.</param>
 /// <param name="consensus">A function, because the Raft node is created after its transport.</param>
 internal sealed class RaftPeerPolicy(
-    ClusterIdentity cluster, ServerFence fence, Func<IConsensus> consensus, ServerLookup servers, IServerProbe probe, TimeProvider time)
-    : IRaftPeerPolicy
+    ClusterIdentity cluster, ServerFence fence, Func<int> appliedLevel, Func<IConsensus> consensus, ServerLookup servers,
+    IServerProbe probe, TimeProvider time) : IRaftPeerPolicy
 {
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
 
@@ -26,6 +28,10 @@ internal sealed class RaftPeerPolicy(
     public string Cluster => cluster.Id;
 
     public string? FenceReason => fence.Reason;
+
+    public int Level => StateFeature.SupportedLevel;
+
+    public int RequiredLevel => appliedLevel();
 
     public string? CheckUnidentifiedPeer(string address)
     {

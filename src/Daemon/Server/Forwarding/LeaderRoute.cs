@@ -20,6 +20,13 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     /// <summary>Returns whether an RPC targets this server's datacenter.</summary>
     public bool IsOwn(string datacenter) => datacenter.Length == 0 || datacenter == server.Datacenter;
 
+    /// <summary>Returns an error if forwarding a write to a datacenter's servers could drop a part of it.</summary>
+    public string? CheckForwarding<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter)
+    {
+        if (IsOwn(datacenter)) datacenter = server.Datacenter;
+        return server.FindOutdated(datacenter)?.Check(request, encode, datacenter);
+    }
+
     /// <inheritdoc cref="IServerContext.FenceReason"/>
     public string? FenceReason => server.FenceReason;
 

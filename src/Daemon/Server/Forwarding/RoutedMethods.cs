@@ -31,8 +31,11 @@ internal sealed class RoutedMethods(
             }
 
             string datacenter = method.DatacenterOf(request);
-            if (!leader.Route.IsOwn(datacenter)) return others.CallAsync(method, request, datacenter);
-            return RunsHereNow(request) ? answer(request) : leader.CallAsync(method, request, answer);
+            bool isOwn = leader.Route.IsOwn(datacenter);
+            if (isOwn && RunsHereNow(request)) return answer(request);
+            if (method.Route == MethodRoute.Write && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
+                return Fail(dropped);
+            return isOwn ? leader.CallAsync(method, request, answer) : others.CallAsync(method, request, datacenter);
         }
 
         private bool RunsHereNow(TRequest request) => method.Route switch

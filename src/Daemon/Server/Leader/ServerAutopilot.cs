@@ -32,7 +32,7 @@ internal sealed class ServerAutopilot : IDisposable
         var policies = new AutopilotPolicies(store, commands, AutopilotPolicies.Initial(config.Autopilot), autopilot);
         Membership = new ServerMembership(
             consensus, pool, policies, candidate => admission.AdmitAsync(candidate),
-            name => ForceLeave.AnnounceAsync(lan, wan, config.Node.Datacenter, name, prune: false), server, autopilot);
+            name => ForceLeave.AnnounceAsync(lan, wan, config.Node.Datacenter, name, prune: false), server, autopilot, commands.Levels);
         Loop = new AutopilotLoop(
             consensus, pool, policies, new ServerStatsFetcher(probe.GetStatsAsync, time, server), Membership, AutopilotIntervals.Of(config),
             time, metrics, autopilot);

@@ -18,7 +18,7 @@ internal delegate Task<string?> ForceLeaveCall(string name);
 /// <param name="admit">Returns null if a server may be added, otherwise the reason for rejecting it.</param>
 internal sealed class ServerMembership(
     IConsensus consensus, PoolServers pool, AutopilotPolicies policies, Func<ServerTags, ValueTask<string?>> admit,
-    ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger) : IServerMembership, IDisposable
+    ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger, StateLevelGate? levels = null) : IServerMembership, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Channel<bool> _pruneRequests =
@@ -46,14 +46,8 @@ internal sealed class ServerMembership(
         {
             AdditionPlan plan = AdditionRules.Decide(Configuration, server.Id, address);
             if (plan.Error is not null || plan.Change is null) return plan.Error;
-            foreach (string id in plan.Removals)
-            {
-                if (await TakeOutAsync(id) is { } failed)
-                    return $"error removing server {GoText.Quote(id)} with duplicate address {GoText.Quote(address)}: {failed}";
-                AutopilotLog.DuplicateRemoved(autopilotLogger, address);
-            }
-
-            if (await PutAsync(plan.Change) is { } error) return error;
+            ValueTask<string?> Add() => ReplaceAsync(plan.Removals, plan.Change);
+            if (await (levels?.AdmitAsync(server, Add) ?? Add()) is { } error) return error;
         }
         finally
         {
@@ -133,6 +127,19 @@ internal sealed class ServerMembership(
         // Wait outside the lock: once a server has left, removing it from the configuration takes the same lock.
         await Task.WhenAll(leaving).WaitAsync(cancellation);
         return null;
+    }
+
+    /// <summary>Adds a server after removing the servers that have its address.</summary>
+    private async ValueTask<string?> ReplaceAsync(IEnumerable<string> removals, ConfigurationChange change)
+    {
+        foreach (string id in removals)
+        {
+            if (await TakeOutAsync(id) is { } failed)
+                return $"error removing server {GoText.Quote(id)} with duplicate address {GoText.Quote(change.Address)}: {failed}";
+            AutopilotLog.DuplicateRemoved(autopilotLogger, change.Address);
+        }
+
+        return await PutAsync(change);
     }
 
     private async ValueTask<string?> CarryOutAsync(PruningStep step, AutopilotPolicy policy, List<Task> leaving)

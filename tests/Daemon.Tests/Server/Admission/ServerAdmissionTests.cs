@@ -94,7 +94,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         var servers = new ServerLookup("dc1");
         servers.Refresh(_fixture);
         _fixture.Raft.LeaderAddress = "";
-        var policy = new RaftPeerPolicy(_cluster, _fence, () => _fixture.Raft, servers, this, TimeProvider.System);
+        var policy = new RaftPeerPolicy(_cluster, _fence, static () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
         Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(9)));
         _cluster.Learn(ClusterId.Create());
         Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(2)));

@@ -1,0 +1,61 @@
+using Consul.Fast.Gossip.Node;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Pools;
+
+/// <summary>
+/// Tracks the live servers that cannot receive content of every state level. Such a server drops the fields that it does not know from
+/// the RPCs that it handles or forwards, so agents do not send it any. Thread safe; reads are lock-free.
+/// </summary>
+internal sealed class OutdatedServers
+{
+    private readonly Lock _gate = new();
+    private volatile ServerTags[] _servers = [];
+
+    /// <summary>Formats the error for a feature that some servers do not support.</summary>
+    /// <param name="servers">Each server's name and version.</param>
+    public static string FormatError(StateFeature feature, IEnumerable<string> servers)
+    {
+        string[] names = [.. servers.Order(StringComparer.Ordinal)];
+        string list = names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+        return $"{feature.Name}{RpcErrors.NeedNewerServers}{list} must be upgraded first";
+    }
+
+    /// <summary>Handles a member event of either pool. Does not block.</summary>
+    public void OnMemberEvent(MemberEvent happened)
+    {
+        if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
+        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && !server.Accepts(StateFeature.SupportedLevel);
+        lock (_gate)
+        {
+            IEnumerable<ServerTags> others = _servers.Where(other => other.Name != server.Name);
+            _servers = isOutdated ? [.. others, server] : [.. others];
+        }
+    }
+
+    /// <summary>Returns an error if a server of the datacenter would drop a field of the request that does not merely describe.</summary>
+    public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter)
+    {
+        ServerTags[] servers = _servers;
+        foreach (ServerTags server in servers)
+        {
+            if (server.Datacenter == datacenter) return Check(request, encode, datacenter, servers);
+        }
+
+        return null;
+    }
+
+    private static string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, ServerTags[] servers)
+    {
+        var encoded = new LevelBuffer();
+        encode(new(encoded), request);
+        StateFeature feature = encoded.Required;
+        if (feature.Level == 0) return null;
+        string[] unable =
+        [
+            .. servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature.Level))
+                .Select(static server => server.NameAndVersion),
+        ];
+        return unable.Length == 0 ? null : FormatError(feature, unable);
+    }
+}
