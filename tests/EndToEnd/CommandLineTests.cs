@@ -92,7 +92,7 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     {
         Assert.StartsWith("Node  ID ", (await _agent.Run("catalog", "nodes")).Out);
         Assert.Equal("dc1\n", (await _agent.Run("catalog", "datacenters")).Out);
-        Assert.Contains("leader  true   3\n", (await _agent.Run("operator", "raft", "list-peers")).Out);
+        Assert.Contains("leader  true   3", (await _agent.Run("operator", "raft", "list-peers")).Out);
         CommandResult info = await _agent.Run("info");
         Assert.Contains("consul:\n\tacl = disabled\n\tbootstrap = true\n", info.Out);
         Assert.Contains("\tstate = Leader\n", info.Out);

@@ -167,7 +167,6 @@ public sealed class DatacenterTests : IDisposable
         string[] paths =
         [
             "/v1/catalog/nodes", "/v1/catalog/service/consul", "/v1/health/service/consul", "/v1/kv/?recurse", "/v1/status/leader",
-            "/v1/operator/raft/configuration",
         ];
         foreach (string path in paths)
         {

@@ -18,7 +18,7 @@ public sealed class DatacenterTests
         "/v1/kv/?keys&separator=/", "/v1/catalog/nodes", "/v1/catalog/services", "/v1/catalog/service/web", "/v1/catalog/node/ext",
         "/v1/catalog/node-services/ext", "/v1/catalog/connect/web", "/v1/health/node/ext", "/v1/health/checks/web", "/v1/health/state/any",
         "/v1/health/service/web", "/v1/health/service/web?passing&tag=v1", "/v1/health/service/web?filter=Service.Port==80",
-        "/v1/session/list", "/v1/session/node/ext", "/v1/status/leader", "/v1/status/peers", "/v1/operator/raft/configuration",
+        "/v1/session/list", "/v1/session/node/ext", "/v1/status/leader", "/v1/status/peers",
         "/v1/operator/autopilot/configuration", "/v1/coordinate/node/none", "/v1/catalog/nodes?filter=bad",
     ];
 

@@ -59,6 +59,7 @@ internal static class Examples
         ["operator autopilot set-config"] = ["operator autopilot set-config -cleanup-dead-servers=false"],
         ["operator autopilot state"] = ["operator autopilot state", "operator autopilot state -format=json"],
         ["operator raft list-peers"] = ["operator raft list-peers", "operator raft list-peers -stale"],
+        ["operator usage instances"] = ["operator usage instances", "operator usage instances -connect -all-datacenters"],
         ["operator raft remove-peer"] = ["operator raft remove-peer -address=10.0.0.2:8300"],
         ["reload"] = ["validate /etc/consul.d && consul-fast reload"],
         ["rtt"] = ["rtt node-1", "rtt node-1 node-2", "rtt -wan server-1.dc1 server-1.dc2"],

@@ -46,6 +46,7 @@ internal static class ApiRoutes
         new OperatorRaftEndpoint(services).Map(routes);
         new OperatorAutopilotEndpoint(services).Map(routes);
         new OperatorKeyringEndpoint(services).Map(routes);
+        new UsageEndpoint(services).Map(routes);
         new EventEndpoint(services, events, context.Time, rights).Map(routes);
         new ConnectCaEndpoint(services).Map(routes);
         new AgentConnectEndpoint(kept.Cache, kept.Leaves, context.Config.Connect.Enabled).Map(routes);

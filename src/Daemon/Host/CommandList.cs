@@ -74,6 +74,8 @@ internal static class CommandList
         new OperatorRaftRemovePeerCommand(),
         new OperatorRaftTransferLeaderCommand(),
         new OperatorTopCommand(),
+        Group("operator usage", "Provides counts of the catalog's contents", "Counts of the catalog's contents."),
+        new OperatorUsageInstancesCommand(),
         new ReloadCommand(),
         new RttCommand(),
         Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),

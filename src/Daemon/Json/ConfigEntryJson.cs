@@ -38,7 +38,8 @@ internal static class ConfigEntryJson
                 RecordJson.Write(writer, new MeshEntry { Entry = mesh });
                 break;
             default:
-                throw new ArgumentException($"There is no kind of configuration entry for {entry.GetType().Name}.", nameof(entry));
+                NewerEntryJson.Write(writer, entry);
+                break;
         }
     }
 }

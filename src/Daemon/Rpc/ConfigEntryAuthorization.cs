@@ -11,6 +11,9 @@ internal static class ConfigEntryAuthorization
         // Every proxy needs these entries, so any token may read them.
         ConfigEntryKinds.ProxyDefaults or ConfigEntryKinds.Mesh => true,
         ConfigEntryKinds.ServiceIntentions => rights.MayRead(AccessResource.Intention, name),
+        ConfigEntryKinds.JwtProvider => rights.MayWriteAny(AccessResource.Service) || rights.MayRead(AccessResource.Mesh),
+        ConfigEntryKinds.HttpRoute or ConfigEntryKinds.TcpRoute or ConfigEntryKinds.InlineCertificate
+            or ConfigEntryKinds.FileSystemCertificate or ConfigEntryKinds.ExportedServices => rights.MayRead(AccessResource.Mesh),
         _ => rights.MayRead(AccessResource.Service, name),
     };
 

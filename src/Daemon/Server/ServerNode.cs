@@ -286,6 +286,7 @@ internal sealed class ServerNode : IAsyncDisposable
             methods, server, rpc.Queries, rpc.Commands, leadership.Sessions, operators, new EventService(agent.Lan, rpc.Gate), keyrings,
             coordinates, server.Network.WanMap,
             request => rpc.Others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), agent.Loggers);
+        new UsageService(server, rpc.Queries, rpc.Others, server.Logger).AddTo(methods);
         return (keyrings, coordinates);
     }
 

@@ -30,12 +30,29 @@ public static class ConfigEntryKinds
     public const string TerminatingGateway = "terminating-gateway";
     public const string ServiceIntentions = "service-intentions";
     public const string Mesh = "mesh";
+    public const string ApiGateway = "api-gateway";
+    public const string HttpRoute = "http-route";
+    public const string TcpRoute = "tcp-route";
+    public const string InlineCertificate = "inline-certificate";
+    public const string FileSystemCertificate = "file-system-certificate";
+    public const string JwtProvider = "jwt-provider";
+    public const string ExportedServices = "exported-services";
 
-    public static IReadOnlyList<string> All { get; } =
+    /// <summary>The kinds of Consul 1.10, which every agent and server can decode.</summary>
+    public static IReadOnlyList<string> Original { get; } =
     [
         ServiceDefaults, ProxyDefaults, ServiceRouter, ServiceSplitter, ServiceResolver, IngressGateway, TerminatingGateway,
         ServiceIntentions, Mesh,
     ];
+
+    /// <summary>The kinds that later Consul versions added. They need state level 1.</summary>
+    public static IReadOnlyList<string> Newer { get; } =
+        [ApiGateway, HttpRoute, TcpRoute, InlineCertificate, FileSystemCertificate, JwtProvider, ExportedServices];
+
+    public static IReadOnlyList<string> All { get; } = [.. Original, .. Newer];
+
+    /// <summary>The kinds that secondary datacenters replicate from the primary datacenter.</summary>
+    public static IReadOnlyList<string> Replicated { get; } = [.. All.Where(static kind => kind != ExportedServices)];
 
     /// <summary>The name of the only proxy-defaults entry that takes effect.</summary>
     public const string Global = "global";

@@ -40,7 +40,8 @@ public static class ConfigEntryCodec
                 MeshConfigEntryCodec.Write(writer, mesh);
                 break;
             default:
-                throw new ArgumentException($"There is no kind of configuration entry for {entry.GetType().Name}.", nameof(entry));
+                NewerEntryCodec.Write(writer, entry);
+                break;
         }
     }
 
@@ -71,8 +72,7 @@ public static class ConfigEntryCodec
             case ConfigEntryKinds.Mesh:
                 return MeshConfigEntryCodec.Read(ref reader);
             default:
-                reader.Fail();
-                return null;
+                return NewerEntryCodec.Read(ref reader, kind);
         }
     }
 }

@@ -23,7 +23,7 @@ public static class ConfigEntryRules
         ConfigEntryKinds.TerminatingGateway => new TerminatingGatewayConfigEntry { Kind = kind, Name = name },
         ConfigEntryKinds.ServiceIntentions => new ServiceIntentionsConfigEntry { Kind = kind, Name = name },
         ConfigEntryKinds.Mesh => new MeshConfigEntry(),
-        _ => null,
+        _ => NewerEntryRules.Create(kind, name),
     };
 
     /// <summary>Returns the error for an unknown kind.</summary>
@@ -32,10 +32,8 @@ public static class ConfigEntryRules
     /// <summary>Returns the error for a kind that only later Consul versions support, or null for any other kind.</summary>
     public static string? LaterKind(string kind) => kind switch
     {
-        "exported-services" or "sameness-group" =>
-            $"Config entry kind \"{kind}\" is not supported: it needs cluster peering or partitions.",
-        "api-gateway" or "bound-api-gateway" or "tcp-route" or "http-route" or "inline-certificate" or "file-system-certificate"
-            or "jwt-provider" or "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
+        "sameness-group" => $"Config entry kind \"{kind}\" is not supported: it needs cluster peering or partitions.",
+        "bound-api-gateway" or "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
         _ => null,
     };
 
@@ -50,7 +48,7 @@ public static class ConfigEntryRules
         IngressGatewayConfigEntry ingress => GatewayRules.Normalize(ingress),
         TerminatingGatewayConfigEntry terminating => GatewayRules.Normalize(terminating),
         ServiceIntentionsConfigEntry intentions => IntentionRules.Normalize(intentions, isLegacy: false),
-        _ => entry,
+        _ => NewerEntryRules.Normalize(entry),
     };
 
     /// <param name="entry">A normalized entry.</param>
@@ -65,7 +63,7 @@ public static class ConfigEntryRules
         IngressGatewayConfigEntry ingress => GatewayRules.Check(ingress),
         TerminatingGatewayConfigEntry terminating => GatewayRules.Check(terminating),
         ServiceIntentionsConfigEntry intentions => IntentionRules.Check(intentions, isLegacy: false),
-        _ => MetaRules.Check(entry.Meta),
+        _ => NewerEntryRules.Check(entry),
     };
 
     /// <summary>Returns whether two entries are equal, ignoring their indexes.</summary>
@@ -80,7 +78,7 @@ public static class ConfigEntryRules
         (TerminatingGatewayConfigEntry a, TerminatingGatewayConfigEntry b) => RecordEquality.Same(a, b),
         (ServiceIntentionsConfigEntry a, ServiceIntentionsConfigEntry b) => RecordEquality.Same(a, b),
         (MeshConfigEntry a, MeshConfigEntry b) => RecordEquality.Same(a, b),
-        _ => false,
+        _ => NewerEntryRules.Same(left, right),
     };
 
     /// <summary>Returns the other services that an entry references.</summary>
@@ -89,6 +87,9 @@ public static class ConfigEntryRules
 
     /// <summary>Returns warnings to log about settings that may cause problems later.</summary>
     public static IEnumerable<string> Warnings(IConfigEntry entry) =>
+        ConfigEntryKinds.Newer.Contains(entry.EntryKind) ? [NewerEntryRules.Warning(entry)] : SniWarnings(entry);
+
+    private static IEnumerable<string> SniWarnings(IConfigEntry entry) =>
         from service in (entry as TerminatingGatewayConfigEntry)?.Services ?? []
         where service.Sni.Length == 0 && service.CaFile.Length + service.CertFile.Length + service.KeyFile.Length > 0
         select $"TLS is configured but SNI is not set for service \"{service.Name}\". "

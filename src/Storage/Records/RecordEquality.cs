@@ -10,6 +10,8 @@ namespace Consul.Fast.Storage.Records;
 [Comparisons(typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry))]
 [Comparisons(typeof(ServiceSplitterConfigEntry), typeof(ServiceResolverConfigEntry), typeof(IngressGatewayConfigEntry))]
 [Comparisons(typeof(TerminatingGatewayConfigEntry), typeof(ServiceIntentionsConfigEntry), typeof(MeshConfigEntry))]
+[Comparisons(typeof(ApiGatewayConfigEntry), typeof(HttpRouteConfigEntry), typeof(TcpRouteConfigEntry), typeof(JwtProviderConfigEntry))]
+[Comparisons(typeof(InlineCertificateConfigEntry), typeof(FileSystemCertificateConfigEntry), typeof(ExportedServicesConfigEntry))]
 [Comparisons(typeof(CompiledDiscoveryChain))]
 internal static partial class RecordEquality
 {

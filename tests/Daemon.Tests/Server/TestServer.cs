@@ -86,6 +86,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         var leader = new LeaderCaller(route, _pool, options.RpcHoldTimeout, Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, Datacenter);
         OtherDatacenters = new DatacenterCaller(Datacenters, _pool, options.RpcHoldTimeout, LocalTokens.Contains, Time, NullLogger.Instance);
+        new UsageService(this, Queries, OtherDatacenters, NullLogger.Instance).AddTo(Local);
         var remoteArchives = new DatacenterSnapshots(Datacenters, archives);
         if (acl is not null) AclContext = acl.AddTo(Local, this, Queries, Commands, OtherDatacenters);
         _acl = acl;
@@ -331,6 +332,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new StatusEndpoint(Services).Map(routes);
         new OperatorRaftEndpoint(Services).Map(routes);
         new OperatorAutopilotEndpoint(Services).Map(routes);
+        new UsageEndpoint(Services).Map(routes);
         new ConnectCaEndpoint(Services).Map(routes);
         new AgentConnectEndpoint(_cache, new LeafCertificates(_cache, Datacenter, Time), isEnabled: true).Map(routes);
         new SnapshotEndpoint(Services.Snapshots).Map(routes);

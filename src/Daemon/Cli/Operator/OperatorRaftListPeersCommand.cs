@@ -21,15 +21,33 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/operator/raft/configuration", new QueryText().AddIf(Shared.Stale, "stale"));
-        if (!reply.TryRead(static root => root.Items("Servers").Select(Row).ToArray(), out string[][]? servers, out string error))
+        if (!reply.TryRead(Rows, out List<string[]>? rows, out string error))
         {
             return context.Fail($"Error getting peers: Failed to retrieve raft configuration: {error}");
         }
 
-        List<string[]> rows = [["Node", "ID", "Address", "State", "Voter", "RaftProtocol"]];
-        rows.AddRange(servers);
         context.Out.WriteLine(TextTable.Columns(rows));
         return ExitCode.Success;
+    }
+
+    /// <summary>Returns the table. Only a leader of a newer version reports log indexes.</summary>
+    private static List<string[]> Rows(JsonElement root)
+    {
+        JsonElement[] servers = [.. root.Items("Servers")];
+        string[] header = ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"];
+        ulong leader = servers.Where(static server => server.Flag("Leader")).Select(LastIndex).FirstOrDefault();
+        return leader == 0
+            ? [header, .. servers.Select(Row)]
+            : [[.. header, "Commit Index", "Trails Leader By"], .. servers.Select(server => RowWithProgress(server, leader))];
+    }
+
+    private static ulong LastIndex(JsonElement server) => server.Number("LastIndex");
+
+    private static string[] RowWithProgress(JsonElement server, ulong leader)
+    {
+        // The servers are not sampled at the same instant, so a follower can appear to be ahead.
+        ulong behind = leader - Math.Min(leader, LastIndex(server));
+        return [.. Row(server), $"{LastIndex(server)}", server.Flag("Leader") ? "-" : behind == 1 ? "1 commit" : $"{behind} commits"];
     }
 
     private static string[] Row(JsonElement server) =>

@@ -38,6 +38,13 @@ internal static class EntryDecoder
         ConfigEntryKinds.TerminatingGateway => EntryReaders.TerminatingGatewayConfigEntry,
         ConfigEntryKinds.ServiceIntentions => EntryReaders.ServiceIntentionsConfigEntry,
         ConfigEntryKinds.Mesh => EntryReaders.MeshConfigEntry,
+        ConfigEntryKinds.ApiGateway => EntryReaders.ApiGatewayConfigEntry,
+        ConfigEntryKinds.HttpRoute => EntryReaders.HttpRouteConfigEntry,
+        ConfigEntryKinds.TcpRoute => EntryReaders.TcpRouteConfigEntry,
+        ConfigEntryKinds.InlineCertificate => EntryReaders.InlineCertificateConfigEntry,
+        ConfigEntryKinds.FileSystemCertificate => EntryReaders.FileSystemCertificateConfigEntry,
+        ConfigEntryKinds.JwtProvider => EntryReaders.JwtProviderConfigEntry,
+        ConfigEntryKinds.ExportedServices => EntryReaders.ExportedServicesConfigEntry,
         _ => null,
     };
 }

@@ -1,4 +1,6 @@
+using System.Buffers.Text;
 using System.Globalization;
+using System.Text;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Filter;
@@ -74,6 +76,13 @@ internal sealed class EntryFields
     /// <param name="type">The Go integer type. Larger numbers are rejected, because the servers could not decode them.</param>
     public ulong UInt(string name, string key, string type = "uint64") =>
         Find(name, key) is { } value ? Unsigned(value, PathOf(name), type) : 0;
+
+    /// <summary>Reads bytes from base64, as JSON encodes them. Any other string stands for its own UTF-8 bytes.</summary>
+    public byte[]? Bytes(string name, string key) => Text(name, key) switch
+    {
+        "" => null,
+        var text => Base64.IsValid(text) ? Convert.FromBase64String(text) : Encoding.UTF8.GetBytes(text),
+    };
 
     public float Single(string name, string key)
     {

@@ -44,6 +44,12 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         if (exchange.RejectsNamespace()) return;
+        if (ConfigEntryKinds.Newer.Contains(entry.EntryKind) && ConfigEntryRules.Check(ConfigEntryRules.Normalize(entry)) is { } invalid)
+        {
+            exchange.BadRequest(invalid);
+            return;
+        }
+
         string op = ConfigEntryRequest.Upsert;
         if (exchange.Query.Get("cas") is { Length: > 0 } cas)
         {

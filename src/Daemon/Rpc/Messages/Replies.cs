@@ -55,7 +55,12 @@ public sealed record RaftConfiguration([property: Field(EmptyAsNil = true)] IRea
 
 [ConsulStruct("RaftServer")]
 public sealed record RaftConfigurationServer(
-    [property: Field("ID")] string Id, string Node, string Address, bool Leader, string ProtocolVersion, bool Voter);
+    [property: Field("ID")] string Id, string Node, string Address, bool Leader, string ProtocolVersion, bool Voter)
+{
+    /// <summary>The last index of the server's log at the leader's latest health check; 0 in a follower's reply.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ulong LastIndex { get; init; }
+}
 
 /// <summary>The result of a keyring operation in one gossip pool.</summary>
 [ConsulStruct]

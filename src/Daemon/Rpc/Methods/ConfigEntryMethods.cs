@@ -72,6 +72,12 @@ internal static class ConfigEntryMethods
 
     private static ConfigEntryRequest ReadRequest(ref MsgPackReader reader) => ConfigEntryRequestCodec.Read(ref reader)!;
 
-    private static RpcResult<ConfigEntryRequest> InPrimary(ConfigEntryRequest request, PrimaryRouting here) =>
-        request with { Datacenter = here.Primary };
+    private static RpcResult<ConfigEntryRequest> InPrimary(ConfigEntryRequest request, PrimaryRouting here)
+    {
+        // A secondary datacenter would never receive the entry, so redirecting the write would export the wrong datacenter's services.
+        bool targetsPrimary = request.Datacenter.Length == 0 ? here.IsPrimary : request.Datacenter == here.Primary;
+        return request.Entry.EntryKind == ConfigEntryKinds.ExportedServices && !targetsPrimary
+            ? RpcResult<ConfigEntryRequest>.Fail($"exported-services entries can only be written in the primary datacenter {here.Primary}")
+            : request with { Datacenter = here.Primary };
+    }
 }

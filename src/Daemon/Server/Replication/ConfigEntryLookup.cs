@@ -42,6 +42,10 @@ internal static class ConfigEntryLookup
         return null;
     }
 
-    private static string PermissionFor(string kind) =>
-        kind == ConfigEntryKinds.ServiceIntentions ? "intention:read on all services" : "service:read on all services";
+    private static string PermissionFor(string kind) => kind switch
+    {
+        ConfigEntryKinds.ServiceIntentions => "intention:read on all services",
+        not ConfigEntryKinds.ApiGateway when ConfigEntryKinds.Newer.Contains(kind) => "mesh:read",
+        _ => "service:read on all services",
+    };
 }

@@ -32,13 +32,13 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     /// <inheritdoc/>
     public async ValueTask<ReplicationError?> ReplicateAsync(PrimaryReader primary, CancellationToken leading)
     {
-        var request = new ConfigEntryListAllRequest { Kinds = ConfigEntryKinds.All, AllowStale = true, Cancellation = leading };
+        var request = new ConfigEntryListAllRequest { Kinds = ConfigEntryKinds.Replicated, AllowStale = true, Cancellation = leading };
         if (_isRestricted) request.MaxQueryTime = s_restrictedWait;
         RpcResult<IReadOnlyList<IConfigEntry>> listed = await primary.WatchAsync(ConfigEntryMethods.ListAll, request);
         if (listed.Error is { } unlisted)
             return ReplicationError.FromRpc("failed to retrieve remote config entries", "service:read", unlisted);
         if (leading.IsCancellationRequested) return null;
-        IReadOnlyList<IConfigEntry> local = server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value;
+        IReadOnlyList<IConfigEntry> local = server.Store.Current.ConfigEntries(ConfigEntryKinds.Replicated, watches: null).Value;
         List<IConfigEntry> remote = [.. listed.Value];
         foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Select(KeyOf), KeyOf))
         {
@@ -120,7 +120,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     /// </summary>
     private static int RankOf(IConfigEntry entry) => entry.EntryKind switch
     {
-        ConfigEntryKinds.ProxyDefaults => 0,
+        ConfigEntryKinds.ProxyDefaults or ConfigEntryKinds.JwtProvider => 0,
         ConfigEntryKinds.ServiceDefaults => 1,
         ConfigEntryKinds.ServiceResolver => 2,
         _ => 3,

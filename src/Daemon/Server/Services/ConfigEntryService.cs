@@ -83,7 +83,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             })
             : new(RpcResult<IConfigEntry?>.Fail(ConfigEntryRules.InvalidKind(request.Kind)));
 
-    /// <summary>Lists the entries of one kind, or all entries if no kind is given.</summary>
+    /// <summary>Lists the entries of one kind, or without a kind, those of all kinds that older agents can decode.</summary>
     private ValueTask<RpcResult<ConfigEntryList>> ListAsync(ConfigEntryQuery request)
     {
         if (request.Kind.Length > 0 && !ConfigEntryKinds.All.Contains(request.Kind))
@@ -91,7 +91,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         return queries.RunAsync(request, request, static (ClusterState state, ConfigEntryQuery asked, WatchSet? watches) =>
         {
             QueryResult<IReadOnlyList<IConfigEntry>> found = asked.Kind.Length == 0
-                ? state.ConfigEntries(ConfigEntryKinds.All, watches)
+                ? state.ConfigEntries(ConfigEntryKinds.Original, watches)
                 : state.ConfigEntries(asked.Kind, watches);
             return new QueryOutcome<ConfigEntryList>(
                 found.Index, new ConfigEntryList(asked.Kind, found.Value), NotFound: found.Value.Count == 0);

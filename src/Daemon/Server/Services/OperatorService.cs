@@ -75,6 +75,9 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
     {
         ServerIdentity identity = server.FindServer(member.Id) ?? Unknown;
         return new RaftConfigurationServer(
-            member.Id, identity.Node, member.Address, member.Address == leader, identity.RaftProtocol, member.Suffrage == Suffrage.Voter);
+            member.Id, identity.Node, member.Address, member.Address == leader, identity.RaftProtocol, member.Suffrage == Suffrage.Voter)
+        {
+            LastIndex = autopilot.State.Servers.FirstOrDefault(state => state.Server.Id == member.Id)?.Stats.LastIndex ?? 0,
+        };
     }
 }

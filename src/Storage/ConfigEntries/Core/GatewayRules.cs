@@ -97,7 +97,7 @@ internal static class GatewayRules
     }
 
     /// <summary>Returns whether the name has valid DNS label and total lengths; its characters are not checked.</summary>
-    private static bool IsDomainName(string host)
+    public static bool IsDomainName(string host)
     {
         if (host == ".") return true;
         string name = host.EndsWith('.') ? host[..^1] : host;

@@ -46,6 +46,7 @@ internal static class EntryReaderCode
             { Shape: Shape.Int64, IsNullable: true } => $"fields.IntIfSet({names})",
             { Shape: Shape.Int64 } => $"fields.Int({names})",
             { Shape: Shape.UInt64 } => $"fields.UInt({names}{goType})",
+            { Shape: Shape.Bytes } => $"fields.Bytes({names})",
             { Shape: Shape.Single } => $"fields.Single({names})",
             { Shape: Shape.List, Item.Shape: Shape.Text } => $"fields.Texts({names})",
             { Shape: Shape.List, Item.Shape: Shape.UInt64 } => $"fields.UInts({names}{goType})",

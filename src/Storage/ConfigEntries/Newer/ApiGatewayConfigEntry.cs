@@ -1,0 +1,110 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Storage.ConfigEntries;
+
+/// <summary>The listeners of an API gateway. Routes attach to them by reference.</summary>
+[ConsulStruct("APIGatewayConfigEntry")]
+public sealed record ApiGatewayConfigEntry : IConfigEntry
+{
+    public string Kind { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public IReadOnlyList<ApiGatewayListener>? Listeners { get; init; }
+
+    public ConfigEntryStatus Status { get; init; } = new();
+
+    [Field(OmitEmpty = true)]
+    public SortedMap<string>? Meta { get; init; }
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+
+    string IConfigEntry.EntryKind => ConfigEntryKinds.ApiGateway;
+
+    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
+        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+}
+
+[ConsulStruct("APIGatewayListener")]
+public sealed record ApiGatewayListener
+{
+    public string Name { get; init; } = "";
+
+    public string Hostname { get; init; } = "";
+
+    public long Port { get; init; }
+
+    public string Protocol { get; init; } = "";
+
+    [Field("TLS")]
+    public ApiGatewayTls Tls { get; init; } = new();
+
+    [Field(InputOnly = true)]
+    public ApiGatewayPolicy? Override { get; init; }
+
+    [Field(InputOnly = true)]
+    public ApiGatewayPolicy? Default { get; init; }
+}
+
+[ConsulStruct("APIGatewayTLSConfiguration")]
+public sealed record ApiGatewayTls
+{
+    public IReadOnlyList<ResourceReference>? Certificates { get; init; }
+
+    [Field(OmitEmpty = true, FileKey = "tls_max_version")]
+    public string MaxVersion { get; init; } = "";
+
+    [Field(OmitEmpty = true, FileKey = "tls_min_version")]
+    public string MinVersion { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<string>? CipherSuites { get; init; }
+}
+
+[ConsulStruct("APIGatewayPolicy")]
+public sealed record ApiGatewayPolicy
+{
+    [Field("JWT", InputOnly = true)]
+    public GatewayJwtRequirement? Jwt { get; init; }
+}
+
+/// <summary>JWT verification at a gateway is a Consul Enterprise feature, so only an empty block is accepted.</summary>
+[ConsulStruct("APIGatewayJWTRequirement")]
+public sealed record GatewayJwtRequirement;
+
+/// <summary>Refers to another config entry, or to one section of it, such as a listener.</summary>
+[ConsulStruct]
+public sealed record ResourceReference
+{
+    public string Kind { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public string SectionName { get; init; } = "";
+}
+
+/// <summary>The status of a gateway or route. Clients send it back with an entry that they have read, and it is discarded.</summary>
+[ConsulStruct("Status")]
+public sealed record ConfigEntryStatus
+{
+    [Field(InputOnly = true)]
+    public IReadOnlyList<StatusCondition>? Conditions { get; init; }
+}
+
+[ConsulStruct("Condition")]
+public sealed record StatusCondition
+{
+    public string Type { get; init; } = "";
+
+    public string Status { get; init; } = "";
+
+    public string Reason { get; init; } = "";
+
+    public string Message { get; init; } = "";
+
+    public ResourceReference? Resource { get; init; }
+
+    public GoTime? LastTransitionTime { get; init; }
+}

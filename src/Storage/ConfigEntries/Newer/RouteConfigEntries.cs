@@ -1,0 +1,182 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Storage.ConfigEntries;
+
+/// <summary>Routes the connections of API gateway listeners to a service.</summary>
+[ConsulStruct("TCPRouteConfigEntry")]
+public sealed record TcpRouteConfigEntry : IConfigEntry
+{
+    public string Kind { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public IReadOnlyList<ResourceReference>? Parents { get; init; }
+
+    public IReadOnlyList<TcpRouteService>? Services { get; init; }
+
+    public ConfigEntryStatus Status { get; init; } = new();
+
+    [Field(OmitEmpty = true)]
+    public SortedMap<string>? Meta { get; init; }
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+
+    string IConfigEntry.EntryKind => ConfigEntryKinds.TcpRoute;
+
+    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
+        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+}
+
+[ConsulStruct("TCPService")]
+public sealed record TcpRouteService
+{
+    public string Name { get; init; } = "";
+}
+
+/// <summary>Routes the requests of API gateway listeners to services.</summary>
+[ConsulStruct("HTTPRouteConfigEntry")]
+public sealed record HttpRouteConfigEntry : IConfigEntry
+{
+    public string Kind { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public IReadOnlyList<ResourceReference>? Parents { get; init; }
+
+    public IReadOnlyList<HttpRouteRule>? Rules { get; init; }
+
+    public IReadOnlyList<string>? Hostnames { get; init; }
+
+    public ConfigEntryStatus Status { get; init; } = new();
+
+    [Field(OmitEmpty = true)]
+    public SortedMap<string>? Meta { get; init; }
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+
+    string IConfigEntry.EntryKind => ConfigEntryKinds.HttpRoute;
+
+    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
+        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+}
+
+[ConsulStruct("HTTPRouteRule")]
+public sealed record HttpRouteRule
+{
+    public HttpRouteFilters Filters { get; init; } = new();
+
+    public HttpRouteResponseFilters ResponseFilters { get; init; } = new();
+
+    public IReadOnlyList<HttpRouteMatch>? Matches { get; init; }
+
+    public IReadOnlyList<HttpRouteService>? Services { get; init; }
+}
+
+[ConsulStruct("HTTPService")]
+public sealed record HttpRouteService
+{
+    public string Name { get; init; } = "";
+
+    public long Weight { get; init; }
+
+    public HttpRouteFilters Filters { get; init; } = new();
+
+    public HttpRouteResponseFilters ResponseFilters { get; init; } = new();
+}
+
+[ConsulStruct("HTTPMatch")]
+public sealed record HttpRouteMatch
+{
+    public IReadOnlyList<HttpRouteValueMatch>? Headers { get; init; }
+
+    public string Method { get; init; } = "";
+
+    public HttpRoutePathMatch Path { get; init; } = new();
+
+    public IReadOnlyList<HttpRouteValueMatch>? Query { get; init; }
+}
+
+/// <summary>Matches a header or a query parameter.</summary>
+[ConsulStruct]
+public sealed record HttpRouteValueMatch
+{
+    public string Match { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public string Value { get; init; } = "";
+}
+
+[ConsulStruct("HTTPPathMatch")]
+public sealed record HttpRoutePathMatch
+{
+    public string Match { get; init; } = "";
+
+    public string Value { get; init; } = "";
+}
+
+[ConsulStruct("HTTPFilters")]
+public sealed record HttpRouteFilters
+{
+    public IReadOnlyList<HttpRouteHeaderFilter>? Headers { get; init; }
+
+    [Field("URLRewrite")]
+    public HttpRouteRewrite? UrlRewrite { get; init; }
+
+    public HttpRouteRetryFilter? RetryFilter { get; init; }
+
+    public HttpRouteTimeoutFilter? TimeoutFilter { get; init; }
+
+    [Field("JWT", InputOnly = true)]
+    public GatewayJwtRequirement? Jwt { get; init; }
+}
+
+[ConsulStruct("HTTPResponseFilters")]
+public sealed record HttpRouteResponseFilters
+{
+    public IReadOnlyList<HttpRouteHeaderFilter>? Headers { get; init; }
+}
+
+[ConsulStruct("HTTPHeaderFilter")]
+public sealed record HttpRouteHeaderFilter
+{
+    public SortedMap<string>? Add { get; init; }
+
+    public IReadOnlyList<string>? Remove { get; init; }
+
+    public SortedMap<string>? Set { get; init; }
+}
+
+[ConsulStruct("URLRewrite")]
+public sealed record HttpRouteRewrite
+{
+    public string Path { get; init; } = "";
+}
+
+[ConsulStruct("RetryFilter")]
+public sealed record HttpRouteRetryFilter
+{
+    [Field(GoType = "uint32")]
+    public ulong NumRetries { get; init; }
+
+    public IReadOnlyList<string>? RetryOn { get; init; }
+
+    [Field(GoType = "uint32")]
+    public IReadOnlyList<ulong>? RetryOnStatusCodes { get; init; }
+
+    public bool RetryOnConnectFailure { get; init; }
+}
+
+[ConsulStruct("TimeoutFilter")]
+public sealed record HttpRouteTimeoutFilter
+{
+    [Field("RequestTimeout")]
+    public long RequestTimeoutNs { get; init; }
+
+    [Field("IdleTimeout")]
+    public long IdleTimeoutNs { get; init; }
+}
