@@ -21,7 +21,7 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         List<ServiceDefinition> services = WithSidecars(config, errors, warnings);
         errors.AddRange(ServiceRegistration.FindErrors(services, config.CheckDefinitions));
         warnings.AddRange(ServiceRegistration.FindWarnings(services, config.CheckDefinitions));
-        if (config.Server.Enabled && InitialAuthority.Fault(config.Connect) is { } ca)
+        if (config.Server.Enabled && InitialAuthority.Fault(config.Connect, config.ApiVersion) is { } ca)
         {
             // Consul validates ca_config only when ca_provider is set.
             (config.Connect.CaProvider.Length > 0 ? errors : warnings).Add($"connect.ca_config: {ca}");

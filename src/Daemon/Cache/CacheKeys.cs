@@ -88,6 +88,7 @@ internal static class CacheKeys
         Add(ref text, 'k', request.ServiceKind);
         Add(ref text, 'c', request.Connect ? "1" : "");
         Add(ref text, 'i', request.Ingress ? "1" : "");
+        Add(ref text, 'g', request.MergeCentralConfig ? "1" : "");
         if (request.RequiredTags is not { } tags) return text?.ToString() ?? "";
         // An empty tag list is a different query from no tag list.
         Add(ref text, 'n', tags.Count.ToString(CultureInfo.InvariantCulture));

@@ -39,7 +39,7 @@ internal static class ApiRoutes
         new MetricsProxyEndpoint(rights, context.Logging.CreateLogger("agent.ui_metrics_proxy")).Map(routes);
         new MeshUiEndpoint(services, datacenter, [context.Config.Dns.Domain, context.Config.Dns.AltDomain]).Map(routes);
         new IntentionEndpoint(services, kept.Cache).Map(routes);
-        new AuthorizeEndpoint(kept.Cache, rights).Map(routes);
+        new AuthorizeEndpoint(kept.Cache, rights, context.Config.Connect.AllowsByDefault).Map(routes);
         new FederationEndpoint(services).Map(routes);
         new CoordinateEndpoint(services, () => context.Config.Node.DisableCoordinates).Map(routes);
         new StatusEndpoint(services).Map(routes);

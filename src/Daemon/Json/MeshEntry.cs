@@ -9,6 +9,7 @@ public sealed record MeshEntry
 {
     public string Kind { get; init; } = ConfigEntryKinds.Mesh;
 
-    [Inline("TransparentProxy", "Meta", "CreateIndex", "ModifyIndex")]
+    [Inline("TransparentProxy", "AllowEnablingPermissiveMutualTLS", "ValidateClusters", "TLS", "HTTP", "Peering")]
+    [Inline("Meta", "CreateIndex", "ModifyIndex")]
     public MeshConfigEntry Entry { get; init; } = new();
 }

@@ -14,7 +14,7 @@ internal static class UnknownField
         string fault = $"json: unknown field {GoText.Quote(field.Name)}";
         string? reason = field.Name.ToLowerInvariant() switch
         {
-            "peer" or "peername" or "destinationpeer" or "samenessgroup" => Unsupported.Peering,
+            "peer" or "peername" or "sourcepeer" or "samenessgroup" => Unsupported.Peering,
             "templatedpolicies" or "bindvars" => Unsupported.TemplatedPolicies,
             "osservice" => Unsupported.OsService,
             "locality" => Unsupported.Locality,

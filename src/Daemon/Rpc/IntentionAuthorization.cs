@@ -6,12 +6,12 @@ namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
 /// The ACL permissions required for intentions. Both the source and the destination may read an intention, so that either can see why a
-/// connection is allowed or denied.
+/// connection is allowed or denied. Permissions on a local service do not cover a peer's service of the same name.
 /// </summary>
 internal static class IntentionAuthorization
 {
     public static bool MayRead(Authorizer rights, Intention intention) =>
-        MayReadSide(rights, intention.SourceName) || MayReadSide(rights, intention.DestinationName);
+        (intention.SourcePeer.Length == 0 && MayReadSide(rights, intention.SourceName)) || MayReadSide(rights, intention.DestinationName);
 
     /// <summary>Returns whether the intention may be written. The destination controls who may connect to it.</summary>
     public static bool MayWrite(Authorizer rights, Intention intention) =>

@@ -51,6 +51,9 @@ internal interface IServerContext
     /// <summary>Returns the servers against which a write is checked before it is forwarded to a datacenter; null for none.</summary>
     OutdatedServers? FindOutdated(string datacenter) => null;
 
+    /// <summary>Returns whether connections that match no intention are allowed.</summary>
+    bool AllowsConnectionsByDefault(Authorizer caller) => Config.Connect.AllowsByDefault ?? caller.AllowsByDefault;
+
     /// <summary>Finds a server in the LAN pool by Raft ID. Returns null if the pool does not know it.</summary>
     ServerIdentity? FindServer(string raftId);
 }

@@ -43,6 +43,21 @@ internal sealed class ApiVersion
     /// <summary>Whether <c>start_join</c> and <c>start_join_wan</c> are other names of the <c>retry_join</c> keys.</summary>
     public bool RetriesStartJoin => _is121;
 
+    /// <summary>Whether the discovery chains that a server compiles include the partition in their IDs.</summary>
+    public bool HasPartitionsInChains => _is121;
+
+    /// <summary>Whether a splitter's empty header blocks are stored even if that raises the state level.</summary>
+    public bool StoresEmptySplitHeaders => _is121;
+
+    /// <summary>Whether a new CA configuration contains the default of <c>RootCertTTL</c>.</summary>
+    public bool StoresDefaultRootTtl => _is121;
+
+    /// <summary>Whether <c>default_intention_policy = "allow"</c> overrides an ACL default policy that denies.</summary>
+    public bool LetsIntentionPolicyAllow => _is121;
+
+    /// <summary>Whether the reason for authorizing a connection by default names ACLs even if they are disabled.</summary>
+    public bool AttributesDefaultToAcls => _is121;
+
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
 

@@ -13,6 +13,9 @@ public sealed record ConfigEntryRequest : IDatacenterRequest
     public const string UpsertCas = "upsert-cas";
     public const string Delete = "delete";
 
+    /// <summary>Deletes only if the stored modify index matches that of <see cref="Entry"/>.</summary>
+    public const string DeleteCas = "delete-cas";
+
     public string Datacenter { get; init; } = "";
 
     public string Op { get; init; } = "";

@@ -12,6 +12,7 @@ public static class ConfigEntryRequestCodec
     public static void Write(MsgPackWriter writer, ConfigEntryRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
+        if (request.Op == ConfigEntryRequest.DeleteCas) LevelBuffer.Require(writer, new StateFeature(1, "conditional deletes"));
         LevelBuffer.WriteWrapped(writer, inner =>
         {
             inner.WriteString(request.Entry.EntryKind);

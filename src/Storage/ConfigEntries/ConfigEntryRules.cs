@@ -10,6 +10,7 @@ namespace Consul.Fast.Storage.ConfigEntries;
 public static class ConfigEntryRules
 {
     internal const string NameRequired = "Name is required";
+    internal const string WildcardPeer = "Peer cannot be a wildcard";
 
     /// <summary>Creates an empty entry of the given kind, or returns null if the kind is unknown.</summary>
     public static IConfigEntry? Create(string kind, string name) => kind switch
@@ -63,6 +64,7 @@ public static class ConfigEntryRules
         IngressGatewayConfigEntry ingress => GatewayRules.Check(ingress),
         TerminatingGatewayConfigEntry terminating => GatewayRules.Check(terminating),
         ServiceIntentionsConfigEntry intentions => IntentionRules.Check(intentions, isLegacy: false),
+        MeshConfigEntry mesh => MeshRules.Check(mesh),
         _ => NewerEntryRules.Check(entry),
     };
 
@@ -81,15 +83,19 @@ public static class ConfigEntryRules
         _ => NewerEntryRules.Same(left, right),
     };
 
+    /// <summary>Removes a splitter's header blocks if all of them are empty, so that the entry needs no state level.</summary>
+    public static IConfigEntry WithoutEmptyHeaders(IConfigEntry entry) =>
+        entry is ServiceSplitterConfigEntry { Splits: { } splits } splitter
+        && splits.All(static split => (OptionalBlock.OrNull(split.RequestHeaders) ?? OptionalBlock.OrNull(split.ResponseHeaders)) is null)
+            ? splitter with { Splits = [.. splits.Select(static split => split with { RequestHeaders = null, ResponseHeaders = null })] }
+            : entry;
+
     /// <summary>Returns the other services that an entry references.</summary>
     public static IEnumerable<string> OtherServices(IConfigEntry entry) =>
         RelatedServices.Of(entry).Where(service => service != entry.Name);
 
     /// <summary>Returns warnings to log about settings that may cause problems later.</summary>
     public static IEnumerable<string> Warnings(IConfigEntry entry) =>
-        ConfigEntryKinds.Newer.Contains(entry.EntryKind) ? [NewerEntryRules.Warning(entry)] : SniWarnings(entry);
-
-    private static IEnumerable<string> SniWarnings(IConfigEntry entry) =>
         from service in (entry as TerminatingGatewayConfigEntry)?.Services ?? []
         where service.Sni.Length == 0 && service.CaFile.Length + service.CertFile.Length + service.KeyFile.Length > 0
         select $"TLS is configured but SNI is not set for service \"{service.Name}\". "

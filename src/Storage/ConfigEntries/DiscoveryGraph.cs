@@ -10,6 +10,9 @@ public sealed record CompiledDiscoveryChain
 
     public string Namespace { get; init; } = "";
 
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public string Partition { get; init; } = "";
+
     public string Datacenter { get; init; } = "";
 
     /// <summary>
@@ -18,7 +21,18 @@ public sealed record CompiledDiscoveryChain
     [Field(OmitEmpty = true)]
     public string CustomizationHash { get; init; } = "";
 
+    /// <summary>The chain consists only of the default resolver of the service itself.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool Default { get; init; }
+
     public string Protocol { get; init; } = "";
+
+    /// <summary>The metadata of the service's service-defaults entry.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public SortedMap<string>? ServiceMeta { get; init; }
+
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
 
     /// <summary>A key of <see cref="Nodes"/>.</summary>
     public string StartNode { get; init; } = "";
@@ -59,7 +73,12 @@ public sealed record DiscoveryRoute(
 
 /// <param name="Weight">Percent.</param>
 [ConsulStruct]
-public sealed record DiscoverySplit([property: Field(OmitEmpty = true)] float Weight, [property: Field(OmitEmpty = true)] string NextNode);
+public sealed record DiscoverySplit([property: Field(OmitEmpty = true)] float Weight, [property: Field(OmitEmpty = true)] string NextNode)
+{
+    /// <summary>The configured split, with the header changes of the splits that lead to it.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public ServiceSplit? Definition { get; init; }
+}
 
 /// <param name="Default">No config entry customizes this resolver.</param>
 /// <param name="Target">A key of the chain's targets.</param>
@@ -68,7 +87,11 @@ public sealed record DiscoveryResolver(
     [property: Field("ConnectTimeout", DurationText = true)] long ConnectTimeoutNs,
     [property: Field(OmitEmpty = true)] bool Default,
     string Target,
-    [property: Field(OmitEmpty = true)] DiscoveryFailover? Failover);
+    [property: Field(OmitEmpty = true)] DiscoveryFailover? Failover)
+{
+    [Field("RequestTimeout", OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public long RequestTimeoutNs { get; init; }
+}
 
 /// <param name="Targets">The failover targets, in the order they are tried.</param>
 [ConsulStruct]
@@ -91,7 +114,14 @@ public sealed record DiscoveryTarget
 
     public string Namespace { get; init; } = "";
 
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public string Partition { get; init; } = "";
+
     public string Datacenter { get; init; } = "";
+
+    /// <summary>If set, the target is a service of that cluster peer, and has no datacenter, SNI or name.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public string Peer { get; init; } = "";
 
     public MeshGatewayConfig MeshGateway { get; init; } = MeshGatewayConfig.None;
 

@@ -35,6 +35,10 @@ public sealed record Intention
 
     public string DestinationName { get; init; } = "";
 
+    /// <summary>If set, the source is a service of that cluster peer, and never matches a local service.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public string SourcePeer { get; init; } = "";
+
     public string SourceType { get; init; } = "";
 
     [Field(OmitEmpty = true)]
@@ -42,6 +46,10 @@ public sealed record Intention
 
     [Field(OmitEmpty = true, NotInFilter = true)]
     public IReadOnlyList<IntentionPermission>? Permissions { get; init; }
+
+    /// <summary>The requirement of the intention's config entry.</summary>
+    [Field("JWT", OmitEmpty = true, Level = 1, NotInFilter = true)]
+    public IntentionJwtRequirement? Jwt { get; init => field = OptionalBlock.OrNull(value); }
 
     /// <summary>Unused, like <c>DefaultPort</c>, but may be set in old records.</summary>
     [Field(OmitEmptyInMsgPack = true, OmitEmpty = true, NotInFilter = true)]

@@ -30,6 +30,7 @@ public sealed record IntentionDecision
         ArgumentNullException.ThrowIfNull(intentions);
         foreach (Intention intention in intentions)
         {
+            if (intention.SourcePeer.Length > 0) continue;
             if (Covers(intention.SourceName, source) && Covers(intention.DestinationName, destination)) return intention;
         }
 
@@ -42,7 +43,7 @@ public sealed record IntentionDecision
     public static IntentionDecision Of(Intention? found, bool defaultAllow, bool permissionsAllow = false)
     {
         if (found is null) return new IntentionDecision { Allowed = defaultAllow, DefaultAllow = defaultAllow };
-        bool hasPermissions = found.Permissions is { Count: > 0 };
+        bool hasPermissions = IsPerRequest(found);
         return new IntentionDecision
         {
             Allowed = hasPermissions ? permissionsAllow : found.Action == SourceIntention.Allow,
@@ -52,6 +53,10 @@ public sealed record IntentionDecision
             DefaultAllow = defaultAllow,
         };
     }
+
+    /// <summary>Returns whether the intention depends on each HTTP request, because it has permissions or requires a JWT.</summary>
+    public static bool IsPerRequest(Intention intention) =>
+        intention is { Permissions.Count: > 0 } or { Jwt: not null, Action: SourceIntention.Allow };
 
     private static bool Covers(string name, string? service) => service is null || name == ConfigEntryKinds.Wildcard || name == service;
 }

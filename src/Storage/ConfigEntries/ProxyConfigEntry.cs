@@ -22,6 +22,16 @@ public sealed record ProxyConfigEntry : IConfigEntry
 
     public ExposeConfig Expose { get; init; } = ExposeConfig.None;
 
+    /// <summary><c>strict</c>, <c>permissive</c>, or empty for the default.</summary>
+    [Field("MutualTLSMode", OmitEmpty = true, Level = 1)]
+    public string MutualTlsMode { get; init; } = "";
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public AccessLogsConfig? AccessLogs { get; init => field = OptionalBlock.OrNull(value); }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
+
     [Field(OmitEmpty = true)]
     public SortedMap<string>? Meta { get; init; }
 

@@ -29,6 +29,28 @@ public sealed record ServiceConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public UpstreamConfiguration? UpstreamConfig { get; init; }
 
+    /// <summary><c>strict</c>, <c>permissive</c>, or empty for the default.</summary>
+    [Field("MutualTLSMode", OmitEmpty = true, Level = 1)]
+    public string MutualTlsMode { get; init; } = "";
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public DestinationConfig? Destination { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public long MaxInboundConnections { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public long LocalConnectTimeoutMs { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public long LocalRequestTimeoutMs { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public string BalanceInboundConnections { get; init; } = "";
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
+
     [Field(OmitEmpty = true)]
     public SortedMap<string>? Meta { get; init; }
 
@@ -57,6 +79,10 @@ public sealed record UpstreamConfig
     [Field(OmitEmpty = true)]
     public string Name { get; init; } = "";
 
+    /// <summary>If set, the override applies to the cluster peer's service, and never to the local service of the same name.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public string Peer { get; init; } = "";
+
     [Field("EnvoyListenerJSON", OmitEmpty = true)]
     public string EnvoyListenerJson { get; init; } = "";
 
@@ -76,6 +102,9 @@ public sealed record UpstreamConfig
     public PassiveHealthCheck? PassiveHealthCheck { get; init; }
 
     public MeshGatewayConfig MeshGateway { get; init; } = MeshGatewayConfig.None;
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public string BalanceOutboundConnections { get; init; } = "";
 }
 
 /// <summary>Upstream limits: null means unlimited, zero allows nothing.</summary>
@@ -88,4 +117,26 @@ public sealed record UpstreamLimits(
 [ConsulStruct]
 public sealed record PassiveHealthCheck(
     [property: Field("Interval", OmitEmpty = true)] long IntervalNs,
-    [property: Field(OmitEmpty = true, GoType = "uint32")] ulong MaxFailures);
+    [property: Field(OmitEmpty = true, GoType = "uint32")] ulong MaxFailures)
+{
+    /// <summary>Percent. For this field and the following ones, null differs from zero.</summary>
+    [Field(OmitEmpty = true, Level = 1, FileKey = "enforcing_consecutive_5xx")]
+    public long? EnforcingConsecutive5xx { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public long? MaxEjectionPercent { get; init; }
+
+    [Field("BaseEjectionTime", OmitEmpty = true, Level = 1)]
+    public long? BaseEjectionTimeNs { get; init; }
+}
+
+/// <summary>The addresses of a service outside the catalog, which is reached through a terminating gateway.</summary>
+[ConsulStruct]
+public sealed record DestinationConfig
+{
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<string>? Addresses { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public long Port { get; init; }
+}

@@ -13,6 +13,10 @@ public sealed record ServiceIntentionsConfigEntry : IConfigEntry
 
     public IReadOnlyList<SourceIntention>? Sources { get; init; }
 
+    /// <summary>Applies to every source.</summary>
+    [Field("JWT", OmitEmpty = true, Level = 1)]
+    public IntentionJwtRequirement? Jwt { get; init => field = OptionalBlock.OrNull(value); }
+
     [Field(OmitEmpty = true)]
     public SortedMap<string>? Meta { get; init; }
 
@@ -36,6 +40,10 @@ public sealed record SourceIntention
 
     /// <summary>A service, or <see cref="ConfigEntryKinds.Wildcard"/>.</summary>
     public string Name { get; init; } = "";
+
+    /// <summary>If set, the source is a service of that cluster peer, and never matches a local service.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public string Peer { get; init; } = "";
 
     /// <summary>Empty if the source has L7 permissions.</summary>
     [Field(OmitEmpty = true, GoType = "structs.IntentionAction")]
@@ -68,7 +76,11 @@ public sealed record SourceIntention
 [ConsulStruct]
 public sealed record IntentionPermission(
     [property: Field(GoType = "structs.IntentionAction")] string Action,
-    [property: Field("HTTP", OmitEmpty = true)] IntentionHttpPermission? Http);
+    [property: Field("HTTP", OmitEmpty = true)] IntentionHttpPermission? Http)
+{
+    [Field("JWT", OmitEmpty = true, Level = 1)]
+    public IntentionJwtRequirement? Jwt { get; init => field = OptionalBlock.OrNull(value); }
+}
 
 [ConsulStruct("IntentionHTTPPermission")]
 public sealed record IntentionHttpPermission
@@ -88,4 +100,35 @@ public sealed record IntentionHttpPermission
 
     [Field(OmitEmpty = true)]
     public IReadOnlyList<string>? Methods { get; init; }
+}
+
+/// <summary>Requires a JSON Web Token from one of the providers.</summary>
+[ConsulStruct("IntentionJWTRequirement")]
+public sealed record IntentionJwtRequirement : IOptionalBlock
+{
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<IntentionJwtProvider>? Providers { get; init => field = OptionalBlock.OrNull(value); }
+
+    bool IOptionalBlock.IsEmpty => Providers is null;
+}
+
+[ConsulStruct("IntentionJWTProvider")]
+public sealed record IntentionJwtProvider
+{
+    /// <summary>The name of a <c>jwt-provider</c> config entry.</summary>
+    [Field(OmitEmpty = true)]
+    public string Name { get; init; } = "";
+
+    [Field(OmitEmpty = true, Aliases = ["verify_claims"])]
+    public IReadOnlyList<IntentionJwtClaim>? VerifyClaims { get; init => field = OptionalBlock.OrNull(value); }
+}
+
+[ConsulStruct("IntentionJWTClaimVerification")]
+public sealed record IntentionJwtClaim
+{
+    [Field(OmitEmpty = true)]
+    public IReadOnlyList<string>? Path { get; init; }
+
+    [Field(OmitEmpty = true)]
+    public string Value { get; init; } = "";
 }

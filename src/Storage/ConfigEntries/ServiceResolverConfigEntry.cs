@@ -9,6 +9,9 @@ public sealed record ServiceResolverConfigEntry : IConfigEntry
     [Field("ConnectTimeout", OmitEmpty = true, DurationText = true)]
     public long ConnectTimeoutNs { get; init; }
 
+    [Field("RequestTimeout", OmitEmpty = true, Level = 1, DurationText = true)]
+    public long RequestTimeoutNs { get; init; }
+
     public string Kind { get; init; } = "";
 
     public string Name { get; init; } = "";
@@ -55,7 +58,11 @@ public sealed record ServiceResolverRedirect(
     [property: Field(OmitEmpty = true)] string Service,
     [property: Field(OmitEmpty = true)] string ServiceSubset,
     [property: Field(OmitEmpty = true)] string Namespace,
-    [property: Field(OmitEmpty = true)] string Datacenter);
+    [property: Field(OmitEmpty = true)] string Datacenter)
+{
+    [Field(OmitEmpty = true, Level = 1)]
+    public string Peer { get; init; } = "";
+}
 
 /// <summary>A failover target. Empty fields keep the original target's values.</summary>
 [ConsulStruct]
@@ -63,7 +70,32 @@ public sealed record ServiceResolverFailover(
     [property: Field(OmitEmpty = true)] string Service,
     [property: Field(OmitEmpty = true)] string ServiceSubset,
     [property: Field(OmitEmpty = true)] string Namespace,
-    [property: Field(OmitEmpty = true)] IReadOnlyList<string>? Datacenters);
+    [property: Field(OmitEmpty = true)] IReadOnlyList<string>? Datacenters)
+{
+    /// <summary>The targets in the order they are tried. Excludes the other fields, except the namespace.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public IReadOnlyList<ServiceResolverFailoverTarget>? Targets { get; init => field = OptionalBlock.OrNull(value); }
+}
+
+/// <summary>One of several failover targets. Empty fields keep the original target's values.</summary>
+[ConsulStruct]
+public sealed record ServiceResolverFailoverTarget
+{
+    [Field(OmitEmpty = true)]
+    public string Service { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string ServiceSubset { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string Namespace { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string Datacenter { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string Peer { get; init; } = "";
+}
 
 [ConsulStruct]
 public sealed record LoadBalancer(

@@ -44,6 +44,9 @@ public sealed record ServiceRouteHttpMatch
     [Field(OmitEmpty = true)]
     public string PathRegex { get; init; } = "";
 
+    [Field(OmitEmpty = true, Level = 1)]
+    public bool CaseInsensitive { get; init; }
+
     [Field(OmitEmpty = true)]
     public IReadOnlyList<HttpHeaderMatch>? Header { get; init; }
 
@@ -63,7 +66,15 @@ public sealed record HttpHeaderMatch(
     [property: Field(OmitEmpty = true)] string Prefix,
     [property: Field(OmitEmpty = true)] string Suffix,
     [property: Field(OmitEmpty = true)] string Regex,
-    [property: Field(OmitEmpty = true)] bool Invert);
+    [property: Field(OmitEmpty = true)] bool Invert)
+{
+    /// <summary>Valid only in intentions, like <c>IgnoreCase</c>.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public string Contains { get; init; } = "";
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public bool IgnoreCase { get; init; }
+}
 
 [ConsulStruct("ServiceRouteHTTPMatchQueryParam")]
 public sealed record HttpQueryMatch(
@@ -77,6 +88,9 @@ public sealed record ServiceRouteDestination
 {
     [Field("RequestTimeout", OmitEmpty = true, DurationText = true)]
     public long RequestTimeoutNs { get; init; }
+
+    [Field("IdleTimeout", OmitEmpty = true, Level = 1, DurationText = true)]
+    public long IdleTimeoutNs { get; init; }
 
     /// <summary>Empty for the router's own service.</summary>
     [Field(OmitEmpty = true)]
@@ -99,4 +113,13 @@ public sealed record ServiceRouteDestination
 
     [Field(OmitEmpty = true, GoType = "uint32")]
     public IReadOnlyList<ulong>? RetryOnStatusCodes { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public IReadOnlyList<string>? RetryOn { get; init => field = OptionalBlock.OrNull(value); }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public HttpHeaderModifiers? RequestHeaders { get; init => field = OptionalBlock.OrNull(value); }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public HttpHeaderModifiers? ResponseHeaders { get; init => field = OptionalBlock.OrNull(value); }
 }

@@ -32,4 +32,12 @@ public sealed record ServiceSplit(
     float Weight,
     [property: Field(OmitEmpty = true)] string Service,
     [property: Field(OmitEmpty = true)] string ServiceSubset,
-    [property: Field(OmitEmpty = true)] string Namespace);
+    [property: Field(OmitEmpty = true)] string Namespace)
+{
+    /// <summary>May be empty, because Terraform's provider needs to read back the empty blocks that it writes.</summary>
+    [Field(OmitEmpty = true, Level = 1)]
+    public HttpHeaderModifiers? RequestHeaders { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1)]
+    public HttpHeaderModifiers? ResponseHeaders { get; init; }
+}

@@ -38,6 +38,16 @@ public sealed record ServiceProxy
 
     [Field(OmitEmpty = true, Aliases = ["transparent_proxy"], Number = 10)]
     public TransparentProxyConfig TransparentProxy { get; init; } = TransparentProxyConfig.None;
+
+    [Field(OmitEmpty = true, Level = 1, Aliases = ["envoy_extensions"], NotInFilter = true, NotInFiles = true, Number = 12)]
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
+
+    [Field(OmitEmpty = true, Level = 1, Aliases = ["access_logs"], NotInFilter = true, NotInFiles = true, Number = 13)]
+    public AccessLogsConfig? AccessLogs { get; init => field = OptionalBlock.OrNull(value); }
+
+    /// <summary>Consul does not stream this field, so its number is outside the range that Consul uses.</summary>
+    [Field("MutualTLSMode", OmitEmpty = true, Level = 1, Aliases = ["mutual_tls_mode"], NotInFilter = true, NotInFiles = true, Number = 100)]
+    public string MutualTlsMode { get; init; } = "";
 }
 
 /// <summary>An upstream service of a proxy.</summary>
@@ -49,6 +59,10 @@ public sealed record ProxyUpstream
 
     [Field(OmitEmpty = true, Aliases = ["destination_namespace"], Number = 2)]
     public string DestinationNamespace { get; init; } = "";
+
+    /// <summary>If set, the destination is a service of that cluster peer, and never the local service of the same name.</summary>
+    [Field(OmitEmpty = true, Level = 1, Aliases = ["destination_peer"], Number = 13)]
+    public string DestinationPeer { get; init; } = "";
 
     [Field(Aliases = ["destination_name"], Number = 3)]
     public string DestinationName { get; init; } = "";

@@ -71,6 +71,11 @@ internal static class PersistedJson
         writer.WritePropertyName("TransparentProxy");
         RecordJson.Write(writer, value.settings.TransparentProxy);
         writer.WriteString("Mode", value.settings.Mode);
+        writer.WriteString("MutualTLSMode", value.settings.MutualTlsMode);
+        writer.WritePropertyName("AccessLogs");
+        RecordJson.Write(writer, value.settings.AccessLogs);
+        writer.WritePropertyName("EnvoyExtensions");
+        JsonParts.WriteItems(writer, value.settings.EnvoyExtensions, default, RecordJson.Write);
         writer.WriteEndObject();
         writer.WriteEndObject();
     });
@@ -145,6 +150,9 @@ internal static class PersistedJson
             Expose = proxy.Expose,
             TransparentProxy = proxy.TransparentProxy,
             Mode = proxy.Mode,
+            MutualTlsMode = proxy.MutualTlsMode,
+            AccessLogs = proxy.AccessLogs,
+            EnvoyExtensions = proxy.EnvoyExtensions,
         };
     }
 

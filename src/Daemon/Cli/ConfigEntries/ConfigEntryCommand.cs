@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.ConfigEntries;
 
@@ -22,9 +23,12 @@ internal abstract class ConfigEntryCommand : ClientCommand
 
     protected override string ConnectPrefix => "Error connect to Consul agent: ";
 
-    protected string Kind => _kind.Value;
+    /// <summary>An entry read from a file, whose kind and name replace the flags.</summary>
+    protected IConfigEntry? FromFile { get; set; }
 
-    protected string EntryName => _name!.Value;
+    protected string Kind => FromFile?.EntryKind ?? _kind.Value;
+
+    protected string EntryName => FromFile?.Name ?? _name!.Value;
 
     /// <summary>The entry's kind and name, for error messages.</summary>
     protected string Entry => $"{Kind}/{EntryName}";
@@ -33,11 +37,15 @@ internal abstract class ConfigEntryCommand : ClientCommand
 
     protected sealed override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
+        if (await PrepareAsync(context) is { } error) return context.Fail(error);
         if (Kind.Length == 0) return context.Fail("Must specify the -kind parameter");
-        if (_name is { Value.Length: 0 }) return context.Fail("Must specify the -name parameter");
+        if (_name is not null && EntryName.Length == 0) return context.Fail("Must specify the -name parameter");
         using ConsulClient? client = Connect(context);
         return client is null ? ExitCode.Error : await CallAsync(client, context);
     }
+
+    /// <summary>Checks the flags of the derived command. Returns an error message, or null.</summary>
+    protected virtual Task<string?> PrepareAsync(CommandContext context) => Task.FromResult<string?>(null);
 
     protected abstract Task<int> CallAsync(ConsulClient client, CommandContext context);
 }

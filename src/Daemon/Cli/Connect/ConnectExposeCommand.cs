@@ -78,8 +78,8 @@ internal sealed class ConnectExposeCommand : ClientCommand
         IngressService? exposed = old?.Services?.FirstOrDefault(one => one.Name == service);
         if (exposed is not null)
             output.WriteLine($"Updating service definition for {GoText.Quote(_service.Value)} on listener with port {_port.Value}");
-        var wanted = new IngressService(service, _hosts.Value.Count == 0 ? null : _hosts.Value, exposed?.Meta);
-        var next = new IngressListener(_port.Value, _protocol.Value, Put(old?.Services, exposed, wanted));
+        var wanted = (exposed ?? new IngressService(service, null, null)) with { Hosts = _hosts.Value.Count == 0 ? null : _hosts.Value };
+        var next = new IngressListener(_port.Value, _protocol.Value, Put(old?.Services, exposed, wanted)) { Tls = old?.Tls };
         using var body = new MemoryStream();
         await using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
             ConfigEntryJson.Write(writer, entry with { Listeners = Put(entry.Listeners, old, next) });

@@ -25,6 +25,7 @@ internal static class Examinations
             await new ServerExamination(client, diagnosis, remedies).RunAsync();
             await new KeyringExamination(client, diagnosis, remedies).RunAsync(agent);
             await new ServiceExamination(client, diagnosis, remedies).RunAsync(agent);
+            await new MeshExamination(client, diagnosis, remedies).RunAsync();
             if (agent is not null) await new DnsExamination(client, diagnosis, remedies).RunAsync(agent);
         }
         else

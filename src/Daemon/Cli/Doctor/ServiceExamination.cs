@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
@@ -32,6 +33,7 @@ internal sealed class ServiceExamination(DoctorClient client, Diagnosis diagnosi
         diagnosis.MarkChecked(Areas.Services);
         foreach (Node node in nodes.Where(static node => node.Services.Length > 0))
             CheckNode(node, isQueriedAgent: client.IsLocalDatacenter && node.Name == agent?.Node);
+        foreach (string message in nodes.SelectMany(static node => node.InactiveSettings)) diagnosis.AddAdvisory(Areas.Services, message);
     }
 
     private void CheckNode(Node node, bool isQueriedAgent)
@@ -94,10 +96,14 @@ internal sealed class ServiceExamination(DoctorClient client, Diagnosis diagnosi
 
     private static Node ReadNode(JsonElement item) => new(
         item.Text("Node"), item.Field("Meta").Text("external-node") == "true",
-        [.. item.Items("Services").Select(static service => service.Text("ID"))], [.. item.Items("Checks").Select(ReadCheck)]);
+        [.. item.Items("Services").Select(static service => service.Text("ID"))], [.. item.Items("Checks").Select(ReadCheck)],
+        [.. item.Items("Services").Select(service => DescribeProxy(item.Text("Node"), service)).OfType<string>()]);
+
+    private static string? DescribeProxy(string node, JsonElement service) =>
+        InactiveSettings.DescribeProxy($"{service.Text("ID")} on {node}", service.Field("Proxy"));
 
     private sealed record Check(
         string Id, string Name, string Status, string Output, string Notes, string ServiceId, string ServiceName, string Type);
 
-    private sealed record Node(string Name, bool IsExternal, string[] Services, Check[] Checks);
+    private sealed record Node(string Name, bool IsExternal, string[] Services, Check[] Checks, string[] InactiveSettings);
 }

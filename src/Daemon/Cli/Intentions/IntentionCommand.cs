@@ -30,10 +30,11 @@ internal abstract class IntentionCommand(string verb) : ClientCommand(ClientFlag
         return TerminalText.Escape($"{Side(intention, "Source")} => {Side(intention, "Destination")} ({detail})");
     }
 
-    /// <summary>Returns the source or destination name, prefixed with its namespace unless that is the default namespace.</summary>
+    /// <summary>Returns the source or destination name, prefixed with its peer or a namespace that is not the default.</summary>
     protected static string Side(JsonElement intention, string side)
     {
         string name = intention.Text(side + "Name"), space = intention.Text(side + "NS");
+        if (intention.Text(side + "Peer") is { Length: > 0 } peer) return $"peer:{peer}/{name}";
         return space is "" or DefaultNamespace ? name : $"{space}/{name}";
     }
 }

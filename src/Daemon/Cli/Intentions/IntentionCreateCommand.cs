@@ -140,6 +140,8 @@ internal sealed class IntentionCreateCommand : IntentionCommand
             if (fields.Finish() is { } fault) return ([], fault);
             if (fields.Any("Permissions") is { ValueKind: JsonValueKind.Array } permissions && permissions.GetArrayLength() > 0)
                 return ([], $"cannot create L7 intention from file {GoText.Quote(path)} using this CLI; use 'consul config write' instead");
+            if (fields.String("SourcePeer").Length > 0 || fields.Any("JWT") is { ValueKind: JsonValueKind.Object })
+                return ([], $"{GoText.Quote(path)} has SourcePeer or JWT, which only 'consul-fast config write' can set");
             intentions.Add(intention);
         }
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
@@ -21,7 +22,7 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
         bool isRead = reply.TryRead(
             static root => root.Items().Select(static one => (string[])
             [
-                one.Text("ID"), one.Text("SourceName"), one.Text("Action"), one.Text("DestinationName"),
+                one.Text("ID"), SourceOf(one), one.Text("Action"), one.Text("DestinationName"),
                 one.Number("Precedence").ToString(),
             ]).ToArray(),
             out string[][]? rows,
@@ -37,4 +38,7 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
         context.Out.WriteLine(TextTable.Columns([["ID", "Source", "Action", "Destination", "Precedence"], .. rows]));
         return ExitCode.Success;
     }
+
+    private static string SourceOf(JsonElement intention) =>
+        intention.Text("SourcePeer").Length > 0 ? Side(intention, "Source") : intention.Text("SourceName");
 }

@@ -50,7 +50,7 @@ internal sealed class ConfigBuilder
             Join = sections.Join(),
             Tls = sections.Tls(),
             Acl = new AclBuilder(_reader).Build(),
-            Connect = sections.Connect(),
+            Connect = sections.Connect(version),
             AutoEncrypt = sections.AutoEncrypt(),
             AutoConfig = AutoConfigSection.Read(_reader, _environment.IntroToken),
             Logging = sections.Logging(),

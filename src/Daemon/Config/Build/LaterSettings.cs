@@ -39,31 +39,11 @@ internal static class LaterSettings
         if (segment > SegmentMegabytesMax) throw new ConfigException($"{Segment} cannot be greater than {SegmentMegabytesMax} (1GiB)");
         if (reader.Text("locality.zone").Length > 0 && reader.Text("locality.region").Length == 0)
             throw new ConfigException("locality is invalid: zone cannot be set without region");
-        CheckIntentionPolicy(reader);
         // Only warn: agents with such files must keep starting.
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {
             if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _) || GoDuration.ToTimeSpan(nanoseconds) < least)
                 reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}");
         }
-    }
-
-    /// <summary>
-    /// Validates <c>default_intention_policy</c>. Connections that match no intention follow the ACL default policy, so the key cannot
-    /// override it.
-    /// </summary>
-    private static void CheckIntentionPolicy(ConfigReader reader)
-    {
-        const string Key = "default_intention_policy";
-        string wanted = reader.Text(Key);
-        if (wanted is not ("" or "allow" or "deny")) throw new ConfigException($"{Key} must be 'allow' or 'deny'");
-        bool denies = reader.Flag("acl.enabled") && reader.Text(reader.Choose("acl.default_policy", "acl_default_policy")) == "deny";
-        if (wanted == "deny" && !denies)
-        {
-            throw new ConfigException(
-                $"{Key} = \"deny\" needs acl.enabled and acl.default_policy = \"deny\"; otherwise deny \"*\" to \"*\" by intention");
-        }
-
-        if (wanted == "allow" && denies) reader.Warnings.Add($"{Key} = \"allow\" has no effect: acl.default_policy denies");
     }
 }

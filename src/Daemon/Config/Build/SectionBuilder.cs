@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -169,10 +170,11 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
     };
 
     /// <summary>Builds the Connect section. Auto-encrypt and auto-config need the Connect CA, so they enable Connect implicitly.</summary>
-    public ConnectConfig Connect() => new()
+    public ConnectConfig Connect(ApiVersion version) => new()
     {
         Enabled = reader.Flag("connect.enabled") || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
         UsesCentralSettings = reader.Flag("enable_central_service_config"),
+        AllowsByDefault = IntentionPolicy.Read(reader, version),
         CaProvider = reader.Explicit.Text("connect.ca_provider"),
         CaConfig = reader.Object("connect.ca_config") is { } settings ? ConfigBlock.ToFreeMap(settings) : null,
     };

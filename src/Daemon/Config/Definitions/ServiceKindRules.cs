@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Definitions;
@@ -26,6 +27,9 @@ internal static class ServiceKindRules
         if (service.Kind == ServiceKinds.ConnectProxy) AddProxyFaults(service, faults);
         else if (service.Kind is ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway)
             AddGatewayFaults(service, faults);
+        ServiceProxy proxy = service.Proxy;
+        if (ProxySettingsRules.Check(proxy.MutualTlsMode, proxy.AccessLogs, proxy.EnvoyExtensions) is { } error)
+            faults.Add($"Proxy.{error}");
         if (service.Connect.SidecarService is not { } sidecar) return faults;
         if (sidecar.Id.Length > 0) faults.Add("A SidecarService cannot specify an ID as this is managed by the agent");
         if (sidecar.Connect?.SidecarService is not null) faults.Add("A SidecarService cannot have a nested SidecarService");
@@ -46,7 +50,7 @@ internal static class ServiceKindRules
 
     private static void AddUpstreamFaults(IReadOnlyList<ProxyUpstream> upstreams, List<string> faults)
     {
-        var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter)>();
+        var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter, string Peer)>();
         var addresses = new HashSet<string>(StringComparer.Ordinal);
         foreach (ProxyUpstream upstream in upstreams)
         {
@@ -57,7 +61,8 @@ internal static class ServiceKindRules
             }
 
             if (!destinations.Add(
-                (upstream.DestinationType, upstream.DestinationName, upstream.DestinationNamespace, upstream.Datacenter)))
+                (upstream.DestinationType, upstream.DestinationName, upstream.DestinationNamespace, upstream.Datacenter,
+                    upstream.DestinationPeer)))
             {
                 faults.Add(
                     $"upstreams cannot contain duplicates of [type={GoText.Quote(upstream.DestinationType)}, "
@@ -79,6 +84,9 @@ internal static class ServiceKindRules
         if (upstream.DestinationType is not ("" or "service" or "prepared_query"))
             return $"unknown upstream destination type: {GoText.Quote(upstream.DestinationType)}";
         if (upstream.DestinationName.Length == 0) return "upstream destination name cannot be empty";
+        if (upstream.DestinationPeer.Length > 0 && upstream.Datacenter.Length > 0)
+            return "upstream cannot specify both destination peer and datacenter";
+        if (upstream.DestinationPeer == Wildcard) return "upstream destination peer cannot be a wildcard";
         // A centrally configured upstream can match many destinations and has no listener of its own.
         if (upstream.CentrallyConfigured) return null;
         if (upstream.DestinationName == Wildcard) return "upstream destination name cannot be a wildcard";

@@ -14,12 +14,13 @@ internal sealed class EntryFaults
 
     public void Add(string fault) => _faults.Add(fault);
 
-    public void AddUnknown(string path)
+    /// <param name="feature">The Enterprise feature that the key belongs to, as a plural noun.</param>
+    public void AddUnknown(string path, string? feature = null)
     {
         // Ignore these keys, because users write back entries that they have read.
         if (path is "CreateIndex" or "ModifyIndex" or "Kind" or "kind") return;
-        string remark = path.EndsWith("namespace", StringComparison.OrdinalIgnoreCase)
-            ? ", namespaces are a consul enterprise feature" : "";
+        if (path.EndsWith("namespace", StringComparison.OrdinalIgnoreCase)) feature = "namespaces";
+        string remark = feature is null ? "" : $", {feature} are a consul enterprise feature";
         _unknown.Add($"invalid config key \"{path}\"{remark}");
     }
 }

@@ -40,7 +40,7 @@ internal sealed class EntryFields
         fields.CheckPartition();
         for (int i = 0; i < fields._read.Length; i++)
         {
-            if (!fields._read[i]) faults.AddUnknown(fields.PathOf(source.Pairs[i].Key));
+            if (!fields._read[i]) fields.AddUnread(source.Pairs[i].Key, source.Pairs[i].Value);
         }
 
         return value;
@@ -111,6 +111,8 @@ internal sealed class EntryFields
         _faults.Add($"error decoding '{PathOf(name)}': {error}");
         return 0;
     }
+
+    public long? DurationNsIfSet(string name, string key) => Find(name, key) is null ? null : DurationNs(name, key);
 
     public GoTime? GoTime(string name, string key)
     {
@@ -204,6 +206,28 @@ internal sealed class EntryFields
         const string Name = "Partition";
         if (Unsupported.CheckPartition(Text(Name, Name)) is { } error) _faults.Add($"'{PathOf(Name)}': {error}");
     }
+
+    /// <summary>Reports a key that no reader requested. Keys of Enterprise features are accepted if they request nothing.</summary>
+    private void AddUnread(string key, object? value)
+    {
+        string? feature = key.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant() switch
+        {
+            "SAMENESSGROUP" => "sameness groups",
+            "FAILOVERPOLICY" => "failover policies",
+            "POLICY" when _path.StartsWith("Failover[", StringComparison.Ordinal) => "failover policies",
+            "PRIORITIZEBYLOCALITY" => "locality priorities",
+            "RATELIMITS" => "rate limits",
+            _ => null,
+        };
+        if (feature is null || !IsEmpty(value)) _faults.AddUnknown(PathOf(key), feature);
+    }
+
+    private static bool IsEmpty(object? value) => value switch
+    {
+        ConfigObject map => map.Pairs.All(static pair => IsEmpty(pair.Value)),
+        List<object?> list => list.TrueForAll(IsEmpty),
+        _ => value is null or "" or 0L or 0.0,
+    };
 
     private string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 

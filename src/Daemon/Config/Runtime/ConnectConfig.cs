@@ -12,6 +12,9 @@ internal sealed record ConnectConfig
     /// <summary>Whether config entries apply to this agent's proxies and gateways.</summary>
     public bool UsesCentralSettings { get; init; } = KeyDefaults.Flag("enable_central_service_config");
 
+    /// <summary>Whether connections that match no intention are allowed; null if the ACL default policy decides.</summary>
+    public bool? AllowsByDefault { get; init; }
+
     /// <summary>The CA provider; empty for the built-in CA.</summary>
     public string CaProvider { get; init; } = "";
 

@@ -38,7 +38,6 @@ internal static class UnknownKey
         ["check.os_service"] = Unsupported.OsService,
         ["service.ports"] = Unsupported.SeveralPorts,
         ["service.locality"] = Unsupported.Locality,
-        ["upstreams.destination_peer"] = Unsupported.Peering,
         ["tls.http"] = Nomad,
         ["tls.rpc"] = Nomad,
         ["tls.verify_https_client"] = Nomad,

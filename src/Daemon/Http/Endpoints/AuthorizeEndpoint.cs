@@ -5,15 +5,17 @@ using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
 /// <c>/v1/agent/connect/authorize</c>: decides whether a service accepts a connection from the holder of a client certificate. The agent
-/// uses its cached intentions; an intention with L7 permissions is treated as a deny.
+/// uses its cached intentions; an intention with L7 permissions or a JWT requirement is treated as a deny.
 /// </summary>
-internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights)
+/// <param name="allowsByDefault">The default intention policy; null if the ACL default policy decides.</param>
+internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights, bool? allowsByDefault = null)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/agent/connect/authorize", "POST", AuthorizeAsync);
 
@@ -40,6 +42,7 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         {
             Token = exchange.Token(),
             UseCache = true,
+            KnowsNewerConditions = true,
             Cancellation = exchange.Aborted,
             Match = new IntentionQueryMatch(
                 IntentionQueryMatch.Destination, [new IntentionMatchEntry(Intention.DefaultNamespace, question.Target)]),
@@ -54,7 +57,8 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         new ReadResponse(exchange, found.Meta).WithCacheStatus();
         // Intentions only apply to services in the default namespace.
         bool isKnown = caller.Namespace == Intention.DefaultNamespace && found.Value.Matches is [not null, ..];
-        exchange.Json(Decide(isKnown ? found.Value.Matches![0]! : [], caller.Service, bearer.Authorizer), Write);
+        IReadOnlyList<Intention> intentions = isKnown ? found.Value.Matches![0]! : [];
+        exchange.Json(Decide(intentions, caller.Service, bearer.Authorizer, exchange.Options.ApiVersion), Write);
     }
 
     private static Question Read(JsonFields fields)
@@ -72,17 +76,17 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         return caller is SpiffeService service ? (service, null) : (null, "ClientCertURI not a valid Service identifier");
     }
 
-    private (bool IsAuthorized, string Reason) Decide(IReadOnlyList<Intention> intentions, string caller, Authorizer bearer)
+    private (bool IsAuthorized, string Reason) Decide(IReadOnlyList<Intention> intentions, string caller, Authorizer bearer, ApiVersion version)
     {
         if (IntentionDecision.Find(intentions, caller, destination: null) is { } found)
         {
-            string layer = found.Permissions is { Count: > 0 } ? "L7" : "L4";
+            string layer = IntentionDecision.IsPerRequest(found) ? "L7" : "L4";
             return (IntentionDecision.Of(found, defaultAllow: false).Allowed, $"Matched {layer} intention: {found}");
         }
 
-        return rights.AreAsked
-            ? (bearer.AllowsByDefault, "Default behavior configured by ACLs")
-            : (true, "ACLs disabled, access is allowed by default");
+        bool isAllowed = allowsByDefault ?? (!rights.AreAsked || bearer.AllowsByDefault);
+        if (rights.AreAsked || version.AttributesDefaultToAcls) return (isAllowed, "Default behavior configured by ACLs");
+        return (isAllowed, isAllowed ? "ACLs disabled, access is allowed by default" : "Denied by default_intention_policy");
     }
 
     private static void Write(Utf8JsonWriter writer, (bool IsAuthorized, string Reason) answer)

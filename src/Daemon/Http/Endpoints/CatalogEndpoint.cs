@@ -74,7 +74,11 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
                 response.JsonAsync(NodeServices.Of(Translated(response, request.Datacenter, found)), RecordJson.Write));
         routes.Read(
             "/v1/catalog/node-services/", services.Fetch(CatalogMethods.NodeServiceList), ReadStyle.Discovery,
-            parse: DiscoveryParameters.ParseNode,
+            parse: static (exchange, request) =>
+            {
+                request.MergeCentralConfig = exchange.Query.Has(DiscoveryParameters.MergeCentralConfig);
+                return DiscoveryParameters.ParseNode(exchange, request);
+            },
             render: static (response, request, found) => response.JsonAsync(
                 Translated(response, request.Datacenter, found.Node is null ? found : found with { Services = found.Services ?? [] }),
                 RecordJson.Write));

@@ -35,6 +35,13 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         });
     }
 
+    /// <summary>Responds to a failed write of a config entry or an intention.</summary>
+    public static void RespondError(HttpExchange exchange, string error)
+    {
+        if (ConfigEntryMethods.IsInvalid(error)) exchange.Error(StatusCodes.Status400BadRequest, error);
+        else exchange.Error(error);
+    }
+
     private async ValueTask ApplyAsync(HttpExchange exchange)
     {
         if (!ConfigEntryInput.TryRead(await exchange.ReadBodyAsync(), out IConfigEntry? entry, out string error))
@@ -64,7 +71,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Apply, Request(exchange, op, entry));
-        if (result.Error is { } refused) exchange.Error(refused);
+        if (result.Error is { } refused) RespondError(exchange, refused);
         else exchange.JsonBool(result.Value);
     }
 
@@ -110,8 +117,22 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         if (exchange.RejectsNamespace()) return;
-        RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Delete, Request(exchange, ConfigEntryRequest.Delete, entry));
-        if (result.Error is { } error) exchange.Error(error);
+        string op = ConfigEntryRequest.Delete;
+        if (exchange.Query.Get("cas") is { Length: > 0 } cas)
+        {
+            if (!ulong.TryParse(cas, NumberStyles.None, CultureInfo.InvariantCulture, out ulong index))
+            {
+                exchange.BadRequest($"cas must be a modify index, not {GoText.Quote(cas)}");
+                return;
+            }
+
+            op = ConfigEntryRequest.DeleteCas;
+            entry = entry.WithIndexes(0, index);
+        }
+
+        RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Delete, Request(exchange, op, entry));
+        if (result.Error is { } error) RespondError(exchange, error);
+        else if (op == ConfigEntryRequest.DeleteCas) exchange.JsonBool(result.Value);
         else exchange.Json(0, static (writer, _) => WriteNothing(writer));
     }
 

@@ -8,6 +8,7 @@ internal static class DiscoveryParameters
 {
     public const string MissingService = "Missing service name";
     public const string MissingGateway = "Missing gateway name";
+    public const string MergeCentralConfig = "merge-central-config";
 
     /// <summary>Takes the node name from the path.</summary>
     public static bool ParseNode(HttpExchange exchange, NodeSpecificRequest request)
@@ -23,10 +24,11 @@ internal static class DiscoveryParameters
         return exchange.RequireArgument(MissingGateway);
     }
 
-    /// <summary>Takes the service name from the path, and parses <c>tag</c> and <c>near</c>.</summary>
+    /// <summary>Takes the service name from the path, and parses <c>tag</c>, <c>near</c> and <c>merge-central-config</c>.</summary>
     public static bool ParseInstances(HttpExchange exchange, ServiceSpecificRequest request)
     {
         request.ServiceName = exchange.Argument;
+        request.MergeCentralConfig = exchange.Query.Has(MergeCentralConfig);
         if (exchange.Query.GetAll("tag") is { Count: > 0 } tags)
         {
             // Every instance is tested for every tag, so a tag that is repeated thousands of times would be expensive.

@@ -15,9 +15,11 @@ internal sealed partial class HealthEndpoint
 {
     private BlockingRead<ViewQuery, ServiceState> ViewRead => field ??= new(FetchFromViewAsync, RenderViewAsync);
 
-    /// <summary>Returns whether a view can serve the request. Views cannot sort by distance, and may stream from any server.</summary>
+    /// <summary>
+    /// Returns whether a view can serve the request. Views cannot sort by distance or merge config entries, and may stream from any server.
+    /// </summary>
     private bool IsViewed(ServiceSpecificRequest request) => views is not null && (request.UseCache || request.MinQueryIndex > 0)
-        && !request.RequireConsistent && !request.Ingress && request.Source.Node.Length == 0;
+        && !request.RequireConsistent && !request.Ingress && !request.MergeCentralConfig && request.Source.Node.Length == 0;
 
     /// <summary>Serves the request from a view. Completes synchronously if the view already has the result.</summary>
     /// <param name="fallback">Serves a token that this agent cannot resolve.</param>

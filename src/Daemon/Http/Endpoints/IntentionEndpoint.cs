@@ -68,6 +68,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         {
             SourceNamespace = names.SourceNamespace,
             SourceName = names.SourceName,
+            SourcePeer = names.SourcePeer,
             DestinationNamespace = names.DestinationNamespace,
             DestinationName = names.DestinationName,
         };
@@ -113,18 +114,25 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             return;
         }
 
-        exchange.RespondTrue(await ApplyAsync(exchange, IntentionRequest.Upsert, asked with
+        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Upsert, asked with
         {
             Id = "",
             SourceNamespace = named.SourceNamespace,
             SourceName = named.SourceName,
+            SourcePeer = named.SourcePeer,
             DestinationNamespace = named.DestinationNamespace,
             DestinationName = named.DestinationName,
         }));
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange, Intention asked) =>
-        exchange.RespondTrue(await ApplyAsync(exchange, IntentionRequest.Delete, asked));
+        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Delete, asked));
+
+    private static void Respond(HttpExchange exchange, RpcResult<string> result)
+    {
+        if (result.Error is { } error) ConfigEntryEndpoint.RespondError(exchange, error);
+        else exchange.RespondTrue(result);
+    }
 
     private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.CallAsync(
         IntentionMethods.Apply,
@@ -160,6 +168,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         }
 
         request.Match = new IntentionQueryMatch(by, entries);
+        request.KnowsNewerConditions = true;
         return true;
     }
 
@@ -182,7 +191,10 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             return null;
         if (Split(exchange, "source", source) is not { } caller || Split(exchange, "destination", destination) is not { } called)
             return null;
-        return new IntentionQueryExact(caller.Namespace, caller.Name, called.Namespace, called.Name);
+        string prefix = IntentionMethods.PeerPrefix;
+        return caller.Namespace.Length > prefix.Length && caller.Namespace.StartsWith(prefix, StringComparison.Ordinal)
+            ? new IntentionQueryExact("", caller.Name, called.Namespace, called.Name) { SourcePeer = caller.Namespace[prefix.Length..] }
+            : new IntentionQueryExact(caller.Namespace, caller.Name, called.Namespace, called.Name);
     }
 
     private static string? Single(HttpExchange exchange, string parameter, bool mayBeEmpty = true)

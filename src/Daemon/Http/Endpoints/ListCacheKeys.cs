@@ -17,6 +17,7 @@ internal static class ListCacheKeys
     {
         if (!request.UseCache)
         {
+            if (request.MergeCentralConfig) return null;
             if (!(request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request))) return request.ServiceName;
             // Blocking queries are woken together, so only they benefit from sharing here.
             if (request.MinQueryIndex == 0) return null;

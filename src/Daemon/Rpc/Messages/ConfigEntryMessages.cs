@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
@@ -19,6 +20,9 @@ public sealed class ConfigEntryListAllRequest : QueryRequest
     public IReadOnlyList<string>? Kinds { get; set; }
 }
 
+[ConsulStruct]
+public sealed record ConfigEntryDeleteResponse([property: Field(OmitEmptyInMsgPack = true)] bool Deleted);
+
 /// <summary>Requests the central configuration of a proxy.</summary>
 [ConsulStruct]
 public sealed class ServiceConfigRequest : QueryRequest
@@ -36,6 +40,10 @@ public sealed class ServiceConfigRequest : QueryRequest
 
     /// <summary>Upstream names, sent by older callers instead of <c>UpstreamIDs</c>. The reply then uses the legacy format too.</summary>
     public IReadOnlyList<string>? Upstreams { get; set; }
+
+    /// <summary>Sent by agents of Consul 1.15 and later instead of <c>UpstreamIDs</c>. The reply then uses their format too.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public UpstreamNames UpstreamServiceNames { get; set; } = UpstreamNames.None;
 }
 
 [ConsulStruct("ServiceID")]
@@ -50,8 +58,8 @@ public sealed record ServiceConfigResponse
 {
     public FreeMap? ProxyConfig { get; init; }
 
-    /// <summary>The legacy format, keyed by upstream name.</summary>
-    public SortedMap<FreeMap?>? UpstreamConfigs { get; init; }
+    /// <summary>Set for callers that do not send <c>UpstreamIDs</c>.</summary>
+    public NamedUpstreamConfigs? UpstreamConfigs { get; init; }
 
     [Field("UpstreamIDConfigs")]
     public IReadOnlyList<OpaqueUpstreamConfig>? UpstreamIdConfigs { get; init; }
@@ -63,6 +71,21 @@ public sealed record ServiceConfigResponse
     public TransparentProxyConfig TransparentProxy { get; init; } = TransparentProxyConfig.None;
 
     public string Mode { get; init; } = "";
+
+    [Field("MutualTLSMode", OmitEmptyInMsgPack = true)]
+    public string MutualTlsMode { get; init; } = "";
+
+    [Field(OmitEmptyInMsgPack = true)]
+    public DestinationConfig? Destination { get; init; }
+
+    [Field(OmitEmptyInMsgPack = true)]
+    public AccessLogsConfig? AccessLogs { get; init; }
+
+    [Field(OmitEmptyInMsgPack = true)]
+    public SortedMap<string>? Meta { get; init; }
+
+    [Field(OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init; }
 }
 
 [ConsulStruct]

@@ -15,6 +15,13 @@ public sealed class IntentionQueryRequest : QueryRequest
     public IntentionQueryCheck? Check { get; set; }
 
     public IntentionQueryExact? Exact { get; set; }
+
+    /// <summary>
+    /// The caller knows JWT requirements and all header matches. For other callers, <c>Intention.Match</c> turns an intention that uses
+    /// them into a deny.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool KnowsNewerConditions { get; set; }
 }
 
 /// <summary>The services whose intentions are requested.</summary>
@@ -45,7 +52,11 @@ public sealed record IntentionQueryExact(
     [property: Field("SourceNS")] string SourceNamespace,
     string SourceName,
     [property: Field("DestinationNS")] string DestinationNamespace,
-    string DestinationName);
+    string DestinationName)
+{
+    [Field(Level = 1, Feature = "intentions of cluster peers")]
+    public string SourcePeer { get; init; } = "";
+}
 
 [ConsulStruct]
 public sealed record IntentionQueryCheckResponse(bool Allowed);

@@ -52,6 +52,10 @@ public sealed class KeyListRequest : QueryRequest
 public sealed class NodeSpecificRequest : QueryRequest
 {
     public string Node { get; set; } = "";
+
+    /// <summary>Merges the central configuration into proxies and gateways.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool MergeCentralConfig { get; set; }
 }
 
 /// <summary>Queries the instances of a service. If several selectors are set, their precedence depends on the RPC method.</summary>
@@ -89,6 +93,10 @@ public sealed class ServiceSpecificRequest : QueryRequest
     /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
     public long HealthFilterType { get; set; }
+
+    /// <summary>Merges the central configuration into proxies and gateways.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool MergeCentralConfig { get; set; }
 
     /// <summary>The tags that must all be present, compared case-insensitively; null if there is no tag filter.</summary>
     public IReadOnlyList<string>? RequiredTags => !TagFilter ? null : ServiceTag.Length > 0 ? [ServiceTag] : ServiceTags ?? [];

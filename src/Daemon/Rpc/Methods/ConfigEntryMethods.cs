@@ -8,6 +8,11 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>ConfigEntry</c> RPC service. Writes go to the primary datacenter, regardless of the requested datacenter.</summary>
 internal static class ConfigEntryMethods
 {
+    /// <summary>
+    /// Starts the validation error for content that Consul 1.10 lacks, which HTTP maps to 400. Other validation errors stay 500.
+    /// </summary>
+    public const string InvalidPrefix = "invalid config entry: ";
+
     /// <summary>Creates or updates an entry. Returns false if a check-and-set fails.</summary>
     public static readonly ServiceMethod<ConfigEntryRequest, bool> Apply = new(
         "ConfigEntry.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
@@ -17,9 +22,13 @@ internal static class ConfigEntryMethods
         Place = InPrimary,
     };
 
+    /// <summary>Deletes an entry. Returns true only if a check-and-set succeeds.</summary>
     public static readonly ServiceMethod<ConfigEntryRequest, bool> Delete = new(
         "ConfigEntry.Delete", MethodRoute.Write, RpcScheduling.ThreadPool,
-        ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Empty)
+        ConfigEntryRequestCodec.Write, ReadRequest,
+        ReplyForm.Plain<bool>(
+            static (writer, isDeleted) => ConfigEntryDeleteResponseCodec.Write(writer, new ConfigEntryDeleteResponse(isDeleted)),
+            static (ref MsgPackReader reader) => ConfigEntryDeleteResponseCodec.Read(ref reader).Deleted))
     {
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
         Place = InPrimary,
@@ -69,6 +78,8 @@ internal static class ConfigEntryMethods
             Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.Name),
         },
     };
+
+    public static bool IsInvalid(string error) => error.Contains(InvalidPrefix, StringComparison.Ordinal);
 
     private static ConfigEntryRequest ReadRequest(ref MsgPackReader reader) => ConfigEntryRequestCodec.Read(ref reader)!;
 

@@ -9,6 +9,9 @@ internal static class IntentionMethods
 {
     public const string NotFound = "Intention not found";
 
+    /// <summary>Marks the first part of a source name as a cluster peer: <c>peer:east/web</c>.</summary>
+    public const string PeerPrefix = "peer:";
+
     /// <summary>Writes an intention in the primary datacenter. Returns its ID, or an empty string if it is identified by name.</summary>
     public static readonly ServiceMethod<IntentionRequest, string> Apply = new(
         "Intention.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,

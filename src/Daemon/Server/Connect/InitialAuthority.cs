@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
@@ -25,11 +26,12 @@ internal static class InitialAuthority
     };
 
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
-    public static CAConfiguration Of(ConnectConfig config)
+    public static CAConfiguration Of(ConnectConfig config, ApiVersion? version = null)
     {
         SortedMap<object?> given = config.CaConfig?.Pairs ?? SortedMap<object?>.Empty;
         IEnumerable<KeyValuePair<string, object?>> settings = given.Where(static pair => pair.Key != ClusterIdKey)
             .Select(static pair => KeyValuePair.Create(s_names.GetValueOrDefault(pair.Key, pair.Key), pair.Value));
+        if (version is { StoresDefaultRootTtl: true }) settings = settings.Prepend(new("RootCertTTL", "87600h"));
         return new CAConfiguration
         {
             ClusterId = config.Enabled && given.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
@@ -41,9 +43,9 @@ internal static class InitialAuthority
 
     /// <summary>Returns an error message if a leader could not initialize the CA from this configuration, otherwise null.</summary>
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
-    public static string? Fault(ConnectConfig config)
+    public static string? Fault(ConnectConfig config, ApiVersion version)
     {
-        RpcResult<ProviderSettings> read = ProviderSettings.Read(Of(config).Config);
+        RpcResult<ProviderSettings> read = ProviderSettings.Read(Of(config, version).Config);
         if (read.Error is not null || read.Value.PrivateKey.Length == 0) return read.Error;
         string part = "private_key";
         try

@@ -20,7 +20,7 @@ internal sealed record ServerMesh(
         ServerContext server = rpc.Server;
         AgentConfig config = server.Agent.Config;
         Func<string> token = server.Agent.ReplicationToken;
-        var options = new ConnectOptions { Initial = InitialAuthority.Of(config.Connect), ReplicationToken = token };
+        var options = new ConnectOptions { Initial = InitialAuthority.Of(config.Connect, config.ApiVersion), ReplicationToken = token };
         var connect = new ConnectContext(server, rpc.Commands, rpc.Others, options);
         var authority = new CertificateAuthority(connect, server.CreateLogger("agent.server.connect"));
         var signing = new ConnectCaService(connect, rpc.Queries, authority);

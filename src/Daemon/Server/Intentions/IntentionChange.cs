@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
@@ -23,6 +24,16 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     public static IntentionChange Of(ClusterState state, Authorizer rights, IntentionRequest request, GoTime now)
     {
         Intention asked = request.Intention ?? new Intention();
+        // Agents that do not know peers send the first part of "peer:east/web" as the namespace.
+        bool hasPeer = asked.SourcePeer.Length > 0
+            || asked.SourceNamespace.StartsWith(IntentionMethods.PeerPrefix, StringComparison.Ordinal);
+        if (hasPeer || asked.Jwt is not null)
+        {
+            return Refuse(
+                $"{ConfigEntryMethods.InvalidPrefix}{(hasPeer ? "a source with a peer" : "JWT")} can be changed only in the "
+                + "service-intentions config entry");
+        }
+
         if (asked.SourceNamespace.Length == 0) asked = asked with { SourceNamespace = Intention.DefaultNamespace };
         if (asked.DestinationNamespace.Length == 0) asked = asked with { DestinationNamespace = Intention.DefaultNamespace };
         return request.Op switch

@@ -11,6 +11,7 @@ using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -41,6 +42,8 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (change.Mutation is null) return "";
         ProposalResult result = await commands.ProposeAsync(
             request with { Intention = null, Mutation = change.Mutation }, CommandCodec.Encode);
+        if (result.Value is ApplyError invalid && request.Intention is { } asked && IntentionList.HasNewerConditions(asked))
+            return RpcResult<string>.Fail(ConfigEntryMethods.InvalidPrefix + invalid.Message);
         return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(error) : change.Id;
     }
 
@@ -64,7 +67,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         }
         else if (request.Exact is { } names)
         {
-            found = state.IntentionBetween(names.SourceName, names.DestinationName, watches);
+            found = state.IntentionBetween(names.SourceName, names.DestinationName, watches, names.SourcePeer);
         }
 
         return found.Value is null ? QueryOutcome<Intention?>.Fail(IntentionMethods.NotFound) : found;
@@ -109,7 +112,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (foreign is not null) return new(RpcResult<IndexedIntentionMatches>.Fail(foreign));
         return queries.RunAsync(
             request,
-            (Entries: entries, request.Match?.IsSource),
+            (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions),
             static (state, a, watches) =>
             {
                 ulong index = 1;
@@ -118,7 +121,9 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
                 {
                     QueryResult<IReadOnlyList<Intention>> found = state.IntentionsFor(entry.Name, a.IsSource == true, watches);
                     index = Math.Max(index, found.Index);
-                    matches.Add(found.Value.Count == 0 ? null : found.Value);
+                    IReadOnlyList<Intention> shown = a.KnowsNewerConditions
+                        ? found.Value : [.. found.Value.Select(IntentionList.ForOlderAgents)];
+                    matches.Add(shown.Count == 0 ? null : shown);
                 }
 
                 return new QueryOutcome<IndexedIntentionMatches>(
@@ -133,7 +138,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         IReadOnlyList<Intention> intentions =
             server.Store.Current.IntentionsFor(asked!.DestinationName, isSource: false, watches: null).Value;
         Intention? found = IntentionDecision.Find(intentions, asked.SourceName, asked.DestinationName);
-        return new IntentionQueryCheckResponse(IntentionDecision.Of(found, rights.AllowsByDefault).Allowed);
+        return new IntentionQueryCheckResponse(IntentionDecision.Of(found, server.AllowsConnectionsByDefault(rights)).Allowed);
     }
 
     private static string? Refusal(IntentionQueryCheck? asked, Authorizer rights)

@@ -50,8 +50,17 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
 
         long start = Stopwatch.GetTimestamp();
         List<ConfigEntryRequest> changes = Changes(local, remote);
-        string? rejection = await ApplyAsync(changes, leading);
+        var skipped = new List<string>();
+        string? rejection = await ApplyAsync(changes, skipped, leading);
         server.Metrics.MeasureSince("leader.replication.config-entries.apply", start);
+        // The next round must not wait for a change in the primary datacenter, because upgrading a local server causes none.
+        if (skipped.Count > 0)
+        {
+            return new ReplicationError(
+                string.Join("; ", rejection is null ? skipped : [.. skipped, rejection]),
+                "some config entries need newer servers in this datacenter; check the leader's log");
+        }
+
         if (rejection is not null) return new ReplicationError(rejection);
         ReplicationLog.CopiedAll(logger, Name, changes.Count, primary.Index);
         return await CheckPermissionsAsync(primary, leading);
@@ -83,8 +92,9 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         ];
     }
 
+    /// <param name="skipped">Receives an error for each entry that needs a state level which this datacenter cannot reach.</param>
     /// <returns>An error message if some changes were rejected, otherwise null.</returns>
-    private async ValueTask<string?> ApplyAsync(List<ConfigEntryRequest> changes, CancellationToken leading)
+    private async ValueTask<string?> ApplyAsync(List<ConfigEntryRequest> changes, List<string> skipped, CancellationToken leading)
     {
         while (changes.Count > 0)
         {
@@ -95,7 +105,13 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
                 if (leading.IsCancellationRequested) return null;
                 ProposalResult result =
                     await commands.ProposeAsync(change with { Datacenter = server.Datacenter }, CommandCodec.Encode);
-                if (result.Error is { } lost) return lost;
+                if (result.Error is { } lost)
+                {
+                    if (!RpcErrors.IsStateLevel(lost)) return lost;
+                    skipped.Add($"config entry {change.Entry.EntryKind}/{change.Entry.Name} is not replicated: {lost}");
+                    continue;
+                }
+
                 if (ProposalError.Of(result) is { } error)
                 {
                     refused.Add(change);

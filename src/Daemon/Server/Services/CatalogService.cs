@@ -44,6 +44,7 @@ internal sealed class CatalogService
         _instances = new(queries, server.Datacenter, FilterSelectors.ServiceInstance, Find)
         {
             Narrow = static (request, rows) => request.SelectsByTags && request.ServiceAddress.Length == 0 ? WithTags(request, rows) : rows,
+            Service = (static instance => instance.Service, static (instance, service) => instance with { Service = service }),
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.ServiceAddress.Length > 0
@@ -164,14 +165,23 @@ internal sealed class CatalogService
             return Failed<NodeServiceList>(error);
         return _queries.RunAsync(
             request,
-            (request.Node, Filter: filter, Acl: acl),
+            (request.Node, request.MergeCentralConfig, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
                 QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> found = state.NodeServices(a.Node, watches);
                 if (found.Value is not { } value) return new QueryOutcome<NodeServiceList>(found.Index, NodeServiceList.None);
                 NodeServiceList visible = a.Acl.Apply(new NodeServiceList(value.Node, value.Services), out bool isFiltered);
+                ulong index = found.Index;
+                if (a.MergeCentralConfig && visible.Services is { } services)
+                {
+                    QueryOutcome<IReadOnlyList<NodeService>> merged = CentralConfigMerge.Apply<NodeService>(
+                        state, new(index, services), static service => service, static (_, service) => service, watches);
+                    if (merged.Error is { } failure) return QueryOutcome<NodeServiceList>.Fail(failure);
+                    (index, visible) = (merged.Index, visible with { Services = merged.Value });
+                }
+
                 IReadOnlyList<NodeService>? kept = visible.Services is null ? null : a.Filter.Keep(visible.Services);
-                return new QueryOutcome<NodeServiceList>(found.Index, visible with { Services = Unset.AsNull(kept) })
+                return new QueryOutcome<NodeServiceList>(index, visible with { Services = Unset.AsNull(kept) })
                 {
                     FilteredByAcls = isFiltered,
                 };

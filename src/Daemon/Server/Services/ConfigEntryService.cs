@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -9,7 +10,6 @@ using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
-using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging;
@@ -52,15 +52,18 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
-        if (ConfigEntryRules.Check(entry) is { } fault) return RpcResult<bool>.Fail(fault);
+        if (!server.Config.ApiVersion.StoresEmptySplitHeaders && server.Store.Current.Level == 0)
+            entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
+        if (ConfigEntryRules.Check(entry) is { } fault) return Reject(entry, fault);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Doubtful(logger, warning);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
-        if (SubsetFilters.Check(entry) is { } malformed) return RpcResult<bool>.Fail(malformed);
+        if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return true;
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
         ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode);
-        return ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : result.Value is true;
+        if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Doubtful(logger, inactive);
+        return Outcome(entry, result);
     }
 
     private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer rights)
@@ -68,10 +71,10 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
-        if (Stored(entry) is null) return true;
-        ProposalResult result = await commands.ProposeAsync(
-            request with { Op = ConfigEntryRequest.Delete, Entry = entry }, CommandCodec.Encode);
-        return ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : true;
+        bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
+        if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex)) return false;
+        string op = isConditional ? request.Op : ConfigEntryRequest.Delete;
+        return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode));
     }
 
     private ValueTask<RpcResult<IConfigEntry?>> GetAsync(ConfigEntryQuery request) =>
@@ -107,38 +110,19 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             return new QueryOutcome<IReadOnlyList<IConfigEntry>>(found.Index, found.Value);
         });
 
-    private ValueTask<RpcResult<ServiceConfigResponse>> ResolveAsync(ServiceConfigRequest request)
-    {
-        bool isOld = request.UpstreamIds is not { Count: > 0 } && request.Upstreams is { Count: > 0 };
-        IReadOnlyCollection<string> upstreams = isOld
-            ? request.Upstreams! : [.. (request.UpstreamIds ?? []).Select(static upstream => upstream.Id)];
-        var query = new ServiceSettingsQuery(request.Name, request.Mode, request.MeshGateway.Mode, upstreams);
-        return queries.RunAsync(request, (Query: query, IsOld: isOld), static (state, a, watches) =>
-        {
-            var found = state.ResolvedServiceConfig(a.Query, watches);
-            return found.Value.Settings is { } settings
-                ? new QueryOutcome<ServiceConfigResponse>(found.Index, ResponseOf(settings, a.IsOld), NotFound: !found.Value.HasEntries)
-                : QueryOutcome<ServiceConfigResponse>.Fail(found.Value.Fault!);
-        });
-    }
+    private ValueTask<RpcResult<ServiceConfigResponse>> ResolveAsync(ServiceConfigRequest request) =>
+        queries.RunAsync<ServiceConfigRequest, ServiceConfigResponse>(request, request, ServiceConfigResolver.Resolve);
 
-    private static ServiceConfigResponse ResponseOf(ServiceSettings settings, bool isOld)
+    private string? CheckPermissive(IConfigEntry entry) =>
+        ProxySettingsRules.CheckPermissive(entry, Stored(entry), Stored(new MeshConfigEntry()) as MeshConfigEntry);
+
+    private static RpcResult<bool> Reject(IConfigEntry entry, string error) =>
+        RpcResult<bool>.Fail(ConfigEntryLevels.HasNewerContent(entry) ? ConfigEntryMethods.InvalidPrefix + error : error);
+
+    private static RpcResult<bool> Outcome(IConfigEntry entry, in ProposalResult result)
     {
-        bool hasUpstreams = settings.Upstreams.Count > 0;
-        return new ServiceConfigResponse
-        {
-            ProxyConfig = settings.ProxyConfig,
-            UpstreamConfigs = hasUpstreams && isOld
-                ? SortedMap<FreeMap?>.Create(settings.Upstreams.Select(static pair => KeyValuePair.Create(pair.Key, (FreeMap?)pair.Value)))
-                : null,
-            UpstreamIdConfigs = hasUpstreams && !isOld
-                ? [.. settings.Upstreams.Select(static pair => new OpaqueUpstreamConfig(new ServiceReference(pair.Key), pair.Value))]
-                : null,
-            MeshGateway = settings.MeshGateway,
-            Expose = settings.Expose,
-            TransparentProxy = settings.TransparentProxy,
-            Mode = settings.Mode,
-        };
+        if (result.Error is { } error) return RpcResult<bool>.Fail(error);
+        return result.Value is ApplyError invalid ? Reject(entry, invalid.Message) : result.Value is true;
     }
 
     private IConfigEntry? Stored(IConfigEntry entry) => server.Store.Current.ConfigEntry(entry.EntryKind, entry.Name, watches: null).Value;

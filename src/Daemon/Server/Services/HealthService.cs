@@ -39,6 +39,7 @@ internal sealed class HealthService
         _instances = new(queries, datacenter, FilterSelectors.CheckServiceNode, FindInstances)
         {
             Narrow = Narrow,
+            Service = (static instance => instance.Service, static (instance, service) => instance with { Service = service }),
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.Ingress

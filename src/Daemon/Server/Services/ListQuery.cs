@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -24,6 +25,9 @@ internal sealed class ListQuery<TRequest, TRow>(
 {
     /// <summary>Narrows the rows by tags or health; null for a list without such parameters.</summary>
     public Func<TRequest, IReadOnlyList<TRow>, IReadOnlyList<TRow>>? Narrow { get; init; }
+
+    /// <summary>Gets and replaces a row's service, for merging the central configuration. Null for a list without services.</summary>
+    public (Func<TRow, NodeService> Get, Func<TRow, NodeService, TRow> Replace)? Service { get; init; }
 
     /// <summary>Returns a row's node, for node metadata filters. Null for a list that ignores node metadata.</summary>
     public Func<ClusterState, TRow, Node?>? NodeOf { get; init; }
@@ -61,10 +65,18 @@ internal sealed class ListQuery<TRequest, TRow>(
         QueryResult<IReadOnlyList<TRow>> found = find(state, request, watches);
         if (MayBeNotModified && request.IsUnmodified(found.Index)) return new(found.Index, Unset.List<TRow>(), NotModified: true);
         IReadOnlyList<TRow> kept = acl.Apply(found.Value, out bool isFiltered);
+        ulong index = found.Index;
+        if (request is ServiceSpecificRequest { MergeCentralConfig: true } && Service is { } service)
+        {
+            var merged = CentralConfigMerge.Apply(state, found with { Value = kept }, service.Get, service.Replace, watches);
+            if (merged.Error is not null) return merged;
+            (index, kept) = (merged.Index, merged.Value);
+        }
+
         if (Narrow is not null) kept = Narrow(request, kept);
         Found?.Invoke(request, kept.Count);
         kept = NodeOf is null ? filter.Keep(kept) : filter.Keep(kept, state, NodeOf);
         if (NodeNameOf is not null) kept = DistanceSort.Apply(kept, request.Source, datacenter, state, NodeNameOf);
-        return new QueryOutcome<IReadOnlyList<TRow>>(found.Index, kept) { FilteredByAcls = isFiltered };
+        return new QueryOutcome<IReadOnlyList<TRow>>(index, kept) { FilteredByAcls = isFiltered };
     }
 }

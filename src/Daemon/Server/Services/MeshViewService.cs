@@ -91,7 +91,8 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
 
         return queries.RunAsync(
             request,
-            (request.ServiceName, request.ServiceKind, server.Datacenter, caller.Authorizer.AllowsByDefault),
+            (request.ServiceName, request.ServiceKind, server.Datacenter,
+                AllowsByDefault: server.AllowsConnectionsByDefault(caller.Authorizer)),
             static (state, a, watches) =>
             {
                 QueryResult<ServiceTopology> found = state.Topology(a.ServiceName, a.ServiceKind, a.Datacenter, a.AllowsByDefault, watches);
@@ -104,7 +105,7 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
         ServiceSpecificRequest request, ResolvedToken caller) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<ServiceName>>(ServiceMissing) : queries.RunAsync(
             request,
-            (request.ServiceName, caller.Authorizer.AllowsByDefault),
+            (request.ServiceName, AllowsByDefault: server.AllowsConnectionsByDefault(caller.Authorizer)),
             static (state, a, watches) =>
             {
                 var found = state.PossibleCalls(a.ServiceName, isCaller: true, a.AllowsByDefault, watches);

@@ -48,7 +48,7 @@ async function writeEntry(dc, { source, destination }, index, wanted) {
   const noted = entry.Sources.find(each => Object.keys(each.LegacyMeta ?? {}).length);
   if (noted) throw new Failure('refused', `Permissions cannot be combined with the metadata of ${noted.Name} → ${destination}.`);
   const Sources = entry.Sources.map(({ LegacyID, LegacyMeta, LegacyCreateTime, LegacyUpdateTime, ...rest }) => rest);
-  const place = Sources.findIndex(each => each.Name === source);
+  const place = Sources.findIndex(each => each.Name === source && !each.Peer);
   Sources.splice(place < 0 ? Sources.length : place, 1, ...wanted ? [{ Name: source, ...content(wanted) }] : []);
   return (entry.ModifyIndex ?? 0) === index && (await send('config', { dc, cas: index }, { ...entry, Sources })).data;
 }

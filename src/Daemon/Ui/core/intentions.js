@@ -21,4 +21,6 @@ function plain(name, value) {
 /** The fields that users edit. Comparisons ignore who created the intention and when. */
 const meaning = one => one && JSON.stringify([one.Permissions?.length ? one.Permissions : one.Action, one.Description ?? ''], plain);
 export const isSame = (one, other) => meaning(one) === meaning(other);
+/** Sources of cluster peers match no local service, so the UI neither shows nor edits them. */
+export const isLocal = one => !one.SourcePeer;
 export const isOf = (one, { source, destination }) => one.SourceName === source && one.DestinationName === destination;

@@ -21,7 +21,7 @@ const start = text => text[0].toUpperCase() + text.slice(1);
 export const words = one => say(one).map(part => part.name ?? part).join(' ');
 export const sentence = one => say(one).map((part, at) => [at > 0 && ' ', part.name ? h('b', {}, part.name) : at ? part : start(part)]);
 
-const header = each => `${each.Invert ? 'not ' : ''}${each.Name} ${each.Present ? 'is present' : each.Exact !== undefined ? `is ${each.Exact}` : each.Prefix ? `starts with ${each.Prefix}` : each.Suffix ? `ends with ${each.Suffix}` : `matches ${each.Regex}`}`;
+const header = each => `${each.Invert ? 'not ' : ''}${each.Name} ${each.Present ? 'is present' : each.Exact !== undefined ? `is ${each.Exact}` : each.Prefix ? `starts with ${each.Prefix}` : each.Suffix ? `ends with ${each.Suffix}` : each.Contains ? `contains ${each.Contains}` : `matches ${each.Regex}`}`;
 
 /** Describes the requests that an HTTP match applies to: "GET /admin…, header x-test is present". */
 export function requests(http) {

@@ -1,7 +1,7 @@
 // The intentions screen: the list on one side, the selected intention on the other.
 import { h, render } from '../core/view.js';
 import { onChange } from '../core/changes.js';
-import { intentionLink, namesOf } from '../core/intentions.js';
+import { intentionLink, isLocal, namesOf } from '../core/intentions.js';
 import { bind } from '../core/keys.js';
 import { here, link, note, onMove } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
@@ -78,7 +78,7 @@ export function show(host, { dc, signal }) {
     onData(data) {
       // Group by destination, in precedence order. Wildcard destinations come last.
       const place = each => each.DestinationName === '*' ? '\uffff' : each.DestinationName;
-      all = data.sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
+      all = data.filter(isLocal).sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
       fault = null;
       draw();
     },

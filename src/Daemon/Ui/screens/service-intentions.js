@@ -1,7 +1,7 @@
 // The intentions that apply to one service, grouped by their effect.
 import { h } from '../core/view.js';
 import { defaultPolicy } from '../core/api.js';
-import { intentionLink } from '../core/intentions.js';
+import { intentionLink, isLocal } from '../core/intentions.js';
 import { link } from '../core/place.js';
 import { watch } from '../core/watch.js';
 import { notice } from '../parts/notice.js';
@@ -36,7 +36,7 @@ export function intentions({ dc, name, signal, draw }) {
 
   watch('connect/intentions', {
     query: { dc }, signal,
-    onData(data) { all = data; fault = null; draw(); },
+    onData(data) { all = data.filter(isLocal); fault = null; draw(); },
     onFault(now) { if (!all) { fault = now; draw(); } },
   });
   return { view };

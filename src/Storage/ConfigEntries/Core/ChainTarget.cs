@@ -3,9 +3,15 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>A mutable discovery chain target, used during compilation.</summary>
-internal sealed class ChainTarget(string service, string subset, string place, string datacenter, string trustDomain)
+/// <param name="peer">Empty for a service of this cluster.</param>
+internal sealed class ChainTarget(string service, string subset, string place, string datacenter, string peer, DiscoveryChainQuery query)
 {
-    public string Id { get; } = subset.Length == 0 ? $"{service}.{place}.{datacenter}" : $"{subset}.{service}.{place}.{datacenter}";
+    public const string DefaultPartition = "default";
+
+    public string Id => field ??= peer.Length > 0 ? $"{service}.{place}.{DefaultPartition}.external.{peer}"
+        : query.HasPartitions ? $"{Prefix}.{DefaultPartition}.{datacenter}" : $"{Prefix}.{datacenter}";
+
+    public bool IsOfPeer => peer.Length > 0;
 
     public string Service => service;
 
@@ -26,16 +32,20 @@ internal sealed class ChainTarget(string service, string subset, string place, s
     /// <summary>Null to use the target's default mesh SNI.</summary>
     public string? Sni { get; set; }
 
+    private string Prefix => subset.Length == 0 ? $"{service}.{place}" : $"{subset}.{service}.{place}";
+
     public DiscoveryTarget ToDiscoveryTarget()
     {
-        string name = $"{Id}.internal.{trustDomain}";
+        string name = IsOfPeer ? "" : $"{Prefix}.{datacenter}.internal.{query.TrustDomain}";
         return new DiscoveryTarget
         {
             Id = Id,
             Service = service,
             ServiceSubset = subset,
             Namespace = place,
+            Partition = query.HasPartitions ? DefaultPartition : "",
             Datacenter = datacenter,
+            Peer = peer,
             MeshGateway = MeshGateway,
             Subset = Subset,
             ConnectTimeoutNs = ConnectTimeoutNs,

@@ -31,6 +31,7 @@ internal sealed class ConfigEntryGraph
     /// <returns>The reason the change is rejected, or null.</returns>
     public static string? Check(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed)
     {
+        if (JwtReferences.Check(entries, kind, name, proposed) is { } error) return error;
         if (ConfigEntryKinds.Newer.Contains(kind)) return null;
         var graph = new ConfigEntryGraph(entries, kind, name);
         return graph.GatewayClash() ?? (graph.CollectAffected(proposed) ? graph.Check(proposed) : null);

@@ -35,7 +35,7 @@ internal sealed partial class DiscoveryChainCompiler
         _usedTargets.Add(target.Id);
         var node = new ChainNode(DiscoveryGraphNode.ResolverType, target.Id)
         {
-            Resolver = new DiscoveryResolver(timeout, IsDefault(entry), target.Id, null),
+            Resolver = new DiscoveryResolver(timeout, IsDefault(entry), target.Id, null) { RequestTimeoutNs = entry.RequestTimeoutNs },
             LoadBalancer = entry.LoadBalancer,
         };
         if (forFailover) return node;
@@ -53,6 +53,8 @@ internal sealed partial class DiscoveryChainCompiler
         var passed = new List<string>();
         while (Known(target) is null)
         {
+            // Local entries do not describe a peer's service of the same name.
+            if (target.IsOfPeer) return NoEntry;
             if (!UsesProtocolOf(target.Service)) return null;
             ServiceResolverConfigEntry entry = entries.Resolver(target.Service) ?? NoEntry;
             bool isCircle = passed.Contains(target.Id);
@@ -65,7 +67,9 @@ internal sealed partial class DiscoveryChainCompiler
 
             if (entry.Redirect is { } redirect)
             {
-                ChainTarget other = Target(target, redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter);
+                ChainTarget other = redirect.Peer.Length > 0
+                    ? PeerTarget(redirect.Service, redirect.Peer)
+                    : Target(target, redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter);
                 if (other.Id != target.Id)
                 {
                     target = other;
@@ -89,7 +93,7 @@ internal sealed partial class DiscoveryChainCompiler
 
     private bool SetExternal(ChainTarget target, ServiceResolverConfigEntry entry)
     {
-        if (entries.Service(target.Service) is { ExternalSni: { Length: > 0 } name })
+        if (!target.IsOfPeer && entries.Service(target.Service) is { ExternalSni: { Length: > 0 } name })
         {
             target.Sni = name;
             target.External = true;
@@ -112,7 +116,7 @@ internal sealed partial class DiscoveryChainCompiler
     {
         target.MeshGateway = MeshGatewayConfig.None;
         if (target.Datacenter == request.UsedIn || target.External) return;
-        if (entries.Service(target.Service) is { } service) target.MeshGateway = service.MeshGateway;
+        if (!target.IsOfPeer && entries.Service(target.Service) is { } service) target.MeshGateway = service.MeshGateway;
         if (target.MeshGateway.Mode.Length == 0 && entries.ProxyDefaults is { } proxies) target.MeshGateway = proxies.MeshGateway;
         if (request.OverrideMeshGateway.Length == 0 || request.OverrideMeshGateway == target.MeshGateway.Mode) return;
         target.MeshGateway = new MeshGatewayConfig(request.OverrideMeshGateway);
@@ -124,13 +128,7 @@ internal sealed partial class DiscoveryChainCompiler
         if (entry.Failover is not { } all) return true;
         if (!all.TryGetValue(target.ServiceSubset, out ServiceResolverFailover failover)
             && !all.TryGetValue(ConfigEntryKinds.Wildcard, out failover)) return true;
-        IReadOnlyList<string> datacenters = failover.Datacenters is { Count: > 0 } given ? given : [""];
-        ChainTarget[] others =
-        [
-            .. datacenters
-                .Select(datacenter => Target(target, failover.Service, failover.ServiceSubset, failover.Namespace, datacenter))
-                .Where(other => other.Id != target.Id),
-        ];
+        ChainTarget[] others = [.. FailoverTargets(target, failover).Where(other => other.Id != target.Id)];
         if (others.Length == 0) return true;
         var found = new List<string>(others.Length);
         foreach (ChainTarget other in others)
@@ -143,10 +141,23 @@ internal sealed partial class DiscoveryChainCompiler
         return true;
     }
 
+    private IEnumerable<ChainTarget> FailoverTargets(ChainTarget from, ServiceResolverFailover failover)
+    {
+        if (failover.Targets is { } targets)
+        {
+            return targets.Select(other => other.Peer.Length > 0
+                ? PeerTarget(other.Service.Length > 0 ? other.Service : from.Service, other.Peer)
+                : Target(from, other.Service, other.ServiceSubset, other.Namespace, other.Datacenter));
+        }
+
+        IReadOnlyList<string> datacenters = failover.Datacenters is { Count: > 0 } given ? given : [""];
+        return datacenters.Select(datacenter => Target(from, failover.Service, failover.ServiceSubset, failover.Namespace, datacenter));
+    }
+
     private static bool IsDefault(ServiceResolverConfigEntry entry) => entry is
     {
         DefaultSubset.Length: 0, Subsets: null or { Count: 0 }, Redirect: null, Failover: null or { Count: 0 }, ConnectTimeoutNs: 0,
-        LoadBalancer: null,
+        RequestTimeoutNs: 0, LoadBalancer: null,
     };
 
     private ChainTarget Target(string service, string subset, string place) => Target(service, subset, place, request.Datacenter);
@@ -162,9 +173,12 @@ internal sealed partial class DiscoveryChainCompiler
             datacenter.Length > 0 ? datacenter : from.Datacenter);
     }
 
-    private ChainTarget Target(string service, string subset, string place, string datacenter)
-    {
-        var target = new ChainTarget(service, subset, place, datacenter, request.TrustDomain);
-        return _targets.TryGetValue(target.Id, out ChainTarget? known) ? known : _targets[target.Id] = target;
-    }
+    private ChainTarget Target(string service, string subset, string place, string datacenter) =>
+        Intern(new ChainTarget(service, subset, place, datacenter, peer: "", request));
+
+    private ChainTarget PeerTarget(string service, string peer) =>
+        Intern(new ChainTarget(service, subset: "", Namespace, datacenter: "", peer, request));
+
+    private ChainTarget Intern(ChainTarget target) =>
+        _targets.TryGetValue(target.Id, out ChainTarget? known) ? known : _targets[target.Id] = target;
 }

@@ -17,11 +17,16 @@ internal sealed partial class DiscoveryChainCompiler
             _protocolCounts = true;
         }
 
+        ServiceConfigEntry? defaults = entries.Service(request.Service);
         return new CompiledDiscoveryChain
         {
             ServiceName = request.Service,
             Namespace = Namespace,
+            Partition = request.HasPartitions ? ChainTarget.DefaultPartition : "",
             Datacenter = request.Datacenter,
+            Default = request.HasPartitions && IsDefaultChain(),
+            ServiceMeta = request.HasPartitions ? defaults?.Meta : null,
+            EnvoyExtensions = [.. entries.ProxyDefaults?.EnvoyExtensions ?? [], .. defaults?.EnvoyExtensions ?? []],
             CustomizationHash = CustomizationHash.Of(
                 _gatewayCounts ? request.OverrideMeshGateway : "",
                 _protocolCounts ? request.OverrideProtocol : "",
@@ -33,6 +38,9 @@ internal sealed partial class DiscoveryChainCompiler
                 _usedTargets.Select(id => KeyValuePair.Create(id, _targets[id].ToDiscoveryTarget()))),
         };
     }
+
+    private bool IsDefaultChain() => _nodes[StartNode].Resolver is { Default: true } resolver
+        && _targets[resolver.Target] is { IsOfPeer: false } target && target.Service == request.Service;
 
     /// <summary>Returns a path through routers and splitters that contains a cycle, or null if there is none.</summary>
     private List<string>? FindCircle()
@@ -81,7 +89,28 @@ internal sealed partial class DiscoveryChainCompiler
     private bool IsSplitter(DiscoverySplit split) => _nodes[split.NextNode].Splits is not null;
 
     private IEnumerable<DiscoverySplit> Legs(DiscoverySplit split) => _nodes[split.NextNode].Splits!.Select(
-        leg => new DiscoverySplit(SplitWeight.Round(split.Weight * leg.Weight / 100), leg.NextNode));
+        leg => new DiscoverySplit(SplitWeight.Round(split.Weight * leg.Weight / 100), leg.NextNode)
+        {
+            Definition = Inherit(split.Definition, leg.Definition),
+        });
+
+    /// <summary>Adds the header changes of an outer split to an inner split, whose own changes take precedence.</summary>
+    private static ServiceSplit? Inherit(ServiceSplit? outer, ServiceSplit? inner) => outer is null || inner is null
+        ? inner ?? outer
+        : inner with
+        {
+            RequestHeaders = Inherit(outer.RequestHeaders, inner.RequestHeaders),
+            ResponseHeaders = Inherit(outer.ResponseHeaders, inner.ResponseHeaders),
+        };
+
+    private static HttpHeaderModifiers? Inherit(HttpHeaderModifiers? outer, HttpHeaderModifiers? inner) => outer is null || inner is null
+        ? inner ?? outer
+        : new HttpHeaderModifiers
+        {
+            Add = SortedMap<string>.Create((outer.Add ?? SortedMap<string>.Empty).Concat(inner.Add ?? SortedMap<string>.Empty)),
+            Set = SortedMap<string>.Create((outer.Set ?? SortedMap<string>.Empty).Concat(inner.Set ?? SortedMap<string>.Empty)),
+            Remove = [.. (outer.Remove ?? []).Union(inner.Remove ?? [])],
+        };
 
     private HashSet<string> Reachable()
     {

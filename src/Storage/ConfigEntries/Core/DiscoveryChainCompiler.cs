@@ -103,13 +103,13 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
             string next = split.Service.Length == 0 ? splitter.Service : split.Service;
             if (next != splitter.Service && split.ServiceSubset.Length == 0 && SplitterNode(next, out entry) is { } inner)
             {
-                splitter.Node.Splits.Add(new DiscoverySplit(split.Weight, inner.Key));
+                splitter.Node.Splits.Add(Leg(split, inner));
                 if (entry is not null) open.Push((entry, next, inner));
                 continue;
             }
 
             if (Resolve(Target(next, split.ServiceSubset, Namespace)) is not { } resolver) return null;
-            splitter.Node.Splits.Add(new DiscoverySplit(split.Weight, resolver.Key));
+            splitter.Node.Splits.Add(Leg(split, resolver));
             // A proxy supports only one hash policy for all legs, so use the first one found.
             if (resolver.LoadBalancer is { } balancer && LoadBalancerRules.IsHashBased(balancer.Policy))
                 splitter.Node.LoadBalancer ??= balancer;
@@ -145,5 +145,11 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         return false;
     }
 
-    private static string NodeName(string service) => $"{service}.{Namespace}";
+    private DiscoverySplit Leg(ServiceSplit split, ChainNode next) => new(split.Weight, next.Key)
+    {
+        Definition = request.HasPartitions || (split.RequestHeaders ?? split.ResponseHeaders) is not null ? split : null,
+    };
+
+    private string NodeName(string service) =>
+        request.HasPartitions ? $"{service}.{Namespace}.{ChainTarget.DefaultPartition}" : $"{service}.{Namespace}";
 }

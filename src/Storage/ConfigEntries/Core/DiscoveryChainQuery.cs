@@ -13,4 +13,9 @@ public sealed record DiscoveryChainQuery(string Service, string Datacenter, stri
 
     /// <summary>Zero to use the value from the config entries.</summary>
     public long OverrideConnectTimeoutNs { get; init; }
+
+    /// <summary>
+    /// Selects the format of Consul 1.11 and later: IDs include the partition, and the chain has the fields that describe its entries.
+    /// </summary>
+    public bool HasPartitions { get; init; }
 }

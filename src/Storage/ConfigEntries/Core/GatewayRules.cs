@@ -27,11 +27,14 @@ internal static class GatewayRules
     public static string? Check(IngressGatewayConfigEntry entry)
     {
         if (MetaRules.Check(entry.Meta) is { } meta) return meta;
+        if (IngressTlsRules.Check(entry.Tls) is { } tls) return tls;
+        if (ProxySettingsRules.Check(entry.Defaults?.PassiveHealthCheck) is { } health) return $"Defaults: {health}";
         var ports = new HashSet<long>();
         foreach (IngressListener listener in entry.Listeners ?? [])
         {
             if (!ports.Add(listener.Port)) return $"port {listener.Port} declared on two listeners";
             if (Check(listener, entry.Tls.Enabled) is { } fault) return fault;
+            if (CheckSettings(listener, entry.Tls) is { } error) return $"{error} (listener on port {listener.Port})";
         }
 
         return null;
@@ -77,6 +80,20 @@ internal static class GatewayRules
                 if (!hosts.Add(host)) return $"Hosts must be unique within a specific listener {place}";
                 if (CheckHost(host, isTls) is { } fault) return fault;
             }
+        }
+
+        return null;
+    }
+
+    private static string? CheckSettings(IngressListener listener, GatewayTlsConfig gateway)
+    {
+        if (listener.Tls is { } own && IngressTlsRules.Check(own, gateway) is { } tls) return tls;
+        foreach (IngressService service in listener.Services ?? [])
+        {
+            string? error = listener.Protocol == Protocols.Tcp && (service.RequestHeaders ?? service.ResponseHeaders) is not null
+                ? "RequestHeaders and ResponseHeaders need the protocol http, http2 or grpc"
+                : IngressTlsRules.Check(service, listener, gateway) ?? ProxySettingsRules.Check(service.PassiveHealthCheck);
+            if (error is not null) return $"service {GoText.Quote(service.Name)}: {error}";
         }
 
         return null;

@@ -23,7 +23,10 @@ internal static class HttpMatchRules
         {
             HttpHeaderMatch header = headers[i];
             if (header.Name.Length == 0) return $"Header[{i}] missing required Name field";
-            int ways = (header.Present ? 1 : 0) + Given(header.Exact, header.Regex, header.Prefix, header.Suffix);
+            int ways = (header.Present ? 1 : 0) + Given(header.Exact, header.Regex, header.Prefix, header.Suffix, header.Contains);
+            if (ways != 1 && header.Contains.Length > 0) return $"Header[{i}] cannot combine Contains with another match";
+            if (header.IgnoreCase && (header.Present || header.Regex.Length > 0))
+                return $"Header[{i}] can use IgnoreCase only with Exact, Prefix, Suffix, or Contains";
             if (ways != 1) return $"Header[{i}] should only contain one of Present, Exact, Prefix, Suffix, or Regex";
         }
 

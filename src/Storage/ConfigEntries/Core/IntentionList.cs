@@ -19,6 +19,7 @@ public static class IntentionList
     public static IReadOnlyList<Intention> Sorted(IEnumerable<Intention> intentions) =>
     [
         .. intentions.OrderByDescending(static intention => intention.Precedence)
+            .ThenBy(static intention => intention.SourcePeer, StringComparer.Ordinal)
             .ThenBy(static intention => intention.SourceNamespace, StringComparer.Ordinal)
             .ThenBy(static intention => intention.SourceName, StringComparer.Ordinal)
             .ThenBy(static intention => intention.DestinationNamespace, StringComparer.Ordinal)
@@ -57,6 +58,21 @@ public static class IntentionList
                 isLegacy: true)),
     ];
 
+    /// <summary>Returns whether the intention has conditions that Consul 1.10 does not know.</summary>
+    public static bool HasNewerConditions(Intention intention)
+    {
+        ArgumentNullException.ThrowIfNull(intention);
+        return intention.Jwt is not null || (intention.Permissions ?? []).Any(static permission => permission.Jwt is not null
+            || (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
+    }
+
+    /// <summary>
+    /// Returns the intention for an agent that drops unknown conditions, which could widen an allow rule or narrow a deny rule. An
+    /// intention with such conditions becomes a deny; omitting it would hand its connections to a wildcard or to the default policy.
+    /// </summary>
+    public static Intention ForOlderAgents(Intention intention) =>
+        HasNewerConditions(intention) ? intention with { Action = SourceIntention.Deny, Permissions = null, Jwt = null } : intention;
+
     private static Intention Of(ServiceIntentionsConfigEntry entry, SourceIntention source)
     {
         var intention = new Intention
@@ -65,11 +81,13 @@ public static class IntentionList
             Description = source.Description,
             SourceNamespace = Intention.DefaultNamespace,
             SourceName = source.Name,
+            SourcePeer = source.Peer,
             DestinationNamespace = Intention.DefaultNamespace,
             DestinationName = entry.Name,
             SourceType = source.Type,
             Action = source.Action,
             Permissions = source.Permissions,
+            Jwt = entry.Jwt,
             Meta = source.LegacyId.Length > 0 ? source.LegacyMeta : entry.Meta,
             Precedence = source.Precedence,
             CreatedAt = source.LegacyCreateTime ?? default,

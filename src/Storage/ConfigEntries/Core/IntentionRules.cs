@@ -29,7 +29,8 @@ internal static class IntentionRules
         if (isLegacy && entry.Meta is { Count: > 0 }) return "Meta must be omitted for legacy intention writes";
         if (!isLegacy && MetaRules.Check(entry.Meta) is { } meta) return meta;
         if (entry.Sources is not { Count: > 0 } sources) return "At least one source is required";
-        var seen = new HashSet<string>(StringComparer.Ordinal);
+        if (JwtReferences.ProvidersOf(entry).Contains("")) return "JWT.Providers: Name is required";
+        var seen = new HashSet<(string Peer, string Name)>();
         for (int i = 0; i < sources.Count; i++)
         {
             SourceIntention source = sources[i];
@@ -38,7 +39,7 @@ internal static class IntentionRules
                 ?? CheckAction(source, entry.Name == ConfigEntryKinds.Wildcard, isLegacy)
                 ?? IntentionPermissionRules.Check(source.Permissions ?? []);
             if (fault is not null) return $"Sources[{i}].{fault}";
-            if (!seen.Add(source.Name)) return $"Sources[{i}] defines {GoText.Quote(source.Name)} more than once";
+            if (!seen.Add((source.Peer, source.Name))) return $"Sources[{i}] defines {GoText.Quote(source.Name)} more than once";
         }
 
         return null;
@@ -73,6 +74,7 @@ internal static class IntentionRules
     {
         if (source.Name.Length == 0) return "Name is required";
         if (CheckWildcard(source.Name) is { } partial) return partial;
+        if (source.Peer.Contains('*', StringComparison.Ordinal)) return ConfigEntryRules.WildcardPeer;
         return Encoding.UTF8.GetByteCount(source.Description) > MetaRules.MaxValueLength
             ? $"Description exceeds maximum length {MetaRules.MaxValueLength}"
             : null;

@@ -17,8 +17,8 @@ internal static class IntentionUpdate
         {
             string id = sources[i].LegacyId;
             if (id.Length == 0) continue;
-            string name = sources[i].Name;
-            if (known.LastOrDefault(source => source.Name == name) is { } same && same.LegacyId != id)
+            (string, string) name = (sources[i].Peer, sources[i].Name);
+            if (known.LastOrDefault(source => (source.Peer, source.Name) == name) is { } same && same.LegacyId != id)
                 return (null, $"Sources[{i}].LegacyID: cannot set this field{(same.LegacyId.Length == 0 ? "" : " to a different value")}");
             if (known.LastOrDefault(source => source.LegacyId == id)?.LegacyCreateTime is { } created)
                 sources[i] = sources[i] with { LegacyCreateTime = created.IsZero ? (GoTime?)null : created };

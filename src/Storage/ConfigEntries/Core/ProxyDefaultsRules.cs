@@ -11,7 +11,8 @@ internal static class ProxyDefaultsRules
 
     /// <returns>The error, or null.</returns>
     public static string? Check(ProxyConfigEntry entry) =>
-        MetaRules.Check(entry.Meta) ?? (entry.Config is { } config ? CheckNull(config) : null);
+        MetaRules.Check(entry.Meta) ?? (entry.Config is { } config ? CheckNull(config) : null)
+        ?? ProxySettingsRules.Check(entry.MutualTlsMode, entry.AccessLogs, entry.EnvoyExtensions);
 
     /// <summary>Rejects null values: Consul servers crash when they read one from the log, and again on every restart.</summary>
     private static string? CheckNull(FreeMap config)

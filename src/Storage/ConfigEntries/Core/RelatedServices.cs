@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Lists the services that an entry references, deduplicated and in byte order. Names are case-sensitive.</summary>
+/// <summary>Lists the local services that an entry references, deduplicated and in byte order. Names are case-sensitive.</summary>
 internal static class RelatedServices
 {
     public static IReadOnlyCollection<string> Of(IConfigEntry entry)
@@ -24,9 +24,16 @@ internal static class RelatedServices
                 services.Remove(splitter.Name);
                 break;
             case ServiceResolverConfigEntry resolver:
-                if (resolver.Redirect is { } redirect) services.Add(OrOwn(redirect.Service, resolver.Name));
+                if (resolver.Redirect is { Peer: "" } redirect) services.Add(OrOwn(redirect.Service, resolver.Name));
                 foreach ((_, ServiceResolverFailover failover) in resolver.Failover ?? SortedMap<ServiceResolverFailover>.Empty)
+                {
                     services.Add(OrOwn(failover.Service, resolver.Name));
+                    foreach (ServiceResolverFailoverTarget target in failover.Targets ?? [])
+                    {
+                        if (target.Peer.Length == 0) services.Add(OrOwn(target.Service, resolver.Name));
+                    }
+                }
+
                 services.Remove(resolver.Name);
                 break;
             case IngressGatewayConfigEntry ingress:

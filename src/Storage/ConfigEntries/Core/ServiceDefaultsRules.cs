@@ -1,3 +1,5 @@
+using Consul.Fast.Net.GoCompat;
+
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>
@@ -21,6 +23,9 @@ internal static class ServiceDefaultsRules
         if (entry.Name == ConfigEntryKinds.Wildcard)
             return "service-defaults name must be the name of a service, and not a wildcard";
         List<string> faults = MetaRules.Faults(entry.Meta);
+        string? error = ProxySettingsRules.Check(entry.MutualTlsMode, logs: null, entry.EnvoyExtensions)
+            ?? ProxySettingsRules.CheckBalance("BalanceInboundConnections", entry.BalanceInboundConnections) ?? CheckDestination(entry);
+        if (error is not null) faults.Add(error);
         foreach (UpstreamConfig? upstream in entry.UpstreamConfig?.Overrides ?? [])
         {
             // Consul servers crash on a null override.
@@ -29,7 +34,7 @@ internal static class ServiceDefaultsRules
         }
 
         if (entry.UpstreamConfig?.Defaults is { } defaults
-            && (defaults.Name.Length > 0 ? "Name must be empty" : CheckLimits(defaults)) is { } wrong)
+            && CheckDefaults(defaults) is { } wrong)
         {
             faults.Add($"error in upstream defaults: {wrong}");
         }
@@ -43,17 +48,39 @@ internal static class ServiceDefaultsRules
         ConnectTimeoutMs = Math.Max(upstream.ConnectTimeoutMs, 0),
     };
 
+    private static string? CheckDestination(ServiceConfigEntry entry)
+    {
+        if (entry.Destination is not { } destination) return null;
+        if (entry.UpstreamConfig is not null) return "Destination and UpstreamConfig cannot both be set";
+        if (destination.Addresses is not { Count: > 0 } addresses) return "Destination.Addresses needs at least one address";
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (string address in addresses)
+        {
+            if (!seen.Add(address)) return $"Destination.Addresses contains {GoText.Quote(address)} more than once";
+            if (address.Contains('*', StringComparison.Ordinal) || !GatewayRules.IsDomainName(address))
+                return $"Destination.Addresses: {GoText.Quote(address)} is neither an IP address nor a host name";
+        }
+
+        return destination.Port is < 1 or > ushort.MaxValue ? "Destination.Port must be from 1 to 65535" : null;
+    }
+
+    private static string? CheckDefaults(UpstreamConfig defaults) =>
+        defaults.Name.Length > 0 ? "Name must be empty" : CheckLimits(defaults);
+
     private static string? CheckOverride(UpstreamConfig upstream) => upstream.Name switch
     {
         "" => ConfigEntryRules.NameRequired,
         ConfigEntryKinds.Wildcard => "Wildcard name is not supported",
+        _ when upstream.Peer == ConfigEntryKinds.Wildcard => ConfigEntryRules.WildcardPeer,
         _ => CheckLimits(upstream),
     };
 
     private static string? CheckLimits(UpstreamConfig upstream)
     {
         var faults = new List<string>();
-        if (upstream.PassiveHealthCheck is { IntervalNs: < 0 }) faults.Add("passive health check interval cannot be negative");
+        if (ProxySettingsRules.Check(upstream.PassiveHealthCheck) is { } health) faults.Add(health);
+        if (ProxySettingsRules.CheckBalance("BalanceOutboundConnections", upstream.BalanceOutboundConnections) is { } balance)
+            faults.Add(balance);
         string? limit = upstream.Limits switch
         {
             { MaxConnections: < 0 } => "max connections",

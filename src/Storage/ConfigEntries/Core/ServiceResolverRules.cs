@@ -17,6 +17,7 @@ internal static class ServiceResolverRules
         if ((MetaRules.Check(entry.Meta) ?? CheckSubsets(entry)) is { } fault) return fault;
         if ((CheckRedirect(entry) ?? CheckFailover(entry)) is { } wrong) return wrong;
         if (entry.ConnectTimeoutNs < 0) return $"Bad ConnectTimeout '{GoDuration.Format(entry.ConnectTimeoutNs)}', must be >= 0";
+        if (entry.RequestTimeoutNs < 0) return $"Bad RequestTimeout '{GoDuration.Format(entry.RequestTimeoutNs)}', must be >= 0";
         return entry.LoadBalancer is { } balancer ? LoadBalancerRules.Check(balancer) : null;
     }
 
@@ -43,6 +44,8 @@ internal static class ServiceResolverRules
     {
         if (entry.Redirect is not { } redirect) return null;
         if (entry.Failover is { Count: > 0 }) return "Redirect and Failover cannot both be set";
+        if (CheckPeer(redirect.Peer, redirect.ServiceSubset, redirect.Datacenter) is { } error) return $"Redirect.{error}";
+        if (redirect is { Peer.Length: > 0, Service: "" }) return "Redirect.Peer defined without Redirect.Service";
         if (HttpMatchRules.Given(redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter) == 0)
             return "Redirect is empty";
         if (redirect.Service.Length == 0 && redirect.ServiceSubset.Length > 0)
@@ -61,7 +64,7 @@ internal static class ServiceResolverRules
             string place = $"Bad Failover[{GoText.Quote(subset)}]";
             if (subset != ConfigEntryKinds.Wildcard && !IsSubset(entry, subset)) return $"{place}: not a valid subset";
             bool isEmpty = HttpMatchRules.Given(failover.Service, failover.ServiceSubset, failover.Namespace) == 0
-                && failover.Datacenters is not { Count: > 0 };
+                && failover.Datacenters is not { Count: > 0 } && failover.Targets is null;
             if (isEmpty) return $"{place} one of Service, ServiceSubset, Namespace, or Datacenters is required";
             bool isOwn = failover.Service.Length == 0 || failover.Service == entry.Name;
             if (failover.ServiceSubset.Length > 0 && isOwn && !IsSubset(entry, failover.ServiceSubset))
@@ -71,10 +74,35 @@ internal static class ServiceResolverRules
             }
 
             if (failover.Datacenters?.Contains("") == true) return $"{place}.Datacenters: found empty datacenter";
+            if (CheckTargets(entry, failover) is { } error) return $"{place}.{error}";
         }
 
         return null;
     }
+
+    private static string? CheckTargets(ServiceResolverConfigEntry entry, ServiceResolverFailover failover)
+    {
+        if (failover.Targets is not { } targets) return null;
+        if (failover.Datacenters is { Count: > 0 } || HttpMatchRules.Given(failover.Service, failover.ServiceSubset) > 0)
+            return "Targets cannot be set with Datacenters, Service or ServiceSubset";
+        for (int i = 0; i < targets.Count; i++)
+        {
+            ServiceResolverFailoverTarget target = targets[i];
+            if (CheckPeer(target.Peer, target.ServiceSubset, target.Datacenter) is { } error) return $"Targets[{i}].{error}";
+            bool isOwn = target.Service.Length == 0 || target.Service == entry.Name;
+            if (isOwn && target.ServiceSubset.Length > 0 && !IsSubset(entry, target.ServiceSubset))
+                return $"Targets[{i}].ServiceSubset {GoText.Quote(target.ServiceSubset)} is not a subset of {GoText.Quote(entry.Name)}";
+        }
+
+        return null;
+    }
+
+    private static string? CheckPeer(string peer, string subset, string datacenter) => peer switch
+    {
+        "" => null,
+        ConfigEntryKinds.Wildcard => ConfigEntryRules.WildcardPeer,
+        _ => HttpMatchRules.Given(subset, datacenter) > 0 ? "Peer cannot be set with ServiceSubset or Datacenter" : null,
+    };
 
     private static bool IsSubset(ServiceResolverConfigEntry entry, string name) => entry.Subsets?.TryGetValue(name, out _) == true;
 

@@ -6,8 +6,12 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 /// <param name="Service">The service the proxy fronts, or a gateway's own service name.</param>
 /// <param name="Mode">The proxy mode from the registration.</param>
 /// <param name="MeshGateway">The mesh gateway mode from the registration.</param>
-/// <param name="Upstreams">The names of the proxy's upstream services.</param>
-public sealed record ServiceSettingsQuery(string Service, string Mode, string MeshGateway, IReadOnlyCollection<string> Upstreams);
+/// <param name="Upstreams">The names of the proxy's local upstream services.</param>
+public sealed record ServiceSettingsQuery(string Service, string Mode, string MeshGateway, IReadOnlyCollection<string> Upstreams)
+{
+    /// <summary>The upstreams that are services of cluster peers.</summary>
+    public IReadOnlyCollection<(string Peer, string Name)> PeerUpstreams { get; init; } = [];
+}
 
 /// <summary>The settings of a service's proxy, resolved from config entries.</summary>
 public sealed record ServiceSettings
@@ -27,6 +31,19 @@ public sealed record ServiceSettings
     /// <summary>Keyed by upstream service name; <c>*</c> applies to upstreams without their own settings.</summary>
     public SortedMap<FreeMap> Upstreams { get; private init; } = SortedMap<FreeMap>.Empty;
 
+    public IReadOnlyList<(string Peer, string Name, FreeMap Config)> PeerUpstreams { get; private init; } = [];
+
+    public string MutualTlsMode { get; private init; } = "";
+
+    public DestinationConfig? Destination { get; private init; }
+
+    public AccessLogsConfig? AccessLogs { get; private init; }
+
+    /// <summary>The extensions of proxy-defaults, followed by those of service-defaults.</summary>
+    public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; private init; }
+
+    public SortedMap<string>? Meta { get; private init; }
+
     /// <returns>The settings, or the error.</returns>
     internal static (ServiceSettings? Settings, string? Fault) Resolve(IConfigEntrySource entries, ServiceSettingsQuery query)
     {
@@ -36,8 +53,15 @@ public sealed record ServiceSettings
             return (null, $"invalid protocol type {GoType(protocol)}");
         ServiceConfigEntry? service = Defaults(entries, query.Service);
         ServiceSettings settings = Merge(proxies, service);
-        if (query.Upstreams.Count > 0 || query.Mode == Transparent || settings.Mode == Transparent)
-            settings = settings with { Upstreams = UpstreamSettings.Of(entries, query, service?.UpstreamConfig, protocol as string ?? "") };
+        if (query.Upstreams.Count + query.PeerUpstreams.Count > 0 || query.Mode == Transparent || settings.Mode == Transparent)
+        {
+            settings = settings with
+            {
+                Upstreams = UpstreamSettings.Of(entries, query, service?.UpstreamConfig, protocol as string ?? ""),
+                PeerUpstreams = UpstreamSettings.OfPeers(query, service?.UpstreamConfig),
+            };
+        }
+
         return (settings, null);
     }
 
@@ -52,7 +76,12 @@ public sealed record ServiceSettings
         service ??= new ServiceConfigEntry();
         return new ServiceSettings
         {
-            ProxyConfig = service.Protocol.Length == 0 ? proxies.Config : With(proxies.Config, "protocol", service.Protocol),
+            ProxyConfig = ConfigOf(proxies.Config, service),
+            MutualTlsMode = service.MutualTlsMode.Length == 0 ? proxies.MutualTlsMode : service.MutualTlsMode,
+            Destination = service.Destination,
+            AccessLogs = proxies.AccessLogs,
+            EnvoyExtensions = OptionalBlock.OrNull<EnvoyExtension>([.. proxies.EnvoyExtensions ?? [], .. service.EnvoyExtensions ?? []]),
+            Meta = service.Meta,
             Mode = service.Mode.Length == 0 ? proxies.Mode : service.Mode,
             TransparentProxy = new TransparentProxyConfig(
                 service.TransparentProxy.OutboundListenerPort == 0
@@ -65,8 +94,17 @@ public sealed record ServiceSettings
         };
     }
 
-    private static FreeMap With(FreeMap? map, string key, object value) =>
-        new([.. map?.Pairs ?? SortedMap<object?>.Empty, KeyValuePair.Create(key, (object?)value)]);
+    /// <summary>Adds the service's settings that proxies read from their opaque configuration.</summary>
+    private static FreeMap? ConfigOf(FreeMap? global, ServiceConfigEntry service)
+    {
+        List<KeyValuePair<string, object?>> own = [];
+        if (service.Protocol.Length > 0) own.Add(new("protocol", service.Protocol));
+        if (service.BalanceInboundConnections.Length > 0) own.Add(new("balance_inbound_connections", service.BalanceInboundConnections));
+        if (service.MaxInboundConnections > 0) own.Add(new("max_inbound_connections", service.MaxInboundConnections));
+        if (service.LocalConnectTimeoutMs > 0) own.Add(new("local_connect_timeout_ms", service.LocalConnectTimeoutMs));
+        if (service.LocalRequestTimeoutMs > 0) own.Add(new("local_request_timeout_ms", service.LocalRequestTimeoutMs));
+        return own.Count == 0 ? global : new FreeMap([.. global?.Pairs ?? SortedMap<object?>.Empty, .. own]);
+    }
 
     private static string GoType(object value) => value switch
     {

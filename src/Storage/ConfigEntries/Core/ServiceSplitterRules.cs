@@ -22,7 +22,7 @@ internal static class ServiceSplitterRules
         var seen = new HashSet<ServiceSplit>();
         foreach (ServiceSplit split in splits)
         {
-            ServiceSplit place = split with { Weight = 0, Service = split.Service.Length == 0 ? entry.Name : split.Service };
+            var place = new ServiceSplit(0, split.Service.Length == 0 ? entry.Name : split.Service, split.ServiceSubset, split.Namespace);
             if (seen.Add(place)) continue;
             return $"split destination occurs more than once: service={GoText.Quote(place.Service)}, "
                 + $"subset={GoText.Quote(place.ServiceSubset)}, namespace={GoText.Quote(place.Namespace)}";

@@ -16,7 +16,7 @@ internal static class UpstreamSettings
         var overrides = new Dictionary<string, UpstreamConfig>(StringComparer.Ordinal);
         foreach (UpstreamConfig? known in upstreams?.Overrides ?? [])
         {
-            if (known is { Name.Length: > 0 }) overrides[known.Name] = known;
+            if (known is { Name.Length: > 0, Peer: "" }) overrides[known.Name] = known;
         }
 
         var all = new List<KeyValuePair<string, FreeMap>>();
@@ -27,14 +27,36 @@ internal static class UpstreamSettings
             List<KeyValuePair<string, object?>> pairs = [];
             string own = ServiceSettings.Defaults(entries, name) is { Protocol.Length: > 0 } service ? service.Protocol : protocol;
             if (own.Length > 0) pairs.Add(new("protocol", own));
-            pairs.AddRange(PairsOf(upstreams?.Defaults));
-            if (query.MeshGateway.Length > 0) pairs.Add(GatewayPair(query.MeshGateway));
-            pairs.AddRange(PairsOf(overrides.GetValueOrDefault(name)));
+            pairs.AddRange(Layers(query, upstreams?.Defaults, overrides.GetValueOrDefault(name)));
             if (pairs.Count > 0) all.Add(new(name, new FreeMap(pairs)));
         }
 
         return SortedMap<FreeMap>.Create(all);
     }
+
+    /// <summary>Resolves the upstreams of cluster peers. Local entries do not determine their protocol.</summary>
+    public static IReadOnlyList<(string Peer, string Name, FreeMap Config)> OfPeers(
+        ServiceSettingsQuery query, UpstreamConfiguration? upstreams)
+    {
+        var overrides = new Dictionary<(string Peer, string Name), UpstreamConfig>();
+        foreach (UpstreamConfig? known in upstreams?.Overrides ?? [])
+        {
+            if (known is { Peer.Length: > 0 }) overrides[(known.Peer, known.Name)] = known;
+        }
+
+        return
+        [
+            .. from upstream in query.PeerUpstreams.Union(overrides.Keys)
+               let config = new FreeMap(Layers(query, upstreams?.Defaults, overrides.GetValueOrDefault(upstream)))
+               where config.Count > 0
+               select (upstream.Peer, upstream.Name, config),
+        ];
+    }
+
+    /// <summary>Returns an upstream's settings in ascending order of precedence.</summary>
+    private static IEnumerable<KeyValuePair<string, object?>> Layers(
+        ServiceSettingsQuery query, UpstreamConfig? defaults, UpstreamConfig? specific) =>
+        PairsOf(defaults).Concat(query.MeshGateway.Length > 0 ? [GatewayPair(query.MeshGateway)] : []).Concat(PairsOf(specific));
 
     private static IEnumerable<KeyValuePair<string, object?>> PairsOf(UpstreamConfig? config)
     {
@@ -44,6 +66,8 @@ internal static class UpstreamSettings
         if (config.Protocol.Length > 0) yield return new("protocol", config.Protocol);
         if (config.ConnectTimeoutMs != 0) yield return new("connect_timeout_ms", config.ConnectTimeoutMs);
         if (config.MeshGateway.Mode.Length > 0) yield return GatewayPair(config.MeshGateway.Mode);
+        if (config.BalanceOutboundConnections.Length > 0)
+            yield return new("balance_outbound_connections", config.BalanceOutboundConnections);
         if (config.Limits is { } limits)
         {
             yield return Pair(
@@ -52,7 +76,12 @@ internal static class UpstreamSettings
         }
 
         if (config.PassiveHealthCheck is { } check)
-            yield return Pair("passive_health_check", ("Interval", check.IntervalNs), ("MaxFailures", check.MaxFailures));
+        {
+            yield return Pair(
+                "passive_health_check", ("Interval", check.IntervalNs), ("MaxFailures", check.MaxFailures),
+                ("EnforcingConsecutive5xx", check.EnforcingConsecutive5xx), ("MaxEjectionPercent", check.MaxEjectionPercent),
+                ("BaseEjectionTime", check.BaseEjectionTimeNs));
+        }
     }
 
     private static KeyValuePair<string, object?> GatewayPair(string mode) => Pair("mesh_gateway", ("Mode", mode));

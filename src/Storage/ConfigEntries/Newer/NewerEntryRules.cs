@@ -1,4 +1,3 @@
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
@@ -52,18 +51,6 @@ internal static class NewerEntryRules
         (ExportedServicesConfigEntry a, ExportedServicesConfigEntry b) => RecordEquality.Same(a, b),
         _ => false,
     };
-
-    /// <summary>Returns the warning that an entry is stored without taking effect.</summary>
-    public static string Warning(IConfigEntry entry)
-    {
-        string reason = entry switch
-        {
-            ExportedServicesConfigEntry => "cluster peering is not supported",
-            JwtProviderConfigEntry => "no supported proxy verifies JSON web tokens",
-            _ => "API gateways are not served",
-        };
-        return $"The {entry.EntryKind} config entry {GoText.Quote(entry.Name)} has no effect: {reason}.";
-    }
 
     /// <summary>Returns the first error in a list, prefixed with the field's name and the item's index.</summary>
     public static string? FirstError<T>(string field, IReadOnlyList<T>? items, Func<T, string?> check) => items?

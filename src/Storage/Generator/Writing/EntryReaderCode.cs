@@ -42,6 +42,7 @@ internal static class EntryReaderCode
         {
             { Shape: Shape.Text } => $"fields.Text({names}{goType})",
             { Shape: Shape.Flag } => $"fields.Flag({names})",
+            { IsNullable: true } when field.IsDuration => $"fields.DurationNsIfSet({names})",
             _ when field.IsDuration => $"fields.DurationNs({names})",
             { Shape: Shape.Int64, IsNullable: true } => $"fields.IntIfSet({names})",
             { Shape: Shape.Int64 } => $"fields.Int({names})",

@@ -25,7 +25,10 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<Intention>> OldIntentions(WatchSet? watches) =>
         new(IndexOf(IndexNames.Intentions), IntentionList.Sorted(Rows(LegacyIntentions.Table, [], watches)));
 
-    /// <summary>Returns the intentions that match a service as destination or source, including wildcard intentions.</summary>
+    /// <summary>
+    /// Returns the intentions that match a service as destination or source, including wildcard intentions. Sources of cluster peers are
+    /// omitted, because no connection comes from a peer, and a client that drops the peer's name would apply them to a local service.
+    /// </summary>
     /// <param name="isSource">Matches the service as the source instead of the destination.</param>
     public QueryResult<IReadOnlyList<Intention>> IntentionsFor(string service, bool isSource, WatchSet? watches)
     {
@@ -39,23 +42,26 @@ public sealed partial class ClusterState
             ? IntentionEntries(watches).SelectMany(IntentionList.Of).Where(intention => IsFor(intention.SourceName))
             : new HashSet<string> { service, ConfigEntryKinds.Wildcard }
                 .Select(name => IntentionEntry(name, watches)).OfType<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Of);
-        return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found));
+        return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found.Where(static one => one.SourcePeer.Length == 0)));
 
         bool IsFor(string name) => name == ConfigEntryKinds.Wildcard || name == service;
     }
 
     /// <summary>Returns the intention with exactly this source and destination, or null if there is none.</summary>
-    public QueryResult<Intention?> IntentionBetween(string source, string destination, WatchSet? watches)
+    /// <param name="peer">The cluster peer of the source; empty for a local service.</param>
+    public QueryResult<Intention?> IntentionBetween(string source, string destination, WatchSet? watches, string peer = "")
     {
         if (!HasIntentionEntries(watches))
         {
             QueryResult<IReadOnlyList<Intention>> old = OldIntentions(watches);
-            return new(old.Index, old.Value.FirstOrDefault(one => one.SourceName == source && one.DestinationName == destination));
+            return new(old.Index, old.Value.FirstOrDefault(one => IsFromSource(one) && one.DestinationName == destination));
         }
 
         Intention? found = IntentionEntry(destination, watches) is { } entry
-            ? IntentionList.Of(entry).FirstOrDefault(intention => intention.SourceName == source) : null;
+            ? IntentionList.Of(entry).FirstOrDefault(IsFromSource) : null;
         return new(IndexOf(IndexNames.ConfigEntries), found);
+
+        bool IsFromSource(Intention intention) => intention.SourceName == source && intention.SourcePeer == peer;
     }
 
     /// <summary>Returns an intention by ID, or null if there is none. Only intentions written through the legacy API have an ID.</summary>

@@ -64,7 +64,7 @@ public sealed partial class ClusterState
         {
             var query = new DiscoveryChainQuery(name, datacenter, datacenter, TrustDomain: "");
             CompiledDiscoveryChain? chain = DiscoveryChain(query, watches).Value.Chain;
-            if (chain?.Targets.Any(target => target.Value.Service == service) == true) sources.Add(name);
+            if (chain?.Targets.Any(target => target.Value.Service == service && target.Value.Peer.Length == 0) == true) sources.Add(name);
         }
 
         return new(IndexOf(IndexNames.ConfigEntries), sources);

@@ -12,7 +12,12 @@ internal static class ConfigEntryCommands
         result = null;
         var reader = new MsgPackReader(body);
         if (ConfigEntryRequestCodec.Read(ref reader) is not { } request) return false;
-        edit.Operation = request.Op == ConfigEntryRequest.UpsertCas ? ConfigEntryRequest.Upsert : request.Op;
+        edit.Operation = request.Op switch
+        {
+            ConfigEntryRequest.UpsertCas => ConfigEntryRequest.Upsert,
+            ConfigEntryRequest.DeleteCas => ConfigEntryRequest.Delete,
+            _ => request.Op,
+        };
         edit.EntryKind = request.Entry.EntryKind;
         result = Apply(edit, index, request);
         return true;
@@ -25,11 +30,15 @@ internal static class ConfigEntryCommands
         switch (request.Op)
         {
             case ConfigEntryRequest.UpsertCas when entry.ModifyIndex != (stored?.ModifyIndex ?? 0):
+            case ConfigEntryRequest.DeleteCas when entry.ModifyIndex != stored?.ModifyIndex:
                 return ApplyResults.Of(false);
             case ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas:
                 return ConfigEntryWriter.Set(edit, index, entry) is { } refusal ? new ApplyError(refusal) : ApplyResults.Of(true);
             case ConfigEntryRequest.Delete:
                 return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } fault ? new ApplyError(fault) : null;
+            case ConfigEntryRequest.DeleteCas:
+                return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } error
+                    ? new ApplyError(error) : ApplyResults.Of(true);
             default:
                 return new ApplyError($"invalid config entry operation type: {request.Op}");
         }

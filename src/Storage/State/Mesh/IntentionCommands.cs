@@ -113,7 +113,7 @@ internal static class IntentionCommands
     }
 
     private static SourceIntention? SourceOf(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
-        entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name);
+        entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name && source.Peer.Length == 0);
 
     /// <param name="replacement">Null to remove the source. Removing the last source deletes the entry.</param>
     private static string? Replace(

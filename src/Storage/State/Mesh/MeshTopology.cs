@@ -24,7 +24,7 @@ internal static class MeshTopology
         var called = new HashSet<string>(StringComparer.Ordinal);
         foreach (ProxyUpstream upstream in proxy.Proxy.Upstreams ?? [])
         {
-            if (upstream.DestinationType == PreparedQuery) continue;
+            if (upstream.DestinationType == PreparedQuery || upstream.DestinationPeer.Length > 0) continue;
             ServicePair? known = edit.Get(Table, KeyOf(upstream.DestinationName, caller));
             ServicePair pair = known is null
                 ? new ServicePair(upstream.DestinationName, caller, [reference], index, index)
@@ -35,6 +35,7 @@ internal static class MeshTopology
 
         foreach (ProxyUpstream upstream in stored?.Proxy.Upstreams ?? [])
         {
+            if (upstream.DestinationPeer.Length > 0) continue;
             // As in Consul, remove the pair even if other proxies still reference it.
             if (called.Add(upstream.DestinationName)) RemovePair(edit, index, upstream.DestinationName, caller);
         }

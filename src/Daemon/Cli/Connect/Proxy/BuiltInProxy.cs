@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
@@ -59,6 +60,12 @@ internal sealed class BuiltInProxy(ConsulClient client, ILogger logger)
     private void Add(UpstreamPlan upstream, CancellationToken cancellation)
     {
         if (!_upstreams.Add(upstream.ToString())) return;
+        if (upstream.Peer.Length > 0)
+        {
+            ProxyLog.UpstreamNotStarted(logger, upstream.ToString(), Unsupported.Peering);
+            return;
+        }
+
         if (upstream.SocketPath.Length > 0)
         {
             const string NoSockets = "local_bind_socket_path is not supported with this proxy implementation. Can't start upstream.";

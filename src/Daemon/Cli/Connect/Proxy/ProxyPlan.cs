@@ -35,6 +35,7 @@ internal sealed record ProxyPlan(string Service, ProxyInbound? Inbound, IReadOnl
         upstream.Text("Datacenter"),
         new ProxyAddress(upstream.Text("LocalBindAddress"), (int)upstream.Number("LocalBindPort")))
     {
+        Peer = upstream.Text("DestinationPeer"),
         SocketPath = upstream.Text("LocalBindSocketPath"),
         ConnectTimeout = Milliseconds(upstream.Field("Config"), "connect_timeout_ms", s_handshake),
     };
@@ -59,12 +60,16 @@ internal sealed record ProxyInbound(ProxyAddress Bind, ProxyAddress Target)
 /// <param name="Bind">The address that the local service connects to.</param>
 internal sealed record UpstreamPlan(string Name, bool IsQuery, string Datacenter, ProxyAddress Bind)
 {
+    /// <summary>The cluster peer of the destination; empty for a local service.</summary>
+    public string Peer { get; init; } = "";
+
     public string SocketPath { get; init; } = "";
 
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     public override string ToString() =>
-        $"{(SocketPath.Length > 0 ? SocketPath : Bind)}->{(IsQuery ? "prepared_query" : "service")}:default/{Name}";
+        $"{(SocketPath.Length > 0 ? SocketPath : Bind)}->{(IsQuery ? "prepared_query" : "service")}:default/{Name}"
+        + (Peer.Length > 0 ? $"?peer={Peer}" : "");
 }
 
 /// <param name="Host">An IP address, or empty for the default.</param>

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Agent.Central;
+namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
 /// Merges central configuration from config entries into a proxy or gateway registration. Registered values take precedence. Has no side
@@ -51,6 +51,10 @@ internal static class SettingsMerge
                 own.Expose.Checks || central.Expose.Checks, own.Expose.Paths is { Count: > 0 } paths ? paths : central.Expose.Paths),
             MeshGateway = Fill(own.MeshGateway, central.MeshGateway.Mode),
             Mode = mode,
+            MutualTlsMode = own.MutualTlsMode.Length > 0 ? own.MutualTlsMode : central.MutualTlsMode,
+            AccessLogs = own.AccessLogs ?? central.AccessLogs,
+            // Central extensions may restrict access, so a registration cannot replace them.
+            EnvoyExtensions = central.EnvoyExtensions is { Count: > 0 } extensions ? extensions : own.EnvoyExtensions,
             TransparentProxy = new TransparentProxyConfig(
                 own.TransparentProxy.OutboundListenerPort != 0
                     ? own.TransparentProxy.OutboundListenerPort : central.TransparentProxy.OutboundListenerPort,
@@ -120,5 +124,6 @@ internal static class SettingsMerge
         return map.Pairs.TryGetValue("Mode", out object? mode) && mode is string text ? text : "";
     }
 
-    private static bool IsService(ProxyUpstream upstream) => upstream.DestinationType is "" or "service";
+    /// <summary>Returns whether the upstream is a local service, rather than a prepared query or a service of a cluster peer.</summary>
+    private static bool IsService(ProxyUpstream upstream) => upstream is { DestinationType: "" or "service", DestinationPeer: "" };
 }

@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Text.Json;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Json;
+
+/// <summary>
+/// Describes the mesh settings that are stored but have no effect, because they need Envoy or cluster peering. These are the kinds that
+/// Consul 1.10 lacks, and the fields with a state level that are not listed as active. A new field is therefore reported by default.
+/// </summary>
+internal static class InactiveSettings
+{
+    private const string Reason = "because Envoy and cluster peering are not supported";
+
+    private static readonly string[] s_active = ["LocalConnectTimeoutMs", "AllowEnablingPermissiveMutualTLS"];
+    private static readonly string[] s_inactiveInProxies = ["AccessLogs", "EnvoyExtensions", "MutualTLSMode"];
+
+    /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
+    public static string? Describe(IConfigEntry entry)
+    {
+        if (ConfigEntryLevels.IsNewerKind(entry.EntryKind)) return DescribeKind(entry.EntryKind, entry.Name);
+        if (!ConfigEntryLevels.HasNewerContent(entry)) return null;
+        using JsonDocument full = ToJson(entry), reduced = ToJson(ConfigEntryLevels.WithoutNewerFields(entry));
+        return DescribeFields(
+            $"config entry {entry.EntryKind}/{entry.Name}", FindMissing(full.RootElement, reduced.RootElement).Except(s_active));
+    }
+
+    public static string DescribeKind(string kind, string name) => $"config entry {kind}/{name} is stored but has no effect, {Reason}";
+
+    /// <param name="owner">Names the registration.</param>
+    /// <param name="proxy">The <c>Proxy</c> object of a service in an HTTP response.</param>
+    /// <returns>A sentence, or null if the proxy has no such settings.</returns>
+    public static string? DescribeProxy(string owner, JsonElement proxy)
+    {
+        const string Peer = "DestinationPeer";
+        if (proxy.ValueKind != JsonValueKind.Object) return null;
+        IEnumerable<string> fields = s_inactiveInProxies.Where(name => proxy.TryGetProperty(name, out JsonElement value) && IsSet(value));
+        bool hasPeer = proxy.TryGetProperty("Upstreams", out JsonElement upstreams) && upstreams.ValueKind == JsonValueKind.Array
+            && upstreams.EnumerateArray().Any(static upstream => upstream.TryGetProperty(Peer, out _));
+        return DescribeFields(owner, hasPeer ? fields.Append(Peer) : fields);
+    }
+
+    private static string? DescribeFields(string owner, IEnumerable<string> fields) =>
+        string.Join(", ", fields.Order(StringComparer.Ordinal)) is { Length: > 0 } names
+            ? $"{owner} has fields that are stored but have no effect, {Reason}: {names}" : null;
+
+    /// <summary>Returns the names of the non-empty properties, at any depth, that the reduced value lacks.</summary>
+    private static IEnumerable<string> FindMissing(JsonElement full, JsonElement reduced) => full.ValueKind switch
+    {
+        JsonValueKind.Object => full.EnumerateObject().Where(static property => IsSet(property.Value)).SelectMany(
+            property => reduced.TryGetProperty(property.Name, out JsonElement kept) ? FindMissing(property.Value, kept) : [property.Name]),
+        JsonValueKind.Array => full.EnumerateArray().Zip(reduced.EnumerateArray(), FindMissing).SelectMany(static names => names),
+        _ => [],
+    };
+
+    private static bool IsSet(JsonElement value) => value.ValueKind != JsonValueKind.Object || value.GetPropertyCount() > 0;
+
+    private static JsonDocument ToJson(IConfigEntry entry)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        // The free-form map has no newer fields, and may be nested too deeply for recursion.
+        if (entry is ProxyConfigEntry proxies) entry = proxies with { Config = null };
+        using (var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact)) ConfigEntryJson.Write(writer, entry);
+        return JsonDocument.Parse(buffer.WrittenMemory, new JsonDocumentOptions { MaxDepth = int.MaxValue });
+    }
+}
