@@ -82,9 +82,9 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [Theory]
     [InlineData("allow", "allow", 0)]
     [InlineData("deny", "deny", 0)]
-    [InlineData("deny", "allow", 1)]
+    [InlineData("deny", "allow", 0)]
     [InlineData("denny", "deny", 1)]
-    public async Task Default_intention_policy_cannot_be_stricter_than_the_ACL_default(string intentions, string access, int exit)
+    public async Task Default_intention_policy_must_be_allow_or_deny(string intentions, string access, int exit)
     {
         string file = Path.Combine(_agent.Folder, "policy.hcl");
         await File.WriteAllTextAsync(file, $$"""

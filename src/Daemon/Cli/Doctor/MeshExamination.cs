@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
@@ -22,9 +23,9 @@ internal sealed class MeshExamination(DoctorClient client, Diagnosis diagnosis, 
             {
                 foreach (Finding finding in findings) diagnosis.Add(finding);
             }
-            else if (!ConfigEntryLevels.IsNewerKind(kind))
+            else if (reply.Status != (int)HttpStatusCode.NotFound && !ConfigEntryLevels.IsNewerKind(kind))
             {
-                // An error for a newer kind only means that the agent or its servers do not have that kind.
+                // Otherwise, the error only means that the agent or its servers are too old for this kind.
                 diagnosis.MarkUnknown([Areas.Settings], $"cannot list the {kind} config entries: {error}");
                 return;
             }

@@ -1,0 +1,114 @@
+using System.Buffers;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+
+namespace Consul.Fast.Daemon.Tests.Mesh;
+
+/// <summary>Tests what servers derive from config entries for newer clients: resolved settings, merged instances and chains.</summary>
+public sealed class CentralConfigTests : IAsyncLifetime
+{
+    private TestServer _server = null!;
+
+    public async Task InitializeAsync()
+    {
+        _server = await TestServer.StartAsync();
+        await WriteAsync("/v1/config", """{"Kind":"service-defaults","Name":"db","Protocol":"grpc"}""");
+        await WriteAsync("/v1/config", """
+            {"Kind":"service-defaults","Name":"web","Protocol":"http","MutualTLSMode":"strict","Meta":{"team":"shop"},
+            "UpstreamConfig":{"Overrides":[{"Name":"db","Peer":"east","ConnectTimeoutMs":7}]}}
+            """);
+    }
+
+    public async Task DisposeAsync() => await _server.DisposeAsync();
+
+    [Fact]
+    public async Task Newer_agent_gets_its_upstreams_by_name_and_peer()
+    {
+        ServiceConfigResponse response = await ResolveAsync(new ServiceConfigRequest
+        {
+            UpstreamServiceNames = new([new UpstreamName(new ServiceName("db"), "")]),
+        });
+        Assert.Equal(
+            ["/db protocol", "east/db connect_timeout_ms"],
+            response.UpstreamConfigs!.List!.Select(static one => $"{one.Upstream.Peer}/{one.Upstream.ServiceName.Name} {Assert.Single(one.Config!.Pairs).Key}"));
+        Assert.Equal(("strict", "shop"), (response.MutualTlsMode, response.Meta![0].Value));
+
+        response = await ResolveAsync(new ServiceConfigRequest { Mode = "transparent", UpstreamServiceNames = new([]) });
+        Assert.Equal("east", Assert.Single(response.UpstreamConfigs!.List!).Upstream.Peer);
+    }
+
+    [Fact]
+    public async Task Older_agent_gets_no_settings_of_a_peer()
+    {
+        ServiceConfigResponse response = await ResolveAsync(new ServiceConfigRequest { UpstreamIds = [new ServiceReference("db")] });
+        Assert.Equal("protocol", Assert.Single(Assert.Single(response.UpstreamIdConfigs!).Config!.Pairs).Key);
+        Assert.Null(response.UpstreamConfigs);
+        response = await ResolveAsync(new ServiceConfigRequest { Upstreams = ["db"] });
+        Assert.Equal("db", Assert.Single(response.UpstreamConfigs!.Map!).Key);
+    }
+
+    [Theory]
+    [InlineData("catalog/service/web-proxy")]
+    [InlineData("catalog/node-services/n1")]
+    [InlineData("health/service/web-proxy")]
+    [InlineData("health/connect/web")]
+    public async Task Merged_query_has_the_central_settings_and_follows_them(string path)
+    {
+        await WriteAsync("/v1/catalog/register", """
+            {"Node":"n1","Address":"127.0.0.1","Service":{"Kind":"connect-proxy","Service":"web-proxy","Port":1,
+            "Proxy":{"DestinationServiceName":"web","DestinationServiceID":"web"}}}
+            """);
+        Reply merged = await _server.GetAsync($"/v1/{path}?merge-central-config");
+        Assert.Contains("\"protocol\":\"http\"", merged.Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("protocol", (await _server.GetAsync($"/v1/{path}")).Body, StringComparison.Ordinal);
+
+        Task<Reply> watch = _server.GetAsync($"/v1/{path}?merge-central-config&index={merged.Index}&wait=60s");
+        await Until.True(() => _server.Store.Watches.Sleeping == 1, "the query blocks");
+        await WriteAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"http2"}""");
+        Assert.Contains("\"protocol\":\"http2\"", (await watch.WaitAsync(Until.Deadline)).Body, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "web.default.dc1")]
+    [InlineData(true, "web.default.default.dc1")]
+    public async Task Chain_IDs_follow_the_format_and_peers_ignore_local_entries(bool hasPartitions, string id)
+    {
+        CompiledDiscoveryChain chain = Compile(hasPartitions);
+        Assert.Equal(("resolver:" + id, hasPartitions, "web.default.dc1.internal.t"), (chain.StartNode, chain.Default, chain.Targets[0].Value.Sni));
+
+        // The local db has another protocol, which a local target would be rejected for.
+        await WriteAsync("/v1/config", """{"Kind":"service-resolver","Name":"web","Failover":{"*":{"Targets":[{"Service":"db","Peer":"east"}]}}}""");
+        chain = Compile(hasPartitions);
+        Assert.Equal(["db.default.default.external.east"], chain.Nodes[0].Value.Resolver!.Failover!.Targets!);
+        Assert.Equal((false, "east"), (chain.Default, chain.Targets[0].Value.Peer));
+    }
+
+    private static T RoundTrip<T>(Action<MsgPackWriter> write, Storage.Records.MsgPackCollections.ItemReader<T> read)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        write(new MsgPackWriter(bytes));
+        var reader = new MsgPackReader(bytes.WrittenSpan);
+        T value = read(ref reader);
+        Assert.False(reader.Failed);
+        return value;
+    }
+
+    private CompiledDiscoveryChain Compile(bool hasPartitions) => _server.Store.Current
+        .DiscoveryChain(new DiscoveryChainQuery("web", "dc1", "dc1", "t") { HasPartitions = hasPartitions }, watches: null).Value.Chain!;
+
+    /// <summary>Encodes and decodes the request and the reply, as a server that forwards them does.</summary>
+    private async Task<ServiceConfigResponse> ResolveAsync(ServiceConfigRequest request)
+    {
+        (request.Name, request.Datacenter) = ("web", "dc1");
+        ServiceConfigRequest received = RoundTrip(writer => ServiceConfigRequestCodec.Write(writer, request), ServiceConfigRequestCodec.Read);
+        ServiceConfigResponse response = (await _server.PortServices.CallAsync(ConfigEntryMethods.ResolveServiceConfig, received)).Value;
+        return RoundTrip(writer => ServiceConfigResponseCodec.Write(writer, response), ServiceConfigResponseCodec.Read);
+    }
+
+    private async Task WriteAsync(string path, string body) => Assert.Equal("true", (await _server.PutAsync(path, body)).Body.Trim());
+}

@@ -1,0 +1,65 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Tests the mesh settings of newer Consul versions against a running agent.</summary>
+public sealed class NewerMeshTests
+{
+    [Fact]
+    public async Task Settings_without_effect_are_logged_and_reported_by_doctor()
+    {
+        const string Entry = "config entry service-defaults/web has fields that are stored but have no effect, "
+            + "because Envoy and cluster peering are not supported: MaxInboundConnections, MutualTLSMode\n";
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true}}""" });
+        (await agent.Api.Put("/v1/config", """
+            {"Kind":"service-defaults","Name":"web","MutualTLSMode":"strict","MaxInboundConnections":5,"LocalConnectTimeoutMs":5}
+            """)).Expect(200);
+        (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"plain","Protocol":"http"}""")).Expect(200);
+        (await agent.Api.Put("/v1/agent/service/register", """
+            {"Name":"api-proxy","Kind":"connect-proxy","Port":1,"Proxy":{"DestinationServiceName":"api","AccessLogs":{"Enabled":true}}}
+            """)).Expect(200);
+        await Until.True(() => agent.Output.Contains(Entry), "the warning is logged");
+        string report = (await agent.Run("doctor")).Out;
+        Assert.Contains("settings: " + Entry, report, StringComparison.Ordinal);
+        Assert.Contains("services: api-proxy on n1 has fields that are stored but have no effect", report, StringComparison.Ordinal);
+        Assert.DoesNotContain("plain", report, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Config_delete_checks_the_index_and_reads_a_file()
+    {
+        const string Entry = """{"Kind":"service-defaults","Name":"web"}""";
+        using Agent agent = await Agent.StartAsync(new AgentOptions());
+        (await agent.Api.Put("/v1/config", Entry)).Expect(200);
+        string file = Path.Combine(agent.Folder, "web.json");
+        await File.WriteAllTextAsync(file, Entry);
+        ulong index = (await agent.Api.Get("/v1/config/service-defaults/web")).Json.GetProperty("ModifyIndex").GetUInt64();
+        CommandResult stale = await agent.Run("config", "delete", "-cas", $"-modify-index={index - 1}", $"-filename={file}");
+        Assert.Equal((1, "Config entry not deleted: service-defaults/web\n"), (stale.Exit, stale.Error));
+        Assert.Equal(0, (await agent.Run("config", "delete", "-cas", $"-modify-index={index}", $"-filename={file}")).Exit);
+        (await agent.Api.Get("/v1/config/service-defaults/web")).Expect(404);
+    }
+
+    [Theory]
+    [InlineData("1.10", "deny", "allow", false)]
+    [InlineData("1.10", "allow", "deny", false)]
+    [InlineData("1.21", "allow", "deny", true)]
+    public async Task Default_intention_policy_decides_where_no_intention_matches(string version, string intentions, string acls, bool isAllowed)
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = $$"""
+                {"api_version":"{{version}}","default_intention_policy":"{{intentions}}","connect":{"enabled":true},"ports":{"grpc_tls":-1},
+                "acl":{"enabled":true,"default_policy":"{{acls}}","tokens":{"master":"root"} } }
+                """,
+        });
+        Answer check = null!;
+        await Until.True(
+            async () => (check = await agent.Api.Get("/v1/connect/intentions/check?source=a&destination=b&token=root")).Status == 200, "the token exists");
+        Assert.Equal(isAllowed, check.Json.GetProperty("Allowed").GetBoolean());
+        Answer authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize?token=root", """
+            {"Target":"b","ClientCertURI":"spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/a"}
+            """u8.ToArray());
+        Assert.Equal(isAllowed, authorized.Json.GetProperty("Authorized").GetBoolean());
+    }
+}
