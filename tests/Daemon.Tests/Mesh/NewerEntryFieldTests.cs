@@ -117,6 +117,30 @@ public sealed class NewerEntryFieldTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task JWT_provider_must_exist_while_an_intention_names_it()
+    {
+        const string Exact = "/v1/connect/intentions/exact?source=b&destination=a", Provider = "/v1/config/jwt-provider/okta";
+        const string Permission = """{"Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"},"JWT":{"Providers":[{"Name":"okta"}]}}]}""";
+        Assert.Equal(400, (await _server.PutAsync(Exact, Permission)).Status);
+        await WriteAsync("""{"Kind":"jwt-provider","Name":"okta","JSONWebKeySet":{"Local":{"Filename":"k"}}}""");
+        Assert.Equal(200, (await _server.PutAsync(Exact, Permission)).Status);
+        Assert.Equal(400, (await _server.DeleteAsync(Provider)).Status);
+        Assert.Equal(200, (await _server.DeleteAsync(Exact)).Status);
+        Assert.Equal(200, (await _server.DeleteAsync(Provider)).Status);
+    }
+
+    [Fact]
+    public async Task Older_server_prevents_newer_fields_and_conditional_deletes()
+    {
+        _server.FindLevelTags = static _ => null;
+        Reply rejected = await _server.PutAsync("/v1/config", """{"Kind":"proxy-defaults","Name":"global","AccessLogs":{"Enabled":true}}""");
+        Assert.Equal((400, true), (rejected.Status, RpcErrors.IsStateLevel(rejected.Body)));
+        ulong index = Stored(ConfigEntryKinds.ProxyDefaults, "global").ModifyIndex;
+        rejected = await _server.DeleteAsync($"/v1/config/proxy-defaults/global?cas={index}");
+        Assert.Equal((400, true), (rejected.Status, RpcErrors.IsStateLevel(rejected.Body)));
+    }
+
+    [Fact]
     public async Task Conditional_delete_needs_the_modify_index()
     {
         const string Path = "/v1/config/service-defaults/a";

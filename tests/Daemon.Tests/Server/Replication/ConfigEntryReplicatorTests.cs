@@ -67,6 +67,20 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Entry_that_needs_newer_servers_is_left_out_until_they_are_upgraded()
+    {
+        var current = _server.FindLevelTags;
+        _server.FindLevelTags = static _ => null;
+        _there.AddRange([new ServiceConfigEntry { Name = "new", MutualTlsMode = "strict" }, s_defaults]);
+        Assert.StartsWith("config entry service-defaults/new is not replicated: ", (await ReplicateAsync())?.Message, StringComparison.Ordinal);
+        Assert.Equal(["service-defaults/web"], Names());
+
+        _server.FindLevelTags = current;
+        Assert.Null(await ReplicateAsync());
+        Assert.Equal(["service-defaults/new", "service-defaults/web"], Names());
+    }
+
+    [Fact]
     public async Task Failure_of_the_primary_changes_nothing()
     {
         await StoreAsync(s_ownOnly);
