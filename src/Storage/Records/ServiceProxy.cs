@@ -46,7 +46,8 @@ public sealed record ServiceProxy
     public AccessLogsConfig? AccessLogs { get; init => field = OptionalBlock.OrNull(value); }
 
     /// <summary>Consul does not stream this field, so its number is outside the range that Consul uses.</summary>
-    [Field("MutualTLSMode", OmitEmpty = true, Level = 1, Aliases = ["mutual_tls_mode"], NotInFilter = true, NotInFiles = true, Number = 100)]
+    [Field(
+        "MutualTLSMode", OmitEmpty = true, Level = 1, Aliases = ["mutual_tls_mode"], NotInFilter = true, NotInFiles = true, Number = 100)]
     public string MutualTlsMode { get; init; } = "";
 }
 

@@ -76,7 +76,8 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         return caller is SpiffeService service ? (service, null) : (null, "ClientCertURI not a valid Service identifier");
     }
 
-    private (bool IsAuthorized, string Reason) Decide(IReadOnlyList<Intention> intentions, string caller, Authorizer bearer, ApiVersion version)
+    private (bool IsAuthorized, string Reason) Decide(
+        IReadOnlyList<Intention> intentions, string caller, Authorizer bearer, ApiVersion version)
     {
         if (IntentionDecision.Find(intentions, caller, destination: null) is { } found)
         {

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Validates the proxy settings that config entries and registrations share. Each check returns the first error, or null.</summary>
+/// <summary>Validates the proxy settings that config entries and registrations share. Checks return the first error, or null.</summary>
 public static class ProxySettingsRules
 {
     private const string Permissive = "permissive";
@@ -21,7 +21,7 @@ public static class ProxySettingsRules
         return logs is null ? null : Check(logs);
     }
 
-    /// <summary>Rejects a change to permissive mutual TLS unless the mesh entry allows it. A permissive entry may stay permissive.</summary>
+    /// <summary>Rejects a change to permissive mutual TLS unless the mesh entry allows it. An entry may stay permissive.</summary>
     public static string? CheckPermissive(IConfigEntry entry, IConfigEntry? stored, MeshConfigEntry? mesh) =>
         !IsPermissive(entry) || IsPermissive(stored) || mesh is { AllowEnablingPermissiveMutualTls: true } ? null
             : $"MutualTLSMode \"{Permissive}\" needs AllowEnablingPermissiveMutualTLS in the mesh config entry";
