@@ -146,6 +146,27 @@ public sealed class CodecTests
     }
 
     [Fact]
+    public void Fields_and_values_with_a_level_report_it_while_they_are_written()
+    {
+        var generated = Generated.From("""
+            [ConsulStruct]
+            public sealed record Sample(
+                [property: Field(Level = 1, Feature = "gadgets")] IReadOnlyList<string>? Gadgets,
+                [property: Field(Level = 1, Describes = true)] string Zone) : ILeveled
+            {
+                public StateFeature? RequiredFeature => null;
+            }
+            """);
+        Assert.Empty(generated.Errors);
+        string code = generated["Sample.SampleCodec.g.cs"];
+        Assert.Contains("LevelBuffer.Inspect(writer, value);", code, StringComparison.Ordinal);
+        Assert.Contains(
+            """value.Gadgets is not { Count: > 0 } || LevelBuffer.Omits(writer, new StateFeature(1, "gadgets"), false)""", code,
+            StringComparison.Ordinal);
+        Assert.Contains("""new StateFeature(1, "records with the field Zone"), true)""", code, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Handwritten_codec_takes_precedence()
     {
         var generated = Generated.From("[ConsulStruct] public sealed record Sample(string Text); public static class SampleCodec;");

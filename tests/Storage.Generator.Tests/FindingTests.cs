@@ -30,6 +30,9 @@ public sealed class FindingTests
     [InlineData(
         "public sealed class Sample(int size) { public int Count { get; init; } = size; }",
         "CONSUL006 4: Sample needs a constructor without parameters, or one whose parameters are its first properties")]
+    [InlineData(
+        "public sealed record Sample([property: Field(Level = 1)] Consul.Fast.Storage.Commands.TombstoneRequest Part);",
+        "CONSUL010 4: Sample.Part has a level, so it must be nullable, or TombstoneRequest must have a static field None with nothing set")]
     [InlineData("public sealed record Sample<T>(string Text);", "CONSUL001 4: Sample must be a type of its own, neither inside another nor generic")]
     public void Invalid_declaration_is_reported(string declaration, string finding)
     {

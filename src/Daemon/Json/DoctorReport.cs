@@ -6,9 +6,11 @@ namespace Consul.Fast.Daemon.Json;
 /// <param name="Unseen">The areas that could not be checked.</param>
 /// <param name="Skipped">The areas whose checks do not apply to the agent.</param>
 /// <param name="Seen">The areas that were checked.</param>
+/// <param name="Notes">Facts that are not problems.</param>
 [ConsulStruct]
 internal sealed record DoctorReport(
-    IReadOnlyList<DoctorFinding> Findings, IReadOnlyList<DoctorGap> Unseen, IReadOnlyList<DoctorGap> Skipped, IReadOnlyList<string> Seen);
+    IReadOnlyList<DoctorFinding> Findings, IReadOnlyList<DoctorGap> Unseen, IReadOnlyList<DoctorGap> Skipped, IReadOnlyList<string> Seen,
+    [property: Field(OmitEmpty = true)] IReadOnlyList<DoctorGap> Notes);
 
 /// <param name="Severity"><c>critical</c>, <c>warning</c> or <c>advisory</c>.</param>
 /// <param name="Remedy">A command that fixes the problem or shows its details; may be empty.</param>

@@ -6,7 +6,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Servers with different cluster IDs reject each other's requests.</summary>
+/// <summary>Servers with different cluster IDs, or below the state level of the log, reject each other's requests.</summary>
 public sealed class GreetingTests : IDisposable
 {
     private const string Sender = "10.0.0.1:8300";
@@ -34,6 +34,39 @@ public sealed class GreetingTests : IDisposable
     [InlineData(null, "fenced")]
     public Task Fenced_server_exchanges_no_requests(string? sender, string? receiver) =>
         SendAsync(new TestPeerPolicy("a") { FenceReason = sender }, new TestPeerPolicy("a") { FenceReason = receiver }, passes: false);
+
+    [Theory]
+    [InlineData(1, 0, 0, 0, true)]
+    [InlineData(0, 0, 1, 0, true)]
+    [InlineData(1, 1, 1, 1, true)]
+    [InlineData(1, 1, 0, 0, false)]
+    [InlineData(0, 0, 1, 1, false)]
+    public Task Requests_pass_unless_a_peer_is_below_the_required_level(int sender, int senderNeeds, int receiver, int receiverNeeds, bool passes) =>
+        SendAsync(
+            new TestPeerPolicy("a") { Level = sender, RequiredLevel = senderNeeds },
+            new TestPeerPolicy("a") { Level = receiver, RequiredLevel = receiverNeeds },
+            passes);
+
+    [Fact]
+    public async Task Open_connection_carries_no_entries_after_the_level_is_raised_above_its_peer()
+    {
+        var sender = new TestPeerPolicy("a") { Level = 1 };
+        CollectingInbox asking = new(), answering = new() { Answer = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
+        await using RaftPort port = new(_timers);
+        await using RaftTransport receiving = Transports.New(_timers, peers: new TestPeerPolicy("a"));
+        await using RaftTransport sending = Transports.New(_timers, peers: sender);
+        ((IRaftTransport)receiving).Start(answering);
+        port.Serve = receiving.ServeAsync;
+        ((IRaftTransport)sending).Start(asking);
+        var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
+        ((IRaftTransport)sending).Send(append);
+        await Until.True(() => asking.Responses.Count == 1, "the first reply");
+
+        sender.RequiredLevel = 1;
+        ((IRaftTransport)sending).Send(append);
+        await Until.True(() => asking.Failures.Count == 1, "the second request fails");
+        Assert.Single(answering.Requests);
+    }
 
     [Fact]
     public async Task Rejected_sender_learns_the_cluster_of_the_receiver()

@@ -17,6 +17,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     private readonly List<Finding> _findings = [];
     private readonly List<DoctorGap> _unknown = [];
     private readonly List<DoctorGap> _skipped = [];
+    private readonly List<DoctorGap> _notes = [];
     private readonly SortedSet<string> _checked = new(StringComparer.Ordinal);
     private readonly HashSet<string> _incomplete = new(StringComparer.Ordinal);
 
@@ -64,6 +65,12 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
         if (selected.Contains(area)) _skipped.Add(new DoctorGap(area, reason));
     }
 
+    /// <summary>Records a fact that is not a problem.</summary>
+    public void AddNote(string area, string text)
+    {
+        if (selected.Contains(area)) _notes.Add(new DoctorGap(area, text));
+    }
+
     public string ToText()
     {
         var text = new StringBuilder();
@@ -82,6 +89,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
 
         foreach (DoctorGap gap in _unknown) text.Append($"UNKNOWN   {gap.Area}: {TerminalText.Escape(gap.Reason)}\n");
         foreach (DoctorGap gap in _skipped) text.Append($"SKIPPED   {gap.Area}: {gap.Reason}\n");
+        foreach (DoctorGap note in _notes) text.Append($"NOTE      {note.Area}: {TerminalText.Escape(note.Reason)}\n");
         string[] healthy = [.. _checked.Except(_incomplete).Except(_findings.Select(static each => each.Area))];
         if (healthy.Length > 0) text.Append($"OK        {string.Join(", ", healthy)}\n");
         return text.ToString().TrimEnd('\n');
@@ -91,7 +99,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     {
         var report = new DoctorReport(
             [.. _findings.Select(static each => new DoctorFinding(each.Area, each.Label, each.Message, each.Remedy))],
-            _unknown, _skipped, [.. _checked]);
+            _unknown, _skipped, [.. _checked], _notes);
         return CliJson.Text(writer => RecordJson.Write(writer, report));
     }
 }

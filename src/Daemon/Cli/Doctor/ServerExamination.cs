@@ -50,6 +50,7 @@ internal sealed class ServerExamination(DoctorClient client, Diagnosis diagnosis
         diagnosis.MarkChecked(Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Quorum, Areas.Versions);
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting);
+        StateLevelExamination.Check(servers, diagnosis);
     }
 
     private Task CheckWithAutopilotAsync(bool isCounted = false)

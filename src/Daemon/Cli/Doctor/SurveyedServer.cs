@@ -26,6 +26,11 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public int BootstrapExpect { get; } = (int)item.Field("BootstrapExpect").Real();
 
+    public int? MaxStateLevel { get; } =
+        item.Field("MaxStateLevel") is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;
+
+    public int StateLevel { get; } = (int)item.Field("Report").Number("StateLevel");
+
     public TimeSpan ClockAhead { get; } = TimeSpan.FromTicks((long)item.Field("ClockAhead").Real() / TimeSpan.NanosecondsPerTick);
 
     public string Version { get; } = item.Field("Report").Text("Version");

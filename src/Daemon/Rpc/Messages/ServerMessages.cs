@@ -46,6 +46,9 @@ public sealed record ServerReport
 
     /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
+
+    /// <summary>The cluster's state level, as far as the server has applied the log.</summary>
+    public int StateLevel { get; init; }
 }
 
 /// <summary>The status of a server in the datacenter, as observed by another server.</summary>
@@ -69,6 +72,9 @@ public sealed record ServerCondition
 
     /// <summary>The <c>bootstrap_expect</c> value in the server's gossip tags; 0 if it has none.</summary>
     public int BootstrapExpect { get; init; }
+
+    /// <summary>The highest state level that the server supports, from its gossip tags; null if it is not in the pool.</summary>
+    public int? MaxStateLevel { get; init; }
 
     /// <summary>Whether the server responded to the RPC, even if only with an error.</summary>
     public bool Answers { get; init; }

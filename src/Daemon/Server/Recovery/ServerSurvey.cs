@@ -110,7 +110,7 @@ internal sealed class ServerSurvey(
             if (isNew ? member.Status == MemberStatus.Left : each.Known.Status == "alive") continue;
             ServerCondition known = each.Known ?? new ServerCondition { Id = tags.Id };
             known = known with { Node = tags.ShortName, Address = tags.Address.ToString(), Status = StatusOf(member.Status) };
-            found[tags.Id] = (known with { BootstrapExpect = tags.Expect }, tags.RpcAddress);
+            found[tags.Id] = (known with { BootstrapExpect = tags.Expect, MaxStateLevel = tags.Level }, tags.RpcAddress);
         }
 
         return [.. found.Values];
@@ -172,6 +172,7 @@ internal sealed class ServerSurvey(
             FenceReason = server.FenceReason ?? "",
             AuthorityDown = isAuthorityDown,
             BackupError = backupError(),
+            StateLevel = server.Store.Current.Level,
         };
     }
 

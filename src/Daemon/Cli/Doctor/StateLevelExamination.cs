@@ -1,0 +1,30 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Reports the cluster's state level, and the servers that hold it back or are kept out by it.</summary>
+internal static class StateLevelExamination
+{
+    public static void Check(SurveyedServer[] servers, Diagnosis diagnosis)
+    {
+        // Only a server with a state level reports the levels of the others.
+        SurveyedServer[] known = [.. servers.Where(static each => each.MaxStateLevel is not null)];
+        if (known.Length == 0) return;
+        int level = servers.Max(static each => each.StateLevel);
+        string supported = string.Join(", ", known.Select(static each => $"{each.Name} {each.MaxStateLevel}"));
+        string summary = $"the cluster has state level {level} (highest supported: {supported})";
+        if (known.Any(each => each.IsAlive && each.MaxStateLevel < level))
+        {
+            diagnosis.AddWarning(
+                Areas.Versions, $"{summary}. Servers below the cluster's level are kept out of Raft; upgrade or stop them");
+        }
+        else if (known.Any(static each => each.InRaft && each.MaxStateLevel < StateFeature.SupportedLevel))
+        {
+            diagnosis.AddAdvisory(Areas.Versions, $"{summary}. Writes that need a higher level fail until all servers support it");
+        }
+        else if (level > 0)
+        {
+            diagnosis.AddNote(Areas.Versions, summary);
+        }
+    }
+}

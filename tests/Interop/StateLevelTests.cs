@@ -1,0 +1,125 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Interop.Tests;
+
+/// <summary>Content of state level 1 stays out of a cluster with an old server, and an old server stays out of a cluster with it.</summary>
+public sealed class StateLevelTests
+{
+    private const string Entry = """{"Kind":"service-defaults","Name":"web","MaxInboundConnections":5}""";
+    private const string Located = """{"Node":"external","Address":"192.0.2.1","Locality":{"Region":"eu"}}""";
+    private const string Config = """
+        {"gossip_lan":{"gossip_interval":"20ms","probe_interval":"200ms","probe_timeout":"100ms","suspicion_mult":2},
+        "performance":{"raft_multiplier":1},"retry_interval":"200ms","autopilot":{"server_stabilization_time":"1s","cleanup_dead_servers":false}}
+        """;
+
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
+
+    /// <summary>The server with the shortest election timeout is usually the leader.</summary>
+    [PeerTheory(ConsulAgent.Name)]
+    [InlineData(1, 5)]
+    [InlineData(5, 1)]
+    public async Task Consul_server_holds_the_level_back_and_is_kept_out_after_the_raise(int consulMultiplier, int ourMultiplier)
+    {
+        using MixedServer old = MixedServer.Launch("old", ours: false, join: null, consulMultiplier);
+        using MixedServer first = MixedServer.Launch("first", ours: true, old.LanAddress, ourMultiplier);
+        using MixedServer second = MixedServer.Launch("second", ours: true, old.LanAddress, ourMultiplier);
+        await MixedClusterTests.LeaderAsync([old, first, second]);
+        await MixedClusterTests.AllVoteAsync([old, first, second]);
+        await AssertHeldBackAsync([first.Api, second.Api], old.Api, "old (Consul 1.10.");
+
+        await old.KillAsync();
+        using MixedServer third = MixedServer.Launch("third", ours: true, first.LanAddress, ourMultiplier);
+        await Until.True(() => first.PutAsync("/v1/config", Entry), "the old server is removed and the write succeeds", s_deadline);
+        await AssertRaisedAsync(first.Api);
+
+        old.Restart(wiped: false);
+        MixedServer[] ours = [first, second, third];
+        await Until.True(
+            () => ours.Any(static server => server.Output.Contains("cannot apply the cluster's state level 1", StringComparison.Ordinal)),
+            "the leader rejects the old server",
+            s_deadline);
+        await Until.True(() => first.PutAsync("/v1/kv/after", "1"), "the others continue", s_deadline);
+        Assert.DoesNotContain("\"old\"", await first.AskAsync("/v1/operator/raft/configuration"), StringComparison.Ordinal);
+        Assert.Equal("", await old.AskAsync("/v1/config/service-defaults/web?stale"));
+    }
+
+    [PeerFact(EarlierVersion.Name)]
+    public async Task Released_server_holds_the_level_back_and_cannot_return_after_the_raise()
+    {
+        string release = EarlierVersion.ProgramOf("35de41bc");
+        using Agent first = Launch(ProgramFile.FullPath, "first", join: null);
+        using Agent second = Launch(ProgramFile.FullPath, "second", first);
+        using Agent old = Launch(release, "old", first);
+        await Until.True(async () => await old.Api.HasLeader() && await first.Api.HasLeader(), "a leader", s_deadline);
+        await AssertHeldBackAsync([first.Api, second.Api], old.Api, "old (");
+
+        await RestartAsync(old, ProgramFile.FullPath);
+        await Until.True(async () => (await first.Api.Put("/v1/config", Entry)).Status == 200, "the write succeeds", s_deadline);
+        await AssertRaisedAsync(first.Api);
+        await Until.True(async () => (await old.Api.Get("/v1/config/service-defaults/web?stale")).Status == 200, "it is replicated");
+
+        await RestartAsync(old, release);
+        Assert.NotEqual(0, await old.WaitForExit());
+        Assert.Contains("written by a newer version", old.Output.Text, StringComparison.Ordinal);
+
+        // The server is still in the Raft configuration, so only the greeting keeps it out.
+        Directory.Delete(Path.Combine(old.DataDir, "raft"), recursive: true);
+        old.Start();
+        await Until.True(
+            () => (first.Output.Text + second.Output.Text).Contains("the peer supports only level 0", StringComparison.Ordinal),
+            "the leader rejects the old server",
+            s_deadline);
+        await Until.True(async () => (await first.Api.Put("/v1/kv/after", "1")).Status == 200, "the others continue", s_deadline);
+        Assert.NotEqual(200, (await old.Api.Get("/v1/config/service-defaults/web?stale")).Status);
+        await Until.True(async () => (await first.Run("doctor")).Out.Contains("kept out of Raft", StringComparison.Ordinal), "doctor says why");
+    }
+
+    private static async Task AssertHeldBackAsync(Api[] current, Api old, string named)
+    {
+        foreach (Api api in current)
+        {
+            string error = (await api.Put("/v1/config", Entry)).Expect(400).Text;
+            Assert.Contains($"need newer servers: {named}", error, StringComparison.Ordinal);
+            (await api.Put("/v1/catalog/register", Located)).Expect(200);
+        }
+
+        ulong index = (await current[0].Get("/v1/catalog/node/external")).Json.GetProperty("Node").GetProperty("ModifyIndex").GetUInt64();
+        foreach (Api api in current.Append(old))
+        {
+            await Until.True(
+                async () => await api.Get("/v1/catalog/node/external?stale") is { Status: 200 } node
+                    && node.Text.Contains($"\"ModifyIndex\":{index}", StringComparison.Ordinal)
+                    && !node.Text.Contains("Locality", StringComparison.Ordinal),
+                "every server has the same node, without its locality");
+        }
+    }
+
+    private static async Task AssertRaisedAsync(Api api)
+    {
+        (await api.Put("/v1/catalog/register", Located)).Expect(200);
+        Assert.Contains("\"Region\":\"eu\"", (await api.Get("/v1/catalog/node/external")).Text, StringComparison.Ordinal);
+        Assert.Equal(1, (await api.Get("/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
+    }
+
+    private static async Task RestartAsync(Agent server, string program)
+    {
+        await server.KillAsync();
+        server.Program = program;
+        server.Start();
+    }
+
+    private static Agent Launch(string program, string name, Agent? join)
+    {
+        string data = Path.Combine(Leftovers.NewFolder(name), "data");
+        string[] joining = join is null ? [] : [$"-retry-join={join.LanAddress}"];
+        return Agent.Launch(new AgentOptions
+        {
+            Program = program,
+            NodeName = name,
+            Server = false,
+            DataDir = data,
+            Config = Config,
+            Flags = ["-server", "-bootstrap-expect=3", $"-node={name}", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}", .. joining],
+        });
+    }
+}
