@@ -60,4 +60,5 @@ internal interface IServerContext
 
 /// <param name="Node">The server's node name.</param>
 /// <param name="RaftProtocol">The Raft protocol version that the server advertises.</param>
-internal sealed record ServerIdentity(string Node, string RaftProtocol);
+/// <param name="MaxStateLevel">The highest state level that the server advertises.</param>
+internal sealed record ServerIdentity(string Node, string RaftProtocol, int MaxStateLevel = 0);

@@ -30,15 +30,18 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
         return ExitCode.Success;
     }
 
-    /// <summary>Returns the table. Only a leader of a newer version reports log indexes.</summary>
+    /// <summary>Returns the table. Only servers of newer versions report log indexes and state levels.</summary>
     private static List<string[]> Rows(JsonElement root)
     {
         JsonElement[] servers = [.. root.Items("Servers")];
         string[] header = ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"];
         ulong leader = servers.Where(static server => server.Flag("Leader")).Select(LastIndex).FirstOrDefault();
-        return leader == 0
+        List<string[]> rows = leader == 0
             ? [header, .. servers.Select(Row)]
             : [[.. header, "Commit Index", "Trails Leader By"], .. servers.Select(server => RowWithProgress(server, leader))];
+        if (root.Field("StateLevel").ValueKind != JsonValueKind.Number) return rows;
+        IEnumerable<string> levels = servers.Select(server => $"{root.Number("StateLevel")} (max {server.Number("MaxStateLevel")})");
+        return [.. rows.Zip(levels.Prepend("State Level"), static (row, level) => (string[])[.. row, level])];
     }
 
     private static ulong LastIndex(JsonElement server) => server.Number("LastIndex");

@@ -51,7 +51,12 @@ public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? N
 public sealed record RaftStats(string LastContact, ulong LastIndex, ulong LastTerm);
 
 [ConsulStruct("RaftConfigurationResponse")]
-public sealed record RaftConfiguration([property: Field(EmptyAsNil = true)] IReadOnlyList<RaftConfigurationServer> Servers, ulong Index);
+public sealed record RaftConfiguration([property: Field(EmptyAsNil = true)] IReadOnlyList<RaftConfigurationServer> Servers, ulong Index)
+{
+    /// <summary>The cluster's state level. Absent if the replying server has no state levels.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public int? StateLevel { get; init; }
+}
 
 [ConsulStruct("RaftServer")]
 public sealed record RaftConfigurationServer(
@@ -60,6 +65,10 @@ public sealed record RaftConfigurationServer(
     /// <summary>The last index of the server's log at the leader's latest health check; 0 in a follower's reply.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public ulong LastIndex { get; init; }
+
+    /// <summary>The highest state level that the server supports. Absent for level 0.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public int MaxStateLevel { get; init; }
 }
 
 /// <summary>The result of a keyring operation in one gossip pool.</summary>

@@ -28,7 +28,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
         string leader = server.Consensus.Status.LeaderAddress;
         // Consul reports no index here, and tools compare the replies of different servers.
         RaftConfigurationServer[] servers = [.. configuration.Servers.Select(s => Describe(s, leader))];
-        return new(RpcResult<RaftConfiguration>.Ok(new RaftConfiguration(servers, Index: 0)));
+        return new(RpcResult<RaftConfiguration>.Ok(new RaftConfiguration(servers, Index: 0) { StateLevel = server.Store.Current.Level }));
     }
 
     private async ValueTask<RpcResult<bool>> RaftRemovePeerByAddressAsync(RaftRemovePeerRequest request)
@@ -78,6 +78,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
             member.Id, identity.Node, member.Address, member.Address == leader, identity.RaftProtocol, member.Suffrage == Suffrage.Voter)
         {
             LastIndex = autopilot.State.Servers.FirstOrDefault(state => state.Server.Id == member.Id)?.Stats.LastIndex ?? 0,
+            MaxStateLevel = identity.MaxStateLevel,
         };
     }
 }
