@@ -15,6 +15,7 @@ public sealed class AgentSelfTests
             DisableCoordinates DisableHTTPUnprintableCharFilter DisableHostNodeID DisableKeyringFile DisableRemoteExec
             DisableUpdateCheck DiscardCheckOutput EnableAgentTLSForChecks EnableCentralServiceConfig EnableDebug
             EnableLocalScriptChecks EnableRemoteScriptChecks EncryptVerifyIncoming EncryptVerifyOutgoing HTTPUseCache LeaveOnTerm
+            PeeringEnabled
             ReadReplica RejoinAfterLeave ServerMode SkipLeaveOnInt TLSPreferServerCipherSuites TranslateWANAddrs UseStreamingBackend
             VerifyIncoming VerifyIncomingHTTPS VerifyIncomingRPC VerifyOutgoing VerifyServerHostname
             """,
@@ -26,7 +27,7 @@ public sealed class AgentSelfTests
         ["number"] = """
             AutopilotMaxTrailingLogs AutopilotMinQuorum BootstrapExpect CheckOutputMaxSize ConnectSidecarMaxPort
             ConnectSidecarMinPort ConsulCoordinateUpdateBatchSize ConsulCoordinateUpdateMaxBatches DNSARecordLimit DNSPort
-            DNSUDPAnswerLimit ExposeMaxPort ExposeMinPort GRPCPort GossipLANGossipNodes GossipLANRetransmitMult
+            DNSUDPAnswerLimit ExposeMaxPort ExposeMinPort GRPCPort GRPCTLSPort GossipLANGossipNodes GossipLANRetransmitMult
             GossipLANSuspicionMult GossipWANGossipNodes GossipWANRetransmitMult GossipWANSuspicionMult HTTPMaxConnsPerClient
             HTTPMaxHeaderBytes HTTPPort HTTPSPort KVMaxValueSize RPCMaxBurst RPCMaxConnsPerClient RPCProtocol RPCRateLimit
             RaftProtocol RaftSnapshotThreshold RaftTrailingLogs RetryJoinMaxAttemptsLAN RetryJoinMaxAttemptsWAN SegmentLimit

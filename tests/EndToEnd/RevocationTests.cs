@@ -94,6 +94,21 @@ public sealed class RevocationTests : IDisposable
     }
 
     [Fact]
+    public async Task Metrics_stream_of_a_client_ends()
+    {
+        Agent server = await StartPrimaryAsync();
+        Agent client = await StartClientAsync(server);
+        Grant revoked = await GrantAsync(server, isAnonymous: false);
+        await SeesAsync(client, "/v1/agent/self?stale", revoked.Secret, "DebugConfig");
+        using var http = new HttpClient();
+        using HttpResponseMessage response = await http.GetAsync(
+            $"http://{client.HttpAddress}/v1/agent/metrics/stream?token={revoked.Secret}", HttpCompletionOption.ResponseHeadersRead);
+        Task<string> lines = response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+        await RevokeAsync(server, revoked, "deleted");
+        await lines.WaitAsync(Until.Deadline);
+    }
+
+    [Fact]
     public async Task Cached_results_outlast_the_servers_and_an_unrelated_policy_change_keeps_the_certificate()
     {
         Agent server = await StartPrimaryAsync();

@@ -9,9 +9,19 @@ public static class PromotionRules
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(policy);
-        TimeSpan required = Required(state, policy, clock);
-        return [.. state.Servers.Where(s => s.Standing == ServerStanding.NonVoter && s.Healthy && clock - s.StableAt >= required)];
+        return HealthyFor(Required(state, policy, clock), state, clock);
     }
+
+    /// <summary>Like <see cref="Due"/>, but requires the full stabilization time even from a new leader.</summary>
+    public static IReadOnlyList<ServerState> Stable(AutopilotState state, AutopilotPolicy policy, TimeSpan clock)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(policy);
+        return HealthyFor(policy.StabilizationTime, state, clock);
+    }
+
+    private static ServerState[] HealthyFor(TimeSpan required, AutopilotState state, TimeSpan clock) =>
+        [.. state.Servers.Where(s => s.Standing == ServerStanding.NonVoter && s.Healthy && clock - s.StableAt >= required)];
 
     /// <summary>
     /// Returns the required stabilization time. It is zero until the leader itself has tracked health for that long; otherwise a new

@@ -9,9 +9,9 @@ namespace Consul.Fast.Daemon.Agent;
 internal static class AgentStats
 {
     /// <summary>Returns the stat groups of the agent and its components, sorted by name.</summary>
-    public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control) =>
+    public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control, ApiVersion version) =>
     [
-        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build()).Append(Runtime()).Concat(Refused(agent))
+        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build(version)).Append(Runtime()).Concat(Refused(agent))
             .OrderBy(static group => group.Name, StringComparer.Ordinal),
     ];
 
@@ -31,11 +31,11 @@ internal static class AgentStats
         return refusals.Count == 0 ? [] : [new StatGroup("catalog_refuses", refusals)];
     }
 
-    private static StatGroup Build() => new("build",
+    private static StatGroup Build(ApiVersion version) => new("build",
     [
         new("prerelease", ""),
         new("revision", ""),
-        new("version", ConsulVersion.ApiLevel),
+        new("version", version.Release),
         new("version_consul_fast", ConsulVersion.Product),
     ]);
 

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
@@ -147,5 +148,12 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             : [.. config.ServiceDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
         token.Length == 0 ? config.CheckDefinitions
             : [.. config.CheckDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],
-        SortedMap<string>.Create(config.Node.Meta.Append(new KeyValuePair<string, string>(SegmentKey, ""))));
+        CreateNodeMeta(config));
+
+    private static SortedMap<string> CreateNodeMeta(AgentConfig config)
+    {
+        List<KeyValuePair<string, string>> meta = [.. config.Node.Meta, new(SegmentKey, "")];
+        if (config.ApiVersion.AddsVersionToNodeMeta) meta.Add(new(ConsulVersion.NodeMetaKey, config.ApiVersion.Release));
+        return SortedMap<string>.Create(meta);
+    }
 }

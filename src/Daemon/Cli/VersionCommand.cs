@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
@@ -18,17 +19,21 @@ internal sealed class VersionCommand : FlagCommand
         Usage: consul-fast version [options]
 
           Prints the Consul version whose API this binary implements, and the
-          Consul.Fast version.
+          Consul.Fast version. CONSUL_FAST_API_VERSION selects the Consul version, as it
+          does for the agent.
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => Task.FromResult(Execute(context));
 
     private int Execute(CommandContext context)
     {
+        string variable = EnvironmentSource.Variable("api-version");
+        string name = context.Environment(variable) is { Length: > 0 } given ? given : ApiVersion.V110.Name;
+        if (ApiVersion.Find(name) is not { } version) return context.Fail(ApiVersion.DescribeInvalid(variable, name));
         switch (_format.Value)
         {
             case "pretty":
-                context.Out.WriteLine($"Consul v{ConsulVersion.ApiLevel}");
+                context.Out.WriteLine($"Consul v{version.Release}");
                 context.Out.WriteLine($"Consul.Fast v{ConsulVersion.Product}");
                 context.Out.WriteLine(
                     "Protocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when speaking to "
@@ -38,7 +43,7 @@ internal sealed class VersionCommand : FlagCommand
             case "json":
                 context.Out.WriteLine($$"""
                     {
-                       "Version": "{{ConsulVersion.ApiLevel}}",
+                       "Version": "{{version.Release}}",
                        "Revision": "",
                        "Prerelease": "",
                        "RPC": {

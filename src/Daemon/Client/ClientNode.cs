@@ -22,6 +22,7 @@ internal sealed class ClientNode : IAsyncDisposable
 
     private readonly RpcPool _pool;
     private readonly RpcLimiter _limiter;
+    private readonly ServerCaller _caller;
     private readonly ServerRebalancer _rebalancer;
     private readonly AgentConfig _config;
 
@@ -36,10 +37,13 @@ internal sealed class ClientNode : IAsyncDisposable
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
-        var caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time);
+        _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time)
+        {
+            Timeout = config.Limits.RpcClientTimeout,
+        };
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
-            new RemoteMethods(caller, Outdated, config.Node.Datacenter),
+            new RemoteMethods(_caller, Outdated, config.Node.Datacenter),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (!config.Acl.Enabled) return;
         var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);
@@ -64,7 +68,11 @@ internal sealed class ClientNode : IAsyncDisposable
     ]);
 
     /// <summary>Applies the reloadable settings.</summary>
-    public void Reload(AgentConfig config) => _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
+    public void Reload(AgentConfig config)
+    {
+        _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
+        _caller.Timeout = config.Limits.RpcClientTimeout;
+    }
 
     /// <summary>Starts rebalancing RPCs across the servers.</summary>
     public void Start() => _rebalancer.Start();

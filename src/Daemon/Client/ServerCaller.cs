@@ -11,13 +11,21 @@ namespace Consul.Fast.Daemon.Client;
 /// <param name="servers">The known servers.</param>
 /// <param name="limiter">Rate-limits this agent's RPCs; every attempt counts.</param>
 /// <param name="hold">How long an RPC is retried while there is no leader.</param>
-/// <param name="timers">Times the hedges.</param>
+/// <param name="timers">Times the hedges and the deadlines.</param>
 internal sealed class ServerCaller(
     RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time)
 {
     private static readonly TimeSpan s_holdTolerance = TimeSpan.FromMilliseconds(500);
 
     private readonly ReadHedger _hedger = new(pool, servers, limiter, timers);
+    private long _timeoutTicks;
+
+    /// <summary>How long each attempt of an RPC may take, unless it is a blocking query; zero for no limit.</summary>
+    public TimeSpan Timeout
+    {
+        get => new(Volatile.Read(ref _timeoutTicks));
+        set => Volatile.Write(ref _timeoutTicks, value.Ticks);
+    }
 
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
@@ -32,11 +40,16 @@ internal sealed class ServerCaller(
             if (Choose(read?.Affinity, isFirst) is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
             if (!limiter.TryStart()) return RpcResult<TReply>.Fail(RpcErrors.RateLimited);
             long sentAt = time.GetTimestamp();
+            RpcDeadline? deadline = StartDeadline(read, cancellation);
+            CancellationToken attempt = deadline?.Token ?? cancellation;
             RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read!.MinQueryIndex == 0
-                ? _hedger.CallAsync(server, method, request, cancellation) : pool.CallAsync(server, method.Call, request, cancellation));
+                ? _hedger.CallAsync(server, method, request, attempt) : pool.CallAsync(server, method.Call, request, attempt));
+            bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
+            deadline?.Finish(timers);
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
+            if (timedOut) return RpcResult<TReply>.Fail(RpcDeadline.Error);
             bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
             bool canRetry = lostLeader || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
             if (cancellation.IsCancellationRequested || !canRetry) return RpcResult<TReply>.Fail(error);
@@ -55,6 +68,9 @@ internal sealed class ServerCaller(
     /// </summary>
     private bool LostLeaderWhileBlocked(QueryRequest read, string error, long sentAt) =>
         read.MinQueryIndex > 0 && RetryRule.IsServerSpecific(error) && time.GetElapsedTime(sentAt) > hold + s_holdTolerance;
+
+    private RpcDeadline? StartDeadline(QueryRequest? read, CancellationToken cancellation) =>
+        read is not { MinQueryIndex: > 0 } && Timeout is { Ticks: > 0 } timeout ? RpcDeadline.Start(timers, timeout, cancellation) : null;
 
     private RpcServerAddress? Choose(ServerAffinity? affinity, bool isFirst)
     {

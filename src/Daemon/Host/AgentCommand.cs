@@ -79,7 +79,9 @@ internal sealed class AgentCommand : ICommand
         using var error = new QueuedTextWriter(context.Error, logger);
         var metrics = new MetricsRegistry(config.Telemetry, hostName, TimeProvider.System, sinks.All);
         metrics.Declare(KnownMetrics.For(config.Server.Enabled));
-        using var gauges = new RuntimeGauges(metrics, new DropReports(metrics, [.. logging.Sinks, error.Sink, .. sinks.All], logger));
+        using var gauges = new RuntimeGauges(
+            metrics, config.ApiVersion, new DropReports(metrics, [.. logging.Sinks, error.Sink, .. sinks.All], logger));
+        using var hostGauges = HostGauges.Start(config, metrics, TimeProvider.System, logger);
         logging.Start(config.Logging.Json ? "" : Banner.Format(config));
         AutoConfigEnrollment? servers = config.AutoConfig.Enabled
             ? new(config, Load, TimeProvider.System, logging.CreateLogger("agent.auto_config")) : null;

@@ -15,7 +15,7 @@ internal static class Banner
     {
         string client = string.Join(' ', config.Addresses.Client.Select(static address => address.EndPoint!.Address));
         var text = new StringBuilder("==> Starting Consul agent...\n");
-        AppendLine(text, "Version", $"'{ConsulVersion.ApiLevel}'");
+        AppendLine(text, "Version", $"'{config.ApiVersion.Release}'");
         AppendLine(text, "Consul.Fast", $"'{ConsulVersion.Product}'");
         AppendLine(text, "Node ID", $"'{config.Node.Id}'");
         AppendLine(text, "Node name", $"'{config.Node.Name}'");

@@ -17,6 +17,7 @@ using Consul.Fast.Daemon.Cli.Migrate;
 using Consul.Fast.Daemon.Cli.Operator;
 using Consul.Fast.Daemon.Cli.Services;
 using Consul.Fast.Daemon.Cli.Snapshot;
+using Consul.Fast.Daemon.Cli.Troubleshoot;
 using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Host;
@@ -92,6 +93,8 @@ internal static class CommandList
         Group("tls cert", "Helpers for certificates", "Creates certificates signed by a CA."),
         new TlsCertCreateCommand(),
         new TlsCertRenewCommand(),
+        Group("troubleshoot", "Tools for finding connectivity problems", "Finds connectivity problems between hosts."),
+        new TroubleshootPortsCommand(),
         new ValidateCommand(),
         new VersionCommand(),
         new WatchCommand(),

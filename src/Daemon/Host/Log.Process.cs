@@ -12,4 +12,7 @@ internal static partial class ProcessLog
 
     [LoggerMessage(5655, LogLevel.Information, "shutdown complete")]
     public static partial void ShutDown(ILogger logger);
+
+    [LoggerMessage(5656, LogLevel.Warning, "failed to collect host metrics: error={Error}")]
+    public static partial void HostMetricsFailed(ILogger logger, string error);
 }

@@ -31,7 +31,9 @@ internal static class StartupChecks
         if (InitialTokens.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
-        if (config.Server.Enabled) ServerStorage.CheckOwner(config);
+        if (!config.Server.Enabled) return;
+        ServerStorage.CheckOwner(config);
+        LastSeenFile.Check(config, DateTimeOffset.UtcNow);
     }
 
     /// <summary>Runs the checks of startup and of the agent's components, without creating files or opening sockets.</summary>

@@ -20,6 +20,8 @@ internal sealed partial class HttpExchange
     public const string JsonContentType = "application/json";
     public const string TextContentType = "text/plain; charset=utf-8";
 
+    private const string BadRequestPrefix = "Bad request: ";
+
     /// <summary>Smaller bodies are not worth compressing.</summary>
     private const int GzipThreshold = 1400;
 
@@ -116,12 +118,19 @@ internal sealed partial class HttpExchange
         ErrorText = error;
     }
 
-    /// <summary>Responds 400 with the reason prefixed by <c>Bad request: </c>.</summary>
+    /// <summary>Responds 400 with the reason, which API version 1.10 prefixes with <c>Bad request: </c>.</summary>
     public void BadRequest(string reason)
     {
-        string text = "Bad request: " + reason;
+        string text = _options.ApiVersion.PrefixesBadRequests ? BadRequestPrefix + reason : reason;
         Text(StatusCodes.Status400BadRequest, text);
         ErrorText = text;
+    }
+
+    /// <summary>Like <see cref="BadRequest"/>, for the cases in which Consul 1.10 sends that text with status 500.</summary>
+    public void BadRequestOrLegacyError(string reason)
+    {
+        if (_options.ApiVersion.PrefixesBadRequests) Error(BadRequestPrefix + reason);
+        else BadRequest(reason);
     }
 
     /// <summary>Responds 404 with the reason.</summary>

@@ -40,7 +40,7 @@ internal static class LocalMember
             // Advertise the new ACL mode from the start: Consul servers stay in legacy (pre-1.4) mode while any server advertises another
             // value.
             ["acls"] = config.Acl.Enabled ? "1" : "0",
-            ["build"] = ConsulVersion.ApiLevel + ":",
+            ["build"] = config.ApiVersion.Release + ":",
             [ProductTag] = ConsulVersion.Product,
             ["dc"] = config.Node.Datacenter,
             ["id"] = config.Node.Id,

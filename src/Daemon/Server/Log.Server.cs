@@ -25,6 +25,9 @@ internal static partial class ServerLog
     [LoggerMessage(5406, LogLevel.Error, "failed to reconcile member: member={Member} error={Error}")]
     public static partial void ReconcileFailed(ILogger logger, string member, string error);
 
+    [LoggerMessage(5418, LogLevel.Warning, "failed to record the time for server_rejoin_age_max: file={File} error={Error}")]
+    public static partial void LastSeenNotSaved(ILogger logger, string file, string error);
+
     [LoggerMessage(5410, LogLevel.Warning, "deregistering self should be done by follower: name={Name}")]
     public static partial void SelfNotDeregistered(ILogger logger, string name);
 

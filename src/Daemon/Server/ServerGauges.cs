@@ -23,14 +23,16 @@ internal sealed class ServerGauges : IDisposable
     private readonly ILogStore _log;
     private readonly IMetrics _metrics;
     private readonly MetricLabel _datacenter;
-    private readonly IMetricSeries _nodes;
-    private readonly IMetricSeries _services;
-    private readonly IMetricSeries _instances;
-    private readonly IMetricSeries _kvEntries;
-    private readonly Dictionary<string, IMetricSeries> _meshInstances;
-    private readonly Dictionary<string, IMetricSeries> _configEntries;
-    private readonly IMetricSeries _clients;
-    private readonly IMetricSeries _servers;
+    private readonly UsageGauge _nodes;
+    private readonly UsageGauge _services;
+    private readonly UsageGauge _instances;
+    private readonly UsageGauge _kvEntries;
+    private readonly Dictionary<string, UsageGauge> _meshInstances;
+    private readonly Dictionary<string, UsageGauge> _configEntries;
+    private readonly UsageGauge _clients;
+    private readonly UsageGauge _servers;
+    private readonly IMetricSeries _billable;
+    private readonly IMetricSeries _peerings;
     private readonly DateTime _startedAt;
     private readonly long _start;
     private (ulong Index, DateTime AppendedAt) _oldest;
@@ -48,14 +50,16 @@ internal sealed class ServerGauges : IDisposable
         _startedAt = server.Time.GetUtcNow().UtcDateTime;
         _start = server.Time.GetTimestamp();
         _datacenter = new MetricLabel("datacenter", server.Datacenter);
-        _nodes = Gauge("consul.state.nodes");
-        _services = Gauge("consul.state.services");
-        _instances = Gauge("consul.state.service_instances");
-        _kvEntries = Gauge("consul.state.kv_entries");
-        _meshInstances = Gauges("consul.state.connect_instances", ServiceKinds.InMesh);
-        _configEntries = Gauges("consul.state.config_entries", ConfigEntryKinds.All);
-        _clients = Gauge("consul.members.clients");
-        _servers = Gauge("consul.members.servers");
+        _nodes = Gauge("state.nodes");
+        _services = Gauge("state.services");
+        _instances = Gauge("state.service_instances");
+        _kvEntries = Gauge("state.kv_entries");
+        _meshInstances = Gauges("state.connect_instances", ServiceKinds.InMesh);
+        _configEntries = Gauges("state.config_entries", ConfigEntryKinds.All);
+        _clients = Gauge("members.clients");
+        _servers = Gauge("members.servers");
+        _billable = metrics.Series(MetricKind.Gauge, "state.billable_service_instances", _datacenter);
+        _peerings = metrics.Series(MetricKind.Gauge, "state.peerings", _datacenter);
     }
 
     public void Start() => _timer = _server.Time.CreateTimer(
@@ -68,10 +72,10 @@ internal sealed class ServerGauges : IDisposable
         lock (_gate) _isStopped = true;
     }
 
-    private IMetricSeries Gauge(string name) => _metrics.Series(MetricKind.Gauge, name, _datacenter);
+    private UsageGauge Gauge(string name) => new(_metrics, name, _datacenter);
 
-    private Dictionary<string, IMetricSeries> Gauges(string name, IEnumerable<string> kinds) => kinds.ToDictionary(
-        static kind => kind, kind => _metrics.Series(MetricKind.Gauge, name, _datacenter, new MetricLabel("kind", kind)));
+    private Dictionary<string, UsageGauge> Gauges(string name, IEnumerable<string> kinds) => kinds.ToDictionary(
+        static kind => kind, kind => new UsageGauge(_metrics, name, _datacenter, new MetricLabel("kind", kind)));
 
     private void Emit()
     {
@@ -109,11 +113,19 @@ internal sealed class ServerGauges : IDisposable
         _services.Record(counts.Services);
         _instances.Record(counts.Instances);
         _kvEntries.Record(counts.KvEntries);
+        _billable.Record(counts.Instances - CountUnbillable(state));
+        // Cluster peering is not supported, but dashboards expect the gauge.
+        _peerings.Record(0);
         foreach ((string kind, int count) in state.MeshInstances) _meshInstances[kind].Record(count);
-        foreach ((string kind, IMetricSeries gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
+        foreach ((string kind, UsageGauge gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));
         _servers.Record(_members.Members.Count(static member => IsAlive(member, "consul")));
     }
+
+    /// <summary>Counts the proxies, the gateways and the instances of the <c>consul</c> service.</summary>
+    private static int CountUnbillable(ClusterState state) =>
+        state.MeshInstances.Where(static count => count.Key != ServiceKinds.ConnectNative).Sum(static count => count.Value)
+        + state.ServiceNodes("consul", watches: null).Value.Count;
 
     /// <summary>Returns the age of the oldest log entry in milliseconds; 0 if the entry has no timestamp or cannot be read.</summary>
     private double OldestLogAge()
@@ -139,4 +151,17 @@ internal sealed class ServerGauges : IDisposable
     }
 
     private static bool IsAlive(Member member, string role) => member.Status == MemberStatus.Alive && member.Tag("role") == role;
+
+    /// <summary>A gauge under its current name and under its name in Consul 1.10, which repeats the prefix.</summary>
+    private sealed class UsageGauge(IMetrics metrics, string name, params MetricLabel[] labels)
+    {
+        private readonly IMetricSeries _current = metrics.Series(MetricKind.Gauge, name, labels);
+        private readonly IMetricSeries _legacy = metrics.Series(MetricKind.Gauge, "consul." + name, labels);
+
+        public void Record(int value)
+        {
+            _current.Record(value);
+            _legacy.Record(value);
+        }
+    }
 }

@@ -54,6 +54,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly RpcPort _port;
     private readonly ServerGauges _gauges;
     private readonly DiskGauges _diskGauges;
+    private readonly LastSeenFile _lastSeen;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
 
@@ -108,6 +109,7 @@ internal sealed class ServerNode : IAsyncDisposable
             config, methods.OnWire(routed.Others, Watch), routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
+        _lastSeen = new LastSeenFile(config, time, server.Logger);
         _leave = new LeaveSequence(raft.Node, network.Servers, config.Node.Id, time, server.Logger);
         _bootstrapper = CreateBootstrapper(server);
     }
@@ -247,6 +249,7 @@ internal sealed class ServerNode : IAsyncDisposable
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
         _diskGauges.Dispose();
+        await _lastSeen.DisposeAsync();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         await _leadership.Loop.DisposeAsync();

@@ -58,6 +58,27 @@ internal sealed class ApiVersion
     /// <summary>Whether the reason for authorizing a connection by default names ACLs even if they are disabled.</summary>
     public bool AttributesDefaultToAcls => _is121;
 
+    /// <summary>The default of <c>limits.rpc_client_timeout</c>; zero for none.</summary>
+    public TimeSpan DefaultRpcClientTimeout => _is121 ? TimeSpan.FromSeconds(60) : TimeSpan.Zero;
+
+    /// <summary>The default of <c>server_rejoin_age_max</c>; zero for none.</summary>
+    public TimeSpan DefaultRejoinAgeMax => _is121 ? TimeSpan.FromDays(7) : TimeSpan.Zero;
+
+    /// <summary>Whether the text of a 400 response starts with <c>Bad request: </c>.</summary>
+    public bool PrefixesBadRequests => !_is121;
+
+    /// <summary>Whether a change to a local service or check that does not exist gets a 404 response.</summary>
+    public bool ReportsUnknownLocalIds => _is121;
+
+    /// <summary>Whether nodes have the metadata key <c>consul-version</c>.</summary>
+    public bool AddsVersionToNodeMeta => _is121;
+
+    /// <summary>Whether gauge names contain the host name even if no sink is configured.</summary>
+    public bool AlwaysAddsHostnameToGauges => _is121;
+
+    /// <summary>Whether a service's <c>ContentHash</c> covers the field <c>PeerName</c>.</summary>
+    public bool HashesPeerName => _is121;
+
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
 

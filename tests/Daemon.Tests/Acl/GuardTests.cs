@@ -21,7 +21,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     private static readonly string[] s_open =
     [
         "/", "/v1/agent/connect/ca/roots", "/v1/catalog/datacenters", "/v1/connect/ca/roots", "/v1/coordinate/datacenters",
-        "/v1/status/leader", "/v1/status/peers",
+        "/v1/status/leader", "/v1/status/peers", "/v1/agent/version",
     ];
 
     private static readonly AclConfig s_deny = new() { Enabled = true, DefaultPolicy = "deny" };

@@ -21,7 +21,7 @@ public sealed class RevocationTests
         "/v1/connect/intentions/check", "/v1/connect/ca/configuration", "/v1/event/list",
     ];
 
-    private static readonly string[] s_streaming = ["/debug/", "/v1/agent/monitor", "/v1/snapshot"];
+    private static readonly string[] s_streaming = ["/debug/", "/v1/agent/metrics/stream", "/v1/agent/monitor", "/v1/snapshot"];
 
     public static TheoryData<string> Revocations => ["deleted", "expired", "narrowed", "anonymous"];
 

@@ -26,7 +26,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     {
         Agent = new AgentHarness(configure);
         // The clock is frozen, so that no metrics interval ends during a test.
-        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", new FakeTimeProvider());
+        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", MetricsClock);
         var anyPort = new IPEndPoint(IPAddress.Loopback, 0);
         AgentConfig config = Agent.Config with
         {
@@ -38,6 +38,8 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     }
 
     public AgentHarness Agent { get; }
+
+    public FakeTimeProvider MetricsClock { get; } = new();
 
     public MetricsRegistry Metrics { get; }
 
@@ -58,7 +60,8 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     {
         var api = new AgentApi(configure);
         await api.Pools.StartAsync(rpcPort: 0);
-        api._server = await HttpTestServer.StartAsync(routes => api.Map(routes, rights ?? AgentAuthorization.Open));
+        api._server = await HttpTestServer.StartAsync(
+            routes => api.Map(routes, rights ?? AgentAuthorization.Open), new HttpOptions { ApiVersion = api.Agent.Config.ApiVersion });
         return api;
     }
 

@@ -27,7 +27,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
         RawAnswer answer = await _api.GetAsync("/v1/agent/self");
         Assert.Equal(200, answer.Status);
         Assert.StartsWith(
-            $$"""{"Config":{"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"n1","NodeID":"{{AgentHarness.NodeId}}","Revision":"","Server":false,"Version":"1.10.12"},"DebugConfig":{""",
+            $$"""{"Config":{"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"n1","NodeID":"{{AgentHarness.NodeId}}","Revision":"","Server":false,"Version":"1.10.12","BuildDate":"2022-07-13T00:00:00Z"},"DebugConfig":{""",
             answer.Body, StringComparison.Ordinal);
         using JsonDocument self = JsonDocument.Parse(answer.Body);
         Assert.Equal(["Config", "DebugConfig", "Coord", "Member", "Stats", "Meta"], self.RootElement.EnumerateObject().Select(static p => p.Name));
@@ -116,6 +116,24 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
         RawAnswer text = await api.GetAsync("/v1/agent/metrics", "Accept: text/plain;version=0.0.4");
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", text.Header("Content-Type"));
         Assert.Contains("consul_some_thing", text.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Metrics_stream_sends_each_interval_when_it_ends()
+    {
+        using Socket socket = await _api.Server.ConnectAsync();
+        await socket.SendAsync(Encoding.ASCII.GetBytes("GET /v1/agent/metrics/stream HTTP/1.1\r\nHost: x\r\n\r\n"));
+        await ReadUntilAsync(socket, new StringBuilder(), "\r\n\r\n");
+        foreach (string name in (string[])["first", "second"])
+        {
+            _api.Metrics.IncrCounter(name);
+            _api.MetricsClock.Advance(TimeSpan.FromSeconds(10));
+            var seen = new StringBuilder();
+            await ReadUntilAsync(socket, seen, "\"Samples\":[]}\n");
+            Assert.Contains($$"""
+                "Counters":[{"Name":"consul.{{name}}","Count":1,
+                """, seen.ToString(), StringComparison.Ordinal);
+        }
     }
 
     [Fact]

@@ -38,6 +38,7 @@ public sealed class InitCommandTests : IDisposable
         Assert.All([server, client], static config =>
         {
             Assert.Equal(("east", "/var/lib/consul-fast", "deny"), (config.Node.Datacenter, config.Node.DataDir, config.Acl.AppliedPolicy));
+            Assert.Equal("1.21", config.ApiVersion.Name);
             Assert.True(config.Tls is { VerifyIncomingRpc: true, VerifyOutgoing: true, VerifyServerHostname: true });
             Assert.Equal("127.0.0.1:8500", Assert.Single(config.Addresses.Http).EndPoint!.ToString());
             Assert.NotNull(AgentTls.Load(config, NullLogger.Instance));

@@ -95,6 +95,36 @@ public sealed class HedgingTests : AsyncDisposableTest
         Assert.EndsWith(RpcErrors.Canceled, (await read.WaitAsync(Until.Deadline)).Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Timeout_ends_reads_and_writes_but_not_blocking_queries()
+    {
+        AddUnresponsive("hung");
+        _caller.Timeout = TimeSpan.FromSeconds(60);
+        using var cancellation = new CancellationTokenSource();
+        Task<RpcResult<string>> blocking = ReadAsync(new DcSpecificRequest { MinQueryIndex = 5, Cancellation = cancellation.Token });
+        Task<RpcResult<string>> canceled = ReadAsync(new DcSpecificRequest { Cancellation = cancellation.Token });
+        Assert.Equal(1, _hedgeTimers.Scheduled);
+        await cancellation.CancelAsync();
+        Assert.All(
+            await Task.WhenAll(blocking, canceled).WaitAsync(Until.Deadline),
+            static result => Assert.EndsWith(RpcErrors.Canceled, result.Error, StringComparison.Ordinal));
+
+        Task<RpcResult<string>> read = ReadAsync();
+        var write = _caller.CallAsync(KvsMethods.Apply, new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = [1] } }).AsTask();
+        await _time.AdvanceUntil(_caller.Timeout, () => read.IsCompleted && write.IsCompleted);
+        Assert.Equal((RpcDeadline.Error, RpcDeadline.Error), ((await read).Error, (await write).Error));
+    }
+
+    [Fact]
+    public async Task Reply_in_time_cancels_the_timeout()
+    {
+        await using var healthy = new ScriptedServer("healthy", static _ => "x");
+        _servers.Add(healthy.Address);
+        _caller.Timeout = TimeSpan.FromSeconds(60);
+        for (int i = 0; i < 3; i++) Assert.Equal("x", (await ReadAsync()).Value);
+        Assert.Equal(0, _hedgeTimers.Scheduled);
+    }
+
     private Task<RpcResult<string>> ReadAsync(DcSpecificRequest? request = null) =>
         _caller.CallAsync(StatusMethods.Leader, request ?? new DcSpecificRequest { AllowStale = true }).AsTask();
 

@@ -17,6 +17,7 @@ public sealed class KeyTableTests
     private static readonly Dictionary<string, string> Samples = new(StringComparer.Ordinal)
     {
         ["api_version"] = "\"1.21\"",
+        ["server_rejoin_age_max"] = "\"24h\"",
         ["advertise_addr"] = "\"10.9.9.9\"",
         ["advertise_addr_wan"] = "\"10.9.9.9\"",
         ["advertise_addr_ipv4"] = "\"10.9.9.9\"",

@@ -27,7 +27,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
     private readonly Dictionary<string, Member> _members = [];
     private readonly List<string> _forced = [];
 
-    public AutopilotBed(AutopilotConfig? config = null)
+    public AutopilotBed(AutopilotConfig? config = null, TimeSpan? reconcileInterval = null)
     {
         Store = new StateStore(new WatchHub(_timers), TimeProvider.System);
         Raft = new ClusterConsensus(Store, IdOf(1));
@@ -38,7 +38,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
             Raft, Pool, Policies, static _ => default, ForceLeaveAsync, NullLogger.Instance, NullLogger.Instance);
         Loop = new AutopilotLoop(
             Raft, Pool, Policies, new ServerStatsFetcher(AskAsync, TimeProvider.System, NullLogger.Instance), Membership,
-            new AutopilotIntervals(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(30)),
+            new AutopilotIntervals(TimeSpan.FromMilliseconds(20), reconcileInterval ?? TimeSpan.FromMilliseconds(30)),
             new SkewedTime(Time) { Timers = TimeProvider.System }, Metrics, NullLogger.Instance);
         Commands = commands;
         Join(1);

@@ -112,6 +112,20 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
+    public async Task Stable_server_is_promoted_between_rounds_but_not_early()
+    {
+        await using var bed = new AutopilotBed(reconcileInterval: TimeSpan.FromHours(1));
+        await bed.StartAsync();
+        Assert.Null(await bed.AddAsync(bed.Join(2)));
+        await bed.LookAsync();
+        bed.Time.Advance(TimeSpan.FromSeconds(9.9));
+        await bed.LookAsync();
+        Assert.Equal(Suffrage.NonVoter, bed.Raft.SuffrageOf(IdOf(2)));
+        bed.Time.Advance(TimeSpan.FromSeconds(0.1));
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(2)) == Suffrage.Voter);
+    }
+
+    [Fact]
     public async Task Failed_server_is_force_left_and_a_stale_server_is_removed()
     {
         await using var bed = new AutopilotBed();

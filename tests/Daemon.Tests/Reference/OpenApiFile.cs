@@ -50,7 +50,7 @@ internal sealed partial class OpenApiFile(ApiDescription api)
     public string Format()
     {
         JsonNode document = JsonNode.Parse(Head)!;
-        document["info"]!["version"] = ConsulVersion.ApiLevel;
+        document["info"]!["version"] = ApiVersion.V110.Release;
         document["info"]!["description"] = Description;
         foreach (ApiGroup group in api.Groups)
         {

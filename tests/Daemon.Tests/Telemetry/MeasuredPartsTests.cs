@@ -142,6 +142,8 @@ public sealed class MeasuredPartsTests
             (Gauge("consul.consul.state.nodes"), Gauge("consul.consul.state.services"), Gauge("consul.consul.state.service_instances"),
                 Gauge("consul.consul.state.kv_entries")));
         Assert.Equal(0, Gauge("consul.consul.members.clients"));
+        Assert.Equal((2.0, 1.0), (Gauge("consul.state.nodes"), Gauge("consul.members.servers")));
+        Assert.Equal((2.0, 0.0), (Gauge("consul.state.billable_service_instances"), Gauge("consul.state.peerings")));
         Assert.Equal(1, Gauge("consul.server.isLeader", ""));
         Assert.Equal(0, Gauge("consul.session_ttl.active", ""));
         Assert.Equal(0, Gauge("consul.rpc.queries_blocking", ""));

@@ -10,6 +10,9 @@ namespace Consul.Fast.Daemon.Cli.Client;
 internal sealed record ClusterMember(
     string Name, string Id, string Address, ulong Port, string Status, bool IsServer, bool IsConsulFast, string Version)
 {
+    /// <summary>The Consul version that the agent reports.</summary>
+    public string Build { get; private init; } = "";
+
     public bool IsAlive => Status == "alive";
 
     public bool HasLeft => Status == "left";
@@ -28,9 +31,13 @@ internal sealed record ClusterMember(
         string version = tags.Text(LocalMember.ProductTag);
         // Earlier versions of Consul.Fast have no product tag, but their servers advertise a cluster ID.
         bool isConsulFast = version.Length > 0 || tags.Text(ServerTags.ClusterTag).Length > 0;
+        string build = tags.Text("build").Split(':')[0];
         return new ClusterMember(
             member.Text("Name"), tags.Text("id"), member.Text("Addr"), member.Number("Port"), GetStatusName(member.Number("Status")),
-            tags.Text("role") == "consul", isConsulFast, isConsulFast ? version : tags.Text("build").Split(':')[0]);
+            tags.Text("role") == "consul", isConsulFast, isConsulFast ? version : build)
+        {
+            Build = build,
+        };
     }
 
     private static string GetStatusName(ulong status) => status switch

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Init;
@@ -18,8 +19,12 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
     /// <summary>The number of servers that form a new cluster; 0 for hosts that join a running cluster.</summary>
     public int InitialServers { get; init; }
 
+    /// <summary>Whether the hosts use API version 1.21. Otherwise the key is omitted, because older binaries do not know it.</summary>
+    public bool UsesNewestApi { get; init; } = true;
+
     /// <summary>Formats a host's <c>agent.hcl</c>.</summary>
-    public string FormatAgent(NewHost host) => FormatCommon(host) + (host.IsServer ? FormatServer() : "");
+    public string FormatAgent(NewHost host) =>
+        FormatCommon(host) + (UsesNewestApi ? FormatApiVersion() : "") + (host.IsServer ? FormatServer() : "");
 
     /// <summary>Formats the <c>bootstrap.hcl</c> of the initial servers.</summary>
     public static string FormatBootstrap(string managementToken, IReadOnlyList<NewHost> hosts) => $$"""
@@ -97,6 +102,13 @@ internal sealed record AgentConfigText(string Datacenter, string GossipKey, IRea
         """;
 
     public static string FormatBind(NewHost host) => $"bind_addr      = \"{host.Address}\"";
+
+    private static string FormatApiVersion() => $"""
+
+        # The Consul version to behave as where versions conflict. Programs written for Consul 1.10 may need "{ApiVersion.V110}".
+        api_version = "{ApiVersion.V121}"
+
+        """;
 
     private string FormatServer()
     {

@@ -41,7 +41,10 @@ internal sealed class InitAddCommand : HostFilesCommand
         foreach (NewHost host in hosts) CheckAgainstMembers(host, cluster.Members);
         ClusterMember[] servers = [.. cluster.Members.Where(static member => member.IsServer && !member.HasLeft)];
         string gossipKey = await cluster.ReadGossipKeyAsync(datacenter);
-        var config = new AgentConfigText(datacenter, gossipKey, [.. servers.Select(static server => server.Address)], DataDirectory);
+        var config = new AgentConfigText(datacenter, gossipKey, [.. servers.Select(static server => server.Address)], DataDirectory)
+        {
+            UsesNewestApi = servers.All(static server => server.Build == ApiVersion.V121.Release),
+        };
         var files = new NewFiles();
         foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, authority, ca.Certificate, Days);
         try

@@ -25,7 +25,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
             Https = reader.Port("ports.https"),
             Grpc = reader.Port("ports.grpc"),
             GrpcTls = grpcTlsIsDefault ? defaultGrpcTls : reader.Port("ports.grpc_tls"),
-            GrpcTlsIsDefault = grpcTlsIsDefault,
+            GrpcTlsIsConfigured = !grpcTlsIsDefault,
             SerfLan = reader.Port("ports.serf_lan"),
             SerfWan = reader.Port("ports.serf_wan"),
             Server = reader.Port("ports.server"),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -57,7 +58,7 @@ internal static class InterfaceSections
         },
     };
 
-    public static LimitConfig Limits(ConfigReader reader)
+    public static LimitConfig Limits(ConfigReader reader, ApiVersion version)
     {
         double rate = reader.Float("cache.entry_fetch_rate");
         if (rate <= 0)
@@ -74,6 +75,7 @@ internal static class InterfaceSections
             HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout"),
             RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout"),
             RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client"),
+            RpcClientTimeout = LaterSettings.ReadDuration(reader, "limits.rpc_client_timeout") ?? version.DefaultRpcClientTimeout,
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
             KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
@@ -83,7 +85,7 @@ internal static class InterfaceSections
         };
     }
 
-    public static TelemetryConfig Telemetry(ConfigReader reader)
+    public static TelemetryConfig Telemetry(ConfigReader reader, ApiVersion version)
     {
         var allowed = new List<string>();
         var blocked = new List<string>();
@@ -99,6 +101,8 @@ internal static class InterfaceSections
         {
             MetricsPrefix = reader.Text("telemetry.metrics_prefix"),
             DisableHostname = reader.Flag("telemetry.disable_hostname"),
+            AlwaysAddsHostname = version.AlwaysAddsHostnameToGauges,
+            EnableHostMetrics = reader.Flag("telemetry.enable_host_metrics"),
             DisableCompat19 = reader.Flag("telemetry.disable_compat_1.9"),
             FilterDefault = reader.Flag("telemetry.filter_default"),
             AllowedPrefixes = allowed,

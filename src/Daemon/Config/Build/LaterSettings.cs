@@ -19,6 +19,14 @@ internal static class LaterSettings
         ("server_rejoin_age_max", TimeSpan.FromHours(6)),
     ];
 
+    /// <summary>Reads a duration that has a minimum. Returns null if it is unset or invalid; <see cref="Check"/> warns then.</summary>
+    public static TimeSpan? ReadDuration(ConfigReader reader, string key)
+    {
+        if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _)) return null;
+        TimeSpan value = GoDuration.ToTimeSpan(nanoseconds);
+        return value >= Array.Find(s_durations, each => each.Key == key).Least ? value : null;
+    }
+
     /// <exception cref="ConfigException">A value is invalid; the message says why.</exception>
     public static void Check(ConfigReader reader)
     {
@@ -42,7 +50,7 @@ internal static class LaterSettings
         // Only warn: agents with such files must keep starting.
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {
-            if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _) || GoDuration.ToTimeSpan(nanoseconds) < least)
+            if (ReadDuration(reader, key) is null)
                 reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}");
         }
     }

@@ -36,12 +36,13 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         };
     }
 
-    public ServerConfig Server() => new()
+    public ServerConfig Server(ApiVersion version) => new()
     {
         Enabled = reader.Flag("server"),
         Bootstrap = reader.Flag("bootstrap"),
         BootstrapExpect = reader.Int("bootstrap_expect"),
         SessionTtlMin = PositiveDuration("session_ttl_min"),
+        RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
         RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),
         LeaveDrainTime = reader.Duration("performance.leave_drain_time"),
         DefaultQueryTime = reader.Duration("default_query_time"),
@@ -124,7 +125,17 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         AdvertiseReconnectTimeout = reader.Duration("advertise_reconnect_timeout"),
     };
 
-    public JoinConfig Join() => new()
+    public JoinConfig Join(ApiVersion version) => version.RetriesStartJoin ? MoveStartToRetry(ReadJoin()) : ReadJoin();
+
+    private static JoinConfig MoveStartToRetry(JoinConfig join) => join with
+    {
+        StartLan = [],
+        StartWan = [],
+        RetryLan = [.. join.RetryLan, .. join.StartLan],
+        RetryWan = [.. join.RetryWan, .. join.StartWan],
+    };
+
+    private JoinConfig ReadJoin() => new()
     {
         StartLan = reader.ExpandAll("start_join"),
         StartWan = reader.ExpandAll("start_join_wan"),
@@ -172,7 +183,9 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
     /// <summary>Builds the Connect section. Auto-encrypt and auto-config need the Connect CA, so they enable Connect implicitly.</summary>
     public ConnectConfig Connect(ApiVersion version) => new()
     {
-        Enabled = reader.Flag("connect.enabled") || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
+        Enabled = FlagOr("connect.enabled", version.EnablesConnectByDefault)
+            || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
+        PeeringEnabled = FlagOr("peering.enabled", version.EnablesPeeringByDefault),
         UsesCentralSettings = reader.Flag("enable_central_service_config"),
         AllowsByDefault = IntentionPolicy.Read(reader, version),
         CaProvider = reader.Explicit.Text("connect.ca_provider"),
@@ -223,6 +236,9 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             OwnFiles = files,
         };
     }
+
+    /// <summary>Reads a flag whose default the API version can turn on.</summary>
+    private bool FlagOr(string path, bool isOnByDefault) => reader.Flag(path) || (isOnByDefault && !reader.Has(path));
 
     private string NodeName() => reader.Has("node_name") ? reader.Text("node_name").Trim() : environment.HostName().Trim();
 

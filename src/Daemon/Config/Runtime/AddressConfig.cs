@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
@@ -64,10 +65,12 @@ internal sealed record PortConfig
 
     public int Grpc { get; init; } = KeyDefaults.Int("ports.grpc");
 
-    public int GrpcTls { get; init; } = -1;
+    public int GrpcTls { get; init; } = ApiVersion.V110.DefaultGrpcTlsPort;
+
+    public bool GrpcTlsIsConfigured { get; init; }
 
     /// <summary>Whether no source sets <c>ports.grpc_tls</c>. If a default port is in use, the agent starts without it.</summary>
-    public bool GrpcTlsIsDefault { get; init; } = true;
+    public bool GrpcTlsIsDefault => !GrpcTlsIsConfigured;
 
     public int SerfLan { get; init; } = KeyDefaults.Int("ports.serf_lan");
 

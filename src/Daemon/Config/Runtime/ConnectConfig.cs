@@ -9,6 +9,9 @@ internal sealed record ConnectConfig
     /// <summary>If false, RPCs for certificates, intentions and discovery chains are rejected.</summary>
     public bool Enabled { get; init; }
 
+    /// <summary>Only reported in <c>agent/self</c>: cluster peering is not supported.</summary>
+    public bool PeeringEnabled { get; init; }
+
     /// <summary>Whether config entries apply to this agent's proxies and gateways.</summary>
     public bool UsesCentralSettings { get; init; } = KeyDefaults.Flag("enable_central_service_config");
 

@@ -14,6 +14,9 @@ internal sealed record LimitConfig
 
     public int RpcMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.rpc_max_conns_per_client");
 
+    /// <summary>The timeout of a client agent's non-blocking RPCs; zero for none.</summary>
+    public TimeSpan RpcClientTimeout { get; init; }
+
     /// <summary>Client RPCs per second; zero or negative means unlimited.</summary>
     public double RpcRate { get; init; } = KeyDefaults.Float("limits.rpc_rate");
 

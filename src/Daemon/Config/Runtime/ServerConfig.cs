@@ -29,6 +29,9 @@ internal sealed record ServerConfig
     /// <summary>The maximum wait time of a blocking query.</summary>
     public TimeSpan MaxQueryTime { get; init; } = KeyDefaults.Duration("max_query_time");
 
+    /// <summary>The longest downtime after which a server starts on its existing data; zero for no limit.</summary>
+    public TimeSpan RejoinAgeMax { get; init; }
+
     /// <summary>Whether the server serves event streams.</summary>
     public bool EnableStreaming { get; init; }
 

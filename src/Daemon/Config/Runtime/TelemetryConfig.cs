@@ -9,6 +9,12 @@ internal sealed record TelemetryConfig
 
     public bool DisableHostname { get; init; }
 
+    /// <summary>Whether gauge names contain the host name even without a sink. <see cref="DisableHostname"/> takes precedence.</summary>
+    public bool AlwaysAddsHostname { get; init; }
+
+    /// <summary>Whether the agent reports the host's CPU, memory and disk usage.</summary>
+    public bool EnableHostMetrics { get; init; }
+
     /// <summary>Disables the metric names from before Consul 1.9.</summary>
     public bool DisableCompat19 { get; init; }
 

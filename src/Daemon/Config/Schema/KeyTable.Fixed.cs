@@ -6,6 +6,7 @@ internal static partial class KeyTable
     private static readonly ConfigKey[] FixedKeys =
     [
         new("ae_interval", KeyType.Duration, KeyEffect.Fixed, Default: "1m"),
+        new("build_date", KeyType.String, KeyEffect.Fixed),
         new("check_deregister_interval_min", KeyType.Duration, KeyEffect.Fixed, Default: "1m"),
         new("check_reap_interval", KeyType.Duration, KeyEffect.Fixed, Default: "30s"),
         new("consul", KeyType.Block, KeyEffect.Fixed),
@@ -23,6 +24,7 @@ internal static partial class KeyTable
         new("sync_coordinate_interval_min", KeyType.Duration, KeyEffect.Fixed, Default: "15s"),
         new("sync_coordinate_rate_target", KeyType.Float, KeyEffect.Fixed, Default: 64.0),
         new("version", KeyType.String, KeyEffect.Fixed),
+        new("version_metadata", KeyType.String, KeyEffect.Fixed),
         new("version_prerelease", KeyType.String, KeyEffect.Fixed),
     ];
 }

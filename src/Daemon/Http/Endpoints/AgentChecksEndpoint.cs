@@ -93,7 +93,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RejectsNamespace()) return;
+        if (exchange.RejectsNamespace() || await exchange.RejectsUnknownCheckAsync(agent)) return;
         string? fault = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveCheck(exchange.Argument));
@@ -126,6 +126,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
     private async ValueTask SetAsync(HttpExchange exchange, Authorizer caller, string status, string output)
     {
         await ConnectionThread.LeaveAsync();
+        if (await exchange.RejectsUnknownCheckAsync(agent)) return;
         string? fault = LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
             ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);

@@ -24,7 +24,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         string id = exchange.Argument;
         if (id.Length == 0)
         {
-            exchange.Error("Bad request: Missing serviceID");
+            exchange.BadRequestOrLegacyError("Missing serviceID");
             return default;
         }
 
@@ -58,7 +58,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         string name = exchange.Argument;
         if (name.Length == 0)
         {
-            exchange.Error("Bad request: Missing service Name");
+            exchange.BadRequestOrLegacyError("Missing service Name");
             return;
         }
 

@@ -6,7 +6,6 @@ using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -29,12 +28,13 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         routes.Add("/v1/agent/join/", "PUT", rights.Writes(AccessResource.Agent, JoinAsync));
         routes.Add("/v1/agent/force-leave/", "PUT", rights.Writes(AccessResource.Operator, ForceLeaveAsync));
         routes.Add("/v1/agent/host", "GET", rights.Reads(AccessResource.Operator, HostAsync));
+        routes.Add("/v1/agent/version", "GET", VersionAsync);
     }
 
     private async ValueTask SelfAsync(HttpExchange exchange)
     {
         await ConnectionThread.LeaveAsync();
-        IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control);
+        IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control, config().ApiVersion);
         CoordinatePoint? place = config().Node.DisableCoordinates ? null : await control.PlaceAsync();
         exchange.Json((agent, control, stats, place, config: config()), static (writer, value) =>
         {
@@ -47,7 +47,8 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteString("NodeID", value.control.Lan.Local.Tag("id"));
             writer.WriteString("Revision", "");
             writer.WriteBoolean("Server", config.Server.Enabled);
-            writer.WriteString("Version", ConsulVersion.ApiLevel);
+            writer.WriteString("Version", config.ApiVersion.Release);
+            writer.WriteString("BuildDate", config.ApiVersion.BuildDate);
             writer.WriteEndObject();
             writer.WritePropertyName("DebugConfig");
             DebugConfigJson.Write(writer, config);
@@ -70,6 +71,20 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteEndObject();
             writer.WriteEndObject();
         });
+    }
+
+    private ValueTask VersionAsync(HttpExchange exchange)
+    {
+        exchange.Json(config().ApiVersion, static (writer, version) =>
+        {
+            writer.WriteStartObject();
+            writer.WriteString("SHA", "");
+            writer.WriteString("BuildDate", version.BuildDate);
+            writer.WriteString("HumanVersion", version.Release);
+            writer.WriteString("FIPS", "");
+            writer.WriteEndObject();
+        });
+        return default;
     }
 
     private async ValueTask MembersAsync(HttpExchange exchange, Authorizer caller)

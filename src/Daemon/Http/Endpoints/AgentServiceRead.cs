@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -34,7 +35,8 @@ internal sealed class AgentServiceRead(LocalAgent agent, string datacenter, Time
         TimeSpan limit = waitNs <= 0 ? WaitDefault : GoDuration.ToTimeSpan(waitNs);
         if (limit > WaitMax) limit = WaitMax;
         limit *= 1 + (Random.Shared.NextDouble() / 16);
-        return new Query(exchange.Argument, exchange.Query.Get("hash") ?? "", limit, exchange.Token(), caller, exchange.Aborted);
+        string hash = exchange.Query.Get("hash") ?? "";
+        return new Query(exchange.Argument, hash, limit, exchange.Token(), caller, exchange.Options.ApiVersion, exchange.Aborted);
     }
 
     private async ValueTask<RpcResult<NodeService?>> FetchAsync(Query query)
@@ -57,7 +59,8 @@ internal sealed class AgentServiceRead(LocalAgent agent, string datacenter, Time
         {
             TimeSpan left = query.Limit - time.GetElapsedTime(start);
             bool waits = query.KnownHash.Length > 0 && left > TimeSpan.Zero && !query.Cancellation.IsCancellationRequested
-                && query.Caller.MayRead(AccessResource.Service, service.Service) && ServiceContentHash.Compute(service) == query.KnownHash;
+                && query.Caller.MayRead(AccessResource.Service, service.Service)
+                && ServiceContentHash.Compute(service, query.Version) == query.KnownHash;
             if (!waits) return service;
             await changed.WaitAsync(left, time, query.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -68,7 +71,7 @@ internal sealed class AgentServiceRead(LocalAgent agent, string datacenter, Time
     private ValueTask RenderAsync(ReadResponse response, Query query, NodeService? service)
     {
         if (service is null) return response.NotFoundAsync($"unknown service ID: {query.Id}");
-        string hash = ServiceContentHash.Compute(service);
+        string hash = ServiceContentHash.Compute(service, query.Version);
         return response.WithHeader("X-Consul-Contenthash", hash).JsonAsync(
             (service, datacenter, hash),
             static (writer, value) => AgentServiceJson.Write(writer, value.service, value.datacenter, value.hash));
@@ -76,5 +79,5 @@ internal sealed class AgentServiceRead(LocalAgent agent, string datacenter, Time
 
     /// <param name="KnownHash">Empty if the request does not block.</param>
     private sealed record Query(
-        string Id, string KnownHash, TimeSpan Limit, string Token, Authorizer Caller, CancellationToken Cancellation);
+        string Id, string KnownHash, TimeSpan Limit, string Token, Authorizer Caller, ApiVersion Version, CancellationToken Cancellation);
 }

@@ -91,8 +91,8 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         DefinitionFault? refusal = await agent.Changes.RunAsync(
             () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        // Consul returns a 500 here, although the message says "Bad request".
-        exchange.Finish(refusal is { IsOfSidecar: true } ? $"Bad request: Invalid SidecarService: {refusal.Text}" : refusal?.Text);
+        if (refusal is { IsOfSidecar: true }) exchange.BadRequestOrLegacyError($"Invalid SidecarService: {refusal.Text}");
+        else exchange.Finish(refusal?.Text);
     }
 
     /// <summary>
@@ -111,7 +111,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RejectsNamespace()) return;
+        if (exchange.RejectsNamespace() || await exchange.RejectsUnknownServiceAsync(agent)) return;
         string? fault = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.RefuseServiceChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveService(exchange.Argument));
@@ -129,6 +129,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         }
 
         if (!exchange.TryReadEnable(out bool enable) || exchange.RejectsNamespace()) return;
+        if (await exchange.RejectsUnknownServiceAsync(agent)) return;
         if (LocalEntryAuthorization.RefuseServiceChange(caller, id, agent.State) is { } refused)
         {
             exchange.Error(refused);

@@ -1,7 +1,10 @@
+using System.Buffers;
 using System.Diagnostics;
+using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Microsoft.AspNetCore.Http;
@@ -9,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Agent telemetry: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
+/// <summary>Agent telemetry: <c>/v1/agent/metrics</c>, its stream, and the log stream <c>/v1/agent/monitor</c>.</summary>
 internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, ILogger logger)
 {
     private const string PrometheusDisabled = "Prometheus is not enabled since its retention time is not positive. "
@@ -21,6 +24,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/metrics", "GET", rights.Reads(AccessResource.Agent, MetricsAsync));
+        routes.Add("/v1/agent/metrics/stream", "GET", rights.Reads(AccessResource.Agent, StreamMetricsAsync));
         routes.Add("/v1/agent/monitor", "GET", rights.Reads(AccessResource.Agent, MonitorAsync));
     }
 
@@ -50,6 +54,44 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
             || (accept.Contains("text/plain", StringComparison.Ordinal) && accept.Contains("version=0.0.4", StringComparison.Ordinal));
     }
 
+    /// <summary>Sends one line of JSON for each interval that completes, until the client disconnects or loses its permission.</summary>
+    private async ValueTask StreamMetricsAsync(HttpExchange exchange)
+    {
+        CancellationToken gone = exchange.Aborted;
+        long sent = metrics.CurrentInterval;
+        try
+        {
+            await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, HttpExchange.JsonContentType);
+            await stream.FlushAsync(gone);
+            using var timer = new PeriodicTimer(s_reauthorizeInterval);
+            while (await timer.WaitForNextTickAsync(gone) && await IsStillAuthorizedAsync(exchange))
+            {
+                if (metrics.CurrentInterval == sent) continue;
+                sent = metrics.CurrentInterval;
+                await stream.WriteAsync(FormatLine(metrics.LastInterval()), gone);
+                await stream.FlushAsync(gone);
+            }
+        }
+        catch (Exception ex) when (ex is OperationCanceledException or IOException)
+        {
+            // The client disconnected.
+        }
+    }
+
+    private static ReadOnlyMemory<byte> FormatLine(MetricsSnapshot snapshot)
+    {
+        var line = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(line, JsonLayout.Compact)) snapshot.WriteJson(writer);
+        line.Write("\n"u8);
+        return line.WrittenMemory;
+    }
+
+    private async ValueTask<bool> IsStillAuthorizedAsync(HttpExchange exchange)
+    {
+        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange.Token(), earlier: Authorizer.AllowAll);
+        return error is null && current.MayRead(AccessResource.Agent, rights.Node);
+    }
+
     private async ValueTask MonitorAsync(HttpExchange exchange)
     {
         var level = LogLevel.Information;
@@ -70,8 +112,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
             {
                 if (Stopwatch.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
                 {
-                    (_, Authorizer current) = await rights.ReauthorizeAsync(exchange.Token(), earlier: Authorizer.AllowAll);
-                    if (!current.MayRead(AccessResource.Agent, rights.Node)) break;
+                    if (!await IsStillAuthorizedAsync(exchange)) break;
                     authorizedAt = Stopwatch.GetTimestamp();
                 }
 

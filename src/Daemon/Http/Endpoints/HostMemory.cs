@@ -23,23 +23,43 @@ internal static class HostMemory
 
     public static Action<Utf8JsonWriter> Read()
     {
+        Usage usage = Measure();
+        return writer => Write(writer, usage);
+    }
+
+    /// <exception cref="IOException">The kernel's statistics cannot be read.</exception>
+    public static Usage Measure()
+    {
         var values = new Dictionary<string, long>(StringComparer.Ordinal);
         foreach ((string name, string value) in HostInfoJson.Lines("/proc/meminfo"))
             values[name] = HostInfoJson.Number(value) * (value.EndsWith("kB", StringComparison.Ordinal) ? Kibibyte : 1);
-        return writer => Write(writer, values);
+        return new Usage(values);
     }
 
-    private static void Write(Utf8JsonWriter writer, Dictionary<string, long> values)
+    private static void Write(Utf8JsonWriter writer, Usage usage)
     {
-        long total = values.GetValueOrDefault("MemTotal");
-        long used = total - values.GetValueOrDefault("MemFree") - values.GetValueOrDefault("Buffers") - values.GetValueOrDefault("Cached");
         writer.WriteStartObject();
-        writer.WriteNumber("total", total);
-        writer.WriteNumber("available", values.GetValueOrDefault("MemAvailable"));
-        writer.WriteNumber("used", used);
-        writer.WriteNumber("usedPercent", total == 0 ? 0 : 100.0 * used / total);
-        foreach ((string member, string? kernel) in s_members)
-            writer.WriteNumber(member, kernel is null ? 0 : values.GetValueOrDefault(kernel));
+        writer.WriteNumber("total", usage.Total);
+        writer.WriteNumber("available", usage.Available);
+        writer.WriteNumber("used", usage.Used);
+        writer.WriteNumber("usedPercent", usage.UsedPercent);
+        foreach ((string member, string? kernel) in s_members) writer.WriteNumber(member, kernel is null ? 0 : usage[kernel]);
         writer.WriteEndObject();
+    }
+
+    /// <summary>The values of <c>/proc/meminfo</c>, in bytes.</summary>
+    internal sealed class Usage(Dictionary<string, long> values)
+    {
+        public long Total => this["MemTotal"];
+
+        public long Available => this["MemAvailable"];
+
+        public long Free => this["MemFree"];
+
+        public long Used => Total - Free - this["Buffers"] - this["Cached"];
+
+        public double UsedPercent => Total == 0 ? 0 : 100.0 * Used / Total;
+
+        public long this[string name] => values.GetValueOrDefault(name);
     }
 }

@@ -4,12 +4,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The <c>ContentHash</c> of <c>/v1/agent/service/:id</c>. It equals Consul 1.10's for every service that is not a proxy or a gateway:
+/// The <c>ContentHash</c> of <c>/v1/agent/service/:id</c>. It equals Consul's for every service that is not a proxy or a gateway:
 /// a 64-bit FNV-1 hash over the type and field names of Consul's API structs and the field values.
 /// </summary>
 internal static class ServiceContentHash
@@ -20,7 +21,7 @@ internal static class ServiceContentHash
     /// <summary>A missing struct hashes like the number 0.</summary>
     private static readonly ulong s_missing = HashNumber(0);
 
-    public static string Compute(NodeService service)
+    public static string Compute(NodeService service, ApiVersion version)
     {
         ServiceWeights weights = service.Weights ?? ServiceWeights.Default;
         ulong hash = HashStruct(
@@ -43,6 +44,7 @@ internal static class ServiceContentHash
             ("Proxy", ServiceKinds.IsProxy(service.Kind) ? HashJson(service) : s_missing),
             ("Connect", service.Connect.Native
                 ? HashStruct("AgentServiceConnect", ("Native", HashFlag(true)), ("SidecarService", s_missing)) : s_missing));
+        if (version.HashesPeerName) hash ^= HashPair(HashText("PeerName"), HashText(""));
         return hash.ToString("x", CultureInfo.InvariantCulture);
     }
 

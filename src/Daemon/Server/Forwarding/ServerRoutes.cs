@@ -10,6 +10,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly RpcLimiter _limiter;
     private readonly LeaderRoute _route;
+    private readonly RpcTimings _timings;
 
     /// <param name="servers">Looks up the leader by address.</param>
     /// <param name="others">Forwards RPCs to other datacenters.</param>
@@ -34,11 +35,12 @@ internal sealed class ServerRoutes : IAsyncDisposable
         var archives = new SnapshotCaller(dialer, server.Datacenter);
         var remoteArchives = new DatacenterSnapshots(others.Routes, archives, others.IsLocalToken);
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, server.Time), server.Metrics);
+        _timings = new RpcTimings(server);
         Own = Services(_limiter);
         Others = Services(limiter: null);
 
         RpcServices Services(RpcLimiter? limiter) =>
-            new(new RoutedMethods(local, leader, others, server.Acl, limiter),
+            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter)),
                 new RoutedSnapshots(route, archives, snapshots, remoteArchives, limiter));
     }
 
@@ -54,7 +56,11 @@ internal sealed class ServerRoutes : IAsyncDisposable
     public bool ServesReadNow(bool allowStale) => _route.ServesReadNow(allowStale);
 
     /// <summary>Applies the reloadable settings.</summary>
-    public void Reload(AgentConfig config) => _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
+    public void Reload(AgentConfig config)
+    {
+        _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
+        _timings.Reload(config.Telemetry);
+    }
 
     /// <summary>Fails the RPCs that are waiting for a leader.</summary>
     public async ValueTask DisposeAsync()

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Config;
@@ -29,6 +30,11 @@ internal sealed class AutopilotLoop(
 
     private readonly BackgroundTask _task = new("autopilot", time, logger);
     private readonly long _started = time.GetTimestamp();
+
+    /// <summary>Signals that an update found a healthy non-voter, so that its promotion need not wait for the next round.</summary>
+    private readonly Channel<bool> _promotionRequests =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
     private AutopilotState _state = AutopilotState.None;
 
     public AutopilotState State => Volatile.Read(ref _state);
@@ -56,7 +62,7 @@ internal sealed class AutopilotLoop(
             // Discard requests from an earlier term as leader.
         }
 
-        _task.Start([stop => Task.Run(() => LookAsync(stop), stop), ReconcileAsync, PruneAsync], leadership);
+        _task.Start([stop => Task.Run(() => LookAsync(stop), stop), ReconcileAsync, PromoteAsync, PruneAsync], leadership);
         AutopilotLog.Running(logger);
         return null;
     }
@@ -91,11 +97,23 @@ internal sealed class AutopilotLoop(
         atOnce: false,
         stop);
 
-    private async Task PruneAsync(CancellationToken stop)
+    private Task PromoteAsync(CancellationToken stop) => ServeAsync(_promotionRequests.Reader, _ => PromoteStableAsync(), stop);
+
+    private async Task PromoteStableAsync()
+    {
+        if (await policies.GetAsync() is not { } policy) return;
+        if (await membership.PromoteAsync(PromotionRules.Stable(State, policy, Clock)) is { } error)
+            AutopilotLog.ReconcileFailed(logger, error);
+    }
+
+    private Task PruneAsync(CancellationToken stop) => ServeAsync(membership.PruneRequests, PruneOnceAsync, stop);
+
+    /// <summary>Runs an action once for each request.</summary>
+    private async Task ServeAsync(ChannelReader<bool> requests, Func<CancellationToken, Task> action, CancellationToken stop)
     {
         try
         {
-            await foreach (bool _ in membership.PruneRequests.ReadAllAsync(stop)) await GuardAsync(PruneOnceAsync, stop);
+            await foreach (bool _ in requests.ReadAllAsync(stop)) await GuardAsync(action, stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -163,6 +181,8 @@ internal sealed class AutopilotLoop(
         }
 
         Volatile.Write(ref _state, next);
+        if (next.Servers.Any(static s => s is { Standing: ServerStanding.NonVoter, Healthy: true }))
+            _promotionRequests.Writer.TryWrite(true);
         metrics.SetGauge("autopilot.failure_tolerance", next.FailureTolerance);
         metrics.SetGauge("autopilot.healthy", next.Healthy ? 1 : 0);
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Commands;
@@ -34,6 +35,8 @@ internal sealed class MemberReconciler(
     private const string FailedOutput = "Agent not live or unreachable";
 
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
+
+    public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 
     /// <summary>Reconciles all members, and deregisters catalog nodes that are no longer in the pool.</summary>
     /// <param name="leadership">Cancels the reconciliation between members.</param>
@@ -107,11 +110,16 @@ internal sealed class MemberReconciler(
             // The agent may register concurrently, so avoid overwriting its node data with stale values.
             SkipNodeUpdate = node is null || (node.Address == address && node.Id == id),
             TaggedAddresses = node?.TaggedAddresses,
-            NodeMeta = node?.Meta,
+            NodeMeta = node is null ? CreateInitialMeta(member) : node.Meta,
             Service = service,
             Check = SerfCheck(member.Name, CheckStatus.Passing, AliveOutput),
         });
     }
+
+    /// <summary>Returns the metadata that a new node has until its agent registers it.</summary>
+    private SortedMap<string>? CreateInitialMeta(Member member) =>
+        ApiVersion.AddsVersionToNodeMeta && BuildVersion.TryFind(member.Tag("build"), out string version)
+            ? SortedMap<string>.Create([new(ConsulVersion.NodeMetaKey, version)]) : null;
 
     private async ValueTask RegisterFailedAsync(Member member)
     {

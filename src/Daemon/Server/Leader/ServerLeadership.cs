@@ -20,7 +20,10 @@ internal sealed record ServerLeadership(
         var sessions = new SessionTimers(server.Store, commands, agent.Timers, logger, server.Metrics);
         var clusterId = new ClusterIdAssigner(server.Store, commands, agent.Cluster, () => raft.Node.Status.CompleteAt is not null, logger);
         var members = new MemberReconciler(
-            agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers);
+            agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers)
+        {
+            ApiVersion = agent.Config.ApiVersion,
+        };
         var loop = new LeaderLoop(
             raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
             logger, server.Metrics, [clusterId, .. routines, autopilot.Loop], server.Readiness);

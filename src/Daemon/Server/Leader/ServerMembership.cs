@@ -82,15 +82,22 @@ internal sealed class ServerMembership(
     {
         if (await policies.GetAsync() is not { } policy) return null;
         if (state.Leader.Length == 0) return "Cannote reconcile Raft server voting rights without a valid autopilot state";
-        IReadOnlyList<ServerState> due = PromotionRules.Due(state, policy, clock);
+        return await PromoteAsync(PromotionRules.Due(state, policy, clock));
+    }
+
+    /// <summary>Promotes the given servers to voters.</summary>
+    /// <returns>Null on success, otherwise the error.</returns>
+    public async ValueTask<string?> PromoteAsync(IReadOnlyList<ServerState> due)
+    {
         if (due.Count == 0) return null;
         await _turn.WaitAsync();
         try
         {
             foreach (KnownServer server in due.Select(static s => s.Server))
             {
-                // The server may have been removed or changed its address since the state was computed. Promoting it would add it back.
-                if (!Configuration.Servers.Any(s => s.Id == server.Id && s.Address == server.Address)) continue;
+                // The server may have been promoted, removed or moved since the state was computed. A promotion would add it back.
+                if (!Configuration.Servers.Any(s => s.Id == server.Id && s.Address == server.Address && s.Suffrage != Suffrage.Voter))
+                    continue;
                 AutopilotLog.Promoting(autopilotLogger, server.Id, server.Address, server.Name);
                 if (await PutAsync(new ConfigurationChange(ConfigurationChangeKind.AddVoter, server.Id, server.Address)) is { } error)
                     return $"failed promoting server {server.Id}: {error}";

@@ -26,19 +26,19 @@ internal sealed class MetricsRegistry : IMetrics
     private readonly Dictionary<string, string> _help = new(StringComparer.Ordinal);
     private volatile PrefixFilter _filter;
 
-    /// <param name="hostname">Included in gauge names if a sink is configured, unless <c>disable_hostname</c> is set.</param>
+    /// <param name="hostname">Included in gauge names if the configuration asks for it.</param>
     public MetricsRegistry(TelemetryConfig config, string hostname, TimeProvider? time = null, params IReadOnlyList<IMetricSink> sinks)
     {
         _time = time ?? TimeProvider.System;
         _prefix = config.MetricsPrefix.Length == 0 ? "" : config.MetricsPrefix + ".";
-        _gaugePrefix = config.HasSink && !config.DisableHostname ? $"{_prefix}{hostname}." : _prefix;
+        _gaugePrefix = (config.HasSink || config.AlwaysAddsHostname) && !config.DisableHostname ? $"{_prefix}{hostname}." : _prefix;
         _sinks = sinks;
         _quantiles = config.PrometheusRetentionTime > TimeSpan.Zero;
         _filter = new PrefixFilter(config);
         Retention = config.PrometheusRetentionTime;
         _startTicks = _time.GetUtcNow().UtcTicks;
         _startTimestamp = _time.GetTimestamp();
-        _firstInterval = Ticks / MetricSeries.IntervalLength.Ticks;
+        _firstInterval = CurrentInterval;
     }
 
     /// <summary>
@@ -48,6 +48,9 @@ internal sealed class MetricsRegistry : IMetrics
 
     /// <summary>The start time plus the monotonic elapsed time, so that a system clock change neither hides nor repeats values.</summary>
     internal long Ticks => _startTicks + _time.GetElapsedTime(_startTimestamp).Ticks;
+
+    /// <summary>A number that increases whenever an interval is complete.</summary>
+    public long CurrentInterval => Ticks / MetricSeries.IntervalLength.Ticks;
 
     /// <summary>Declares metrics that are exported before they have a value. Must be called before any other use of the registry.</summary>
     public void Declare(IEnumerable<MetricDefinition> definitions)
@@ -94,16 +97,12 @@ internal sealed class MetricsRegistry : IMetrics
     ];
 
     /// <summary>Returns the last complete interval, or the partial first interval if none is complete yet.</summary>
-    public MetricsSnapshot LastInterval()
-    {
-        long current = Ticks / MetricSeries.IntervalLength.Ticks;
-        return Snapshot(Math.Max(current - 1, _firstInterval));
-    }
+    public MetricsSnapshot LastInterval() => Snapshot(Math.Max(CurrentInterval - 1, _firstInterval));
 
     /// <summary>Returns the retained complete intervals, oldest first.</summary>
     public IEnumerable<MetricsSnapshot> CompleteIntervals()
     {
-        long current = Ticks / MetricSeries.IntervalLength.Ticks;
+        long current = CurrentInterval;
         for (long interval = Math.Max(current - MetricSeries.KeptIntervals + 1, _firstInterval); interval < current; interval++)
         {
             yield return Snapshot(interval);

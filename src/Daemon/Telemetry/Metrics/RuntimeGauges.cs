@@ -21,12 +21,12 @@ internal sealed class RuntimeGauges : IDisposable
     private TimeSpan _lastPause;
     private int _seconds;
 
-    public RuntimeGauges(MetricsRegistry metrics, DropReports? drops = null, TimeProvider? time = null)
+    public RuntimeGauges(MetricsRegistry metrics, ApiVersion version, DropReports? drops = null, TimeProvider? time = null)
     {
         _metrics = metrics;
         _drops = drops;
         _version = metrics.Series(
-            MetricKind.Gauge, "version", new MetricLabel("version", ConsulVersion.ApiLevel), new MetricLabel("pre_release", ""));
+            MetricKind.Gauge, "version", new MetricLabel("version", version.Release), new MetricLabel("pre_release", ""));
         _timer = (time ?? TimeProvider.System).CreateTimer(
             static state => ((RuntimeGauges)state!).Emit(), this, TimeSpan.Zero, TimeSpan.FromSeconds(1));
     }

@@ -3,6 +3,9 @@
 
 data_dir = "/var/lib/consul-fast"
 
+# The Consul version to behave as where versions conflict. Programs written for Consul 1.10 may need "1.10".
+api_version = "1.21"
+
 # retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
 
 # The address that other hosts connect to, if this host has several.

@@ -4,6 +4,9 @@
 
 data_dir = "/var/lib/consul-fast"
 
+# The Consul version to behave as where versions conflict. Programs written for Consul 1.10 may need "1.10".
+api_version = "1.21"
+
 # For three servers, set bootstrap_expect = 3 on each and list them in retry_join.
 server           = true
 bootstrap_expect = 1
