@@ -113,7 +113,7 @@ internal sealed class ServerGauges : IDisposable
         _services.Record(counts.Services);
         _instances.Record(counts.Instances);
         _kvEntries.Record(counts.KvEntries);
-        _billable.Record(counts.Instances - CountUnbillable(state));
+        _billable.Record(state.Usage(watches: null).Value.BillableServiceInstances);
         // Cluster peering is not supported, but dashboards expect the gauge.
         _peerings.Record(0);
         foreach ((string kind, int count) in state.MeshInstances) _meshInstances[kind].Record(count);
@@ -121,11 +121,6 @@ internal sealed class ServerGauges : IDisposable
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));
         _servers.Record(_members.Members.Count(static member => IsAlive(member, "consul")));
     }
-
-    /// <summary>Counts the proxies, the gateways and the instances of the <c>consul</c> service.</summary>
-    private static int CountUnbillable(ClusterState state) =>
-        state.MeshInstances.Where(static count => count.Key != ServiceKinds.ConnectNative).Sum(static count => count.Value)
-        + state.ServiceNodes("consul", watches: null).Value.Count;
 
     /// <summary>Returns the age of the oldest log entry in milliseconds; 0 if the entry has no timestamp or cannot be read.</summary>
     private double OldestLogAge()
