@@ -79,6 +79,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/UnixSocketFile.cs", Files)] = "the start",
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Backup/", Files)] = "runs on a work queue",
+        [("src/Daemon/Server/Restore/InitialSnapshot.cs", Files)] = "the start, and a work queue",
         [("src/Daemon/Server/ServerStorage.cs", Files)] = "the start",
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",
         [("src/Net/GoCompat/GoErrors.cs", Files)] = "the text of a fault of a file",

@@ -129,7 +129,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
-        await _pools.StartAsync(_server?.Listen() ?? 0);
+        string restoreChecksum = _server is null ? "" : await _server.PrepareRestoreAsync(cancellation);
+        await _pools.StartAsync(_server?.Listen() ?? 0, restoreChecksum);
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
         if (_server is not null) await _server.StartAsync();
         _client?.Start();

@@ -74,8 +74,9 @@ internal sealed class GossipPools : IAsyncDisposable
     /// Starts the pools, with this agent as the only member. The WAN pool starts first, because the LAN tags include its port.
     /// </summary>
     /// <param name="rpcPort">The server's actual RPC port, which the OS may have assigned; 0 on a client.</param>
+    /// <param name="restoreChecksum">See <see cref="ServerTags.RestoreChecksum"/>.</param>
     /// <exception cref="IOException">An address is in use, or a Serf snapshot is unusable. The message is shown to the user.</exception>
-    public async Task StartAsync(int rpcPort)
+    public async Task StartAsync(int rpcPort, string restoreChecksum = "")
     {
         int wanPort = 0;
         string cluster = Cluster.Id;
@@ -89,6 +90,7 @@ internal sealed class GossipPools : IAsyncDisposable
         }
 
         Member local = LocalMember.Create(_config, rpcPort, wanPort);
+        local = local with { Tags = WithTag(local.Tags, ServerTags.RestoreTag, restoreChecksum) };
         GossipNodeOptions lan = PoolOptions.Lan(_config, local with { Tags = WithCluster(local.Tags, cluster) }, _border);
         lan = lan with { KeyringChanged = _lanKeys?.Changed };
         await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf");
@@ -126,11 +128,12 @@ internal sealed class GossipPools : IAsyncDisposable
     }
 
     private static IReadOnlyList<KeyValuePair<string, string>> WithCluster(IReadOnlyList<KeyValuePair<string, string>> tags, string id) =>
-        id.Length == 0 ? tags :
-        [
-            .. tags.Where(static tag => tag.Key != ServerTags.ClusterTag).Append(new(ServerTags.ClusterTag, id))
-                .OrderBy(static tag => tag.Key, StringComparer.Ordinal),
-        ];
+        WithTag(tags, ServerTags.ClusterTag, id);
+
+    /// <summary>Sets a tag, unless the value is empty.</summary>
+    private static IReadOnlyList<KeyValuePair<string, string>> WithTag(
+        IReadOnlyList<KeyValuePair<string, string>> tags, string name, string value) => value.Length == 0 ? tags
+        : [.. tags.Where(tag => tag.Key != name).Append(new(name, value)).OrderBy(static tag => tag.Key, StringComparer.Ordinal)];
 
     /// <summary>Gracefully leaves the pools, WAN first. Errors are logged and do not stop the remaining steps.</summary>
     public async Task LeaveAsync()

@@ -15,6 +15,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds the highest state level that the server can apply. Consul servers do not set it.</summary>
     public const string LevelTag = "cf_level";
 
+    /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
+    public const string RestoreTag = "cf_restore";
+
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
 
@@ -78,6 +81,12 @@ internal sealed record ServerTags
     /// <summary>Whether the server supports federation states.</summary>
     public bool KnowsFederationStates { get; init; }
 
+    /// <summary>Whether the server runs Consul.Fast rather than Consul.</summary>
+    public bool IsConsulFast => Level > 0 || Product.Length > 0;
+
+    /// <summary>The checksum of the snapshot that the server was started to restore; empty if it had Raft data or no snapshot.</summary>
+    public string RestoreChecksum { get; init; } = "";
+
     /// <summary>The address for sending RPCs to the server.</summary>
     public RpcServerAddress RpcAddress => new(Datacenter, ShortName, Address, Version);
 
@@ -121,6 +130,7 @@ internal sealed record ServerTags
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),
+            RestoreChecksum = member.Tag(RestoreTag),
         };
         return true;
     }

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
@@ -103,7 +104,7 @@ internal sealed class Bootstrapper(
 
     private bool HasExpectedVoters(List<ServerTags> servers) => servers.Count(static server => !server.ReadReplica) >= settings.Expect;
 
-    /// <summary>Returns the servers in the pool, or null if one of them has conflicting bootstrap settings.</summary>
+    /// <summary>Returns the servers in the pool, or null if one of them has conflicting settings or is a newer Consul server.</summary>
     private List<ServerTags>? Candidates()
     {
         var servers = new List<ServerTags>();
@@ -115,6 +116,16 @@ internal sealed class Bootstrapper(
                 BootstrapLog.OtherDatacenter(logger, member.Name);
                 continue;
             }
+
+            // While that server is alive, a new cluster would compete with its cluster for the clients.
+            if (NewerConsul.Check(server) is not null)
+            {
+                if (member.Status == MemberStatus.Alive) return null;
+                continue;
+            }
+
+            // A server with a snapshot to restore must not become a member of an empty cluster.
+            if (server.RestoreChecksum.Length > 0 && server.Cluster.Length == 0) continue;
 
             // A server that already has a cluster cannot bootstrap another: its leader will add this server.
             if (server.Cluster.Length > 0 && member.Status != MemberStatus.Alive) continue;

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Backup;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Enrollment;
@@ -13,6 +14,7 @@ using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Telemetry.Traffic;
@@ -57,6 +59,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly LastSeenFile _lastSeen;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
+    private RestoreBootstrapper? _restore;
 
     /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
     /// <param name="masterToken">Returns the agent master token; empty if unset.</param>
@@ -152,6 +155,15 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <param name="allowStale">Whether a stale read is acceptable.</param>
     public ulong VersionToRead(bool allowStale) => _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
 
+    /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it. Call before <see cref="Listen"/>.</summary>
+    /// <returns>The checksum to announce in the LAN pool; empty if there is nothing to restore.</returns>
+    /// <exception cref="ConfigException">The snapshot is unreadable or cannot be restored.</exception>
+    public async Task<string> PrepareRestoreAsync(CancellationToken cancellation)
+    {
+        _restore = await RestoreBootstrapper.CreateAsync(_server, cancellation);
+        return _restore?.Checksum ?? "";
+    }
+
     /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public int Listen() => _port.Start();
@@ -167,8 +179,13 @@ internal sealed class ServerNode : IAsyncDisposable
         _diskGauges.Start();
         _coordinates.Start();
         _leadership.ClusterId.Start();
-        await Raft.Node.StartAsync(RaftSettings.Bootstrap(Config));
-        _bootstrapper?.Start();
+        if (_restore is null)
+        {
+            await Raft.Node.StartAsync(RaftSettings.Bootstrap(Config));
+            _bootstrapper?.Start();
+        }
+
+        _restore?.Start();
         _leadership.Guard.Start();
         _schedule.Start();
     }
@@ -184,6 +201,7 @@ internal sealed class ServerNode : IAsyncDisposable
             else if (happened.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(Logger, server.ToString());
             else ServerLog.LanServerRemoved(Logger, server.ToString());
             if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update) OnServerNews(happened.Member, server);
+            else if (NewerConsul.Check(server) is not null) _bootstrapper?.OnServerNews();
             _leadership.Guard.OnServerEvent();
         }
 
@@ -200,6 +218,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private void OnServerNews(Member member, ServerTags server)
     {
         _bootstrapper?.OnServerNews();
+        if (NewerConsul.Check(server) is { } incompatible) AdmissionLog.NewerConsulFound(Logger, incompatible);
         // "1" means the current ACL system, and "2" the legacy one.
         if (!Config.Acl.Enabled && member.Tag("acls") is ("1" or "2")) ServerLog.AccessNotControlled(Logger, server.ToString());
     }
@@ -252,6 +271,7 @@ internal sealed class ServerNode : IAsyncDisposable
         await _lastSeen.DisposeAsync();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
+        if (_restore is not null) await _restore.DisposeAsync();
         await _leadership.Loop.DisposeAsync();
         await _leadership.Guard.DisposeAsync();
         await _leadership.ClusterId.DisposeAsync();

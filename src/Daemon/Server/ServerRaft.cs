@@ -28,7 +28,8 @@ internal sealed record ServerRaft(
         var fence = new ServerFence(agent.Cluster, config.Node.Name);
         var node = new Deferred<RaftNode>();
         var peers = new RaftPeerPolicy(
-            agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time);
+            agent.Cluster, fence, () => storage.Level, () => node.Value, network.Servers, network.Probe, agent.Time,
+            isRestored: config.Server.Restore.Length > 0);
         var transport = new RaftTransport(new()
         {
             Log = storage.Log,

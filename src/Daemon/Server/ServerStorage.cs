@@ -28,6 +28,9 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>Whether there is no Raft state at all.</summary>
     public bool IsEmpty => Log.LastIndex == 0 && Log.HardState.Term == 0 && Snapshots.List().Count == 0;
 
+    /// <summary>Whether there is a log entry or a snapshot, even a damaged one. A server that has only voted has no data.</summary>
+    public bool HasData => Log.LastIndex > 0 || Snapshots.List().Count > 0 || Snapshots.FindDamage().Count > 0;
+
     /// <summary>Where snapshots are unpacked. It is on the data volume, so that a snapshot can be as large as the data.</summary>
     public string TemporaryDirectory { get; }
 

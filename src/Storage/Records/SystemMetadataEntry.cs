@@ -17,6 +17,9 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
     /// <summary>The key that the leader writes after a snapshot restore. Only the entry's index matters.</summary>
     public const string LastRestore = "last-restore";
 
+    /// <summary>The key that exists while a cluster that was bootstrapped from a snapshot waits for its agents to join.</summary>
+    public const string RestoreGrace = "restore-grace";
+
     /// <summary>The key for the cluster's state level, a decimal number. Absent at level 0.</summary>
     public const string StateLevel = "state-level";
 }

@@ -158,6 +158,26 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         Assert.False(_founded.Task.IsCompleted);
     }
 
+    [Fact]
+    public async Task Newer_consul_server_is_never_a_peer_and_prevents_bootstrap_while_it_is_alive()
+    {
+        Member newer = Expecting("consul", ("build", "1.11.0:abc"));
+        _pool.Members = [newer, Expecting("s1"), Expecting("s2"), Expecting("s3", ("build", "1.21.4:"), ("cf_level", "1"))];
+        Bootstrapper bootstrapper = Start();
+        await NothingHappensAsync();
+        _pool.Members = [newer with { Status = MemberStatus.Failed }, .. _pool.Members.Skip(1)];
+        bootstrapper.OnServerNews();
+        Assert.Equal(["s1-id", "s2-id", "s3-id"], (await Founded()).Servers.Select(static s => s.Id));
+    }
+
+    [Fact]
+    public async Task Server_with_a_snapshot_to_restore_is_not_added_to_an_empty_cluster()
+    {
+        _pool.Members = [Expecting("r1", (ServerTags.RestoreTag, "sum")), Expecting("s1"), Expecting("s2"), Expecting("s3")];
+        Start();
+        Assert.Equal(["s1-id", "s2-id", "s3-id"], (await Founded()).Servers.Select(static s => s.Id));
+    }
+
     private static Member Expecting(string name, params (string Name, string Value)[] changes) =>
         TestMembers.ServerMember(name, [("bootstrap", "-"), ("expect", "3"), .. changes]);
 

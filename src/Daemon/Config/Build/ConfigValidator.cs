@@ -125,6 +125,7 @@ internal static class ConfigValidator
     {
         ServerConfig server = config.Server;
         if (server.Bootstrap && !server.Enabled) throw new ConfigException("'bootstrap = true' requires 'server = true'");
+        if (server.Restore.Length > 0 && !server.Enabled) throw new ConfigException("'restore' requires 'server = true'");
         if (server.BootstrapExpect < 0)
         {
             throw new ConfigException($"bootstrap_expect cannot be {server.BootstrapExpect}. Must be greater than or equal to zero");

@@ -41,6 +41,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         Enabled = reader.Flag("server"),
         Bootstrap = reader.Flag("bootstrap"),
         BootstrapExpect = reader.Int("bootstrap_expect"),
+        Restore = reader.Text("restore"),
         SessionTtlMin = PositiveDuration("session_ttl_min"),
         RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
         RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),

@@ -63,6 +63,7 @@ internal static class FlagTable
         new("read-replica", "read_replica", "(Enterprise-only) This flag is used to make the server not participate in the Raft quorum."),
         new("recursor", "recursors", "Address of an upstream DNS server. Can be specified multiple times."),
         new("rejoin", "rejoin_after_leave", "Ignores a previous leave and attempts to rejoin the cluster."),
+        new("restore", "restore", "Bootstraps the cluster from this snapshot file. Ignored by a server that has Raft data."),
         new("retry-interval", "retry_interval", "Time to wait between join attempts."),
         new("retry-interval-wan", "retry_interval_wan", "Time to wait between join -wan attempts."),
         new("retry-join", "retry_join", "Address of an agent to join at start time with retries enabled. Can be specified multiple times."),

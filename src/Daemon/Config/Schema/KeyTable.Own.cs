@@ -13,6 +13,8 @@ internal static partial class KeyTable
             Description: "Maps node names to secret IDs. Each token gets the policy `agent-dns`, which reads all nodes and services."),
         new("api_version", KeyType.String, Default: "1.10",
             Description: "The Consul version to behave as where [versions conflict](compatibility.md#api-version): `1.10` or `1.21`."),
+        new("restore", KeyType.String,
+            Description: "A snapshot file from which the servers bootstrap a new cluster. Ignored by a server that has Raft data."),
         new("snapshot_schedule", KeyType.Block, Reloadable: true, Description: "Snapshots that a server saves automatically."),
         new("snapshot_schedule.interval", KeyType.Duration, Reloadable: true, Default: "1h",
             Description: "The interval between snapshots. Must be at least `1s`."),

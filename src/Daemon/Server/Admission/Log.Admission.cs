@@ -13,4 +13,7 @@ internal static partial class AdmissionLog
 
     [LoggerMessage(5332, LogLevel.Error, "failed to save the history of Raft members: path={Path} error={Error}")]
     public static partial void HistoryNotSaved(ILogger logger, string path, string error);
+
+    [LoggerMessage(5385, LogLevel.Error, "not joining Raft with a newer Consul server: error=\"{Error}\"")]
+    public static partial void NewerConsulFound(ILogger logger, string error);
 }

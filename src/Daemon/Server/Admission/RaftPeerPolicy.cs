@@ -12,9 +12,10 @@ namespace Consul.Fast.Daemon.Server.Admission;
 /// </summary>
 /// <param name="appliedLevel">Returns the highest state level that this server has applied.</param>
 /// <param name="consensus">A function, because the Raft node is created after its transport.</param>
+/// <param name="isRestored">Whether the log may begin with a user's snapshot, which needs protection before the cluster has an ID.</param>
 internal sealed class RaftPeerPolicy(
     ClusterIdentity cluster, ServerFence fence, Func<int> appliedLevel, Func<IConsensus> consensus, ServerLookup servers,
-    IServerProbe probe, TimeProvider time) : IRaftPeerPolicy
+    IServerProbe probe, TimeProvider time, bool isRestored = false) : IRaftPeerPolicy
 {
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
 
@@ -35,9 +36,12 @@ internal sealed class RaftPeerPolicy(
 
     public string? CheckUnidentifiedPeer(string address)
     {
-        if (cluster.Id.Length == 0 || _confirmed.Contains(address)) return null;
-        string? id = servers.ByAddress(address)?.Id;
-        if (consensus().Configuration.Configuration.Servers.Any(member => member.Address == address || member.Id == id)) return null;
+        ServerTags? peer = servers.ByAddress(address);
+        if (NewerConsul.Check(peer) is { } incompatible) return incompatible;
+        IReadOnlyList<RaftServer> members = consensus().Configuration.Configuration.Servers;
+        bool isOpen = cluster.Id.Length == 0 && !(isRestored && members.Count > 0);
+        if (isOpen || _confirmed.Contains(address)) return null;
+        if (members.Any(member => member.Address == address || member.Id == peer?.Id)) return null;
         // While this server has a leader, its configuration is current.
         if (consensus().Status.LeaderAddress.Length == 0 && Interlocked.Exchange(ref _hasUnknownPeer, 1) == 0) UnknownPeerSeen?.Invoke();
         return $"{address} is not a known member of this cluster";

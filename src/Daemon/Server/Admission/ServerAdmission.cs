@@ -63,7 +63,10 @@ internal sealed class ServerAdmission(
 
     private async ValueTask<Rejection?> InspectAsync(ServerTags server, CancellationToken cancellation)
     {
+        if (NewerConsul.Check(server) is { } incompatible) return new Rejection(incompatible, IsEstablished: false);
         if (server.Cluster.Length > 0 || Configuration.Servers.Any(member => member.Id == server.Id)) return null;
+        // A server that lost the race to bootstrap from the same snapshot has only the state that this cluster began with.
+        if (server.RestoreChecksum.Length > 0 && server.RestoreChecksum == lan.Local.Tag(ServerTags.RestoreTag)) return null;
         using var timeout = new CancellationTokenSource(s_probeTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         RpcResult<RaftStats> stats = await probe.GetStatsAsync(server, linked.Token);

@@ -34,7 +34,9 @@ internal sealed class ClusterIdAssigner(
     public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Wraps a snapshot's state, which may come from another cluster, so that it carries this cluster's ID.</summary>
-    public Stream Adopt(Stream state) => identity.Id is { Length: > 0 } id ? new NamedState(state, id) : state;
+    /// <remarks>Otherwise, servers that get their state from that snapshot would adopt the ID of the cluster where it was taken.</remarks>
+    public Stream Adopt(Stream state) => identity.Id is { Length: > 0 } id
+        ? new StateWithMetadata(state, [StateWithMetadata.CreateEntry(SystemMetadataEntry.ClusterId, id)]) : state;
 
     /// <inheritdoc/>
     /// <remarks>

@@ -19,6 +19,7 @@ namespace Consul.Fast.Daemon.Server.Leader;
 /// </summary>
 /// <param name="raft">Keeps the Raft configuration in sync as well. Null for a standalone server.</param>
 /// <param name="servers">Used to detect that a departed server's ID is in use under another name.</param>
+/// <param name="grace">Protects the nodes of a restored snapshot whose agents have not joined yet.</param>
 internal sealed class MemberReconciler(
     IMembership membership,
     StateStore store,
@@ -27,7 +28,8 @@ internal sealed class MemberReconciler(
     ILogger logger,
     IMetrics? metrics = null,
     IServerMembership? raft = null,
-    ServerLookup? servers = null)
+    ServerLookup? servers = null,
+    RestoreGrace? grace = null)
 {
     public const string SerfCheckId = "serfHealth";
     private const string SerfCheckName = "Serf Health Status";
@@ -42,6 +44,8 @@ internal sealed class MemberReconciler(
     /// <param name="leadership">Cancels the reconciliation between members.</param>
     public async Task ReconcileAsync(CancellationToken leadership = default)
     {
+        if (grace is not null && await grace.ExpireAsync() is { } error) ServerLog.ReconcileFailed(logger, membership.Local.Name, error);
+        foreach (string node in grace?.FindOldServers() ?? []) await DeleteNodeAsync(node, "replaced");
         var known = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         foreach (Member member in membership.Members)
         {
@@ -49,6 +53,7 @@ internal sealed class MemberReconciler(
             await ReconcileAsync(member, isReap: false, leadership);
         }
 
+        if (grace is { IsActive: true }) return;
         ClusterState state = store.Current;
         foreach (HealthCheck check in state.ChecksInState(CheckStatus.Any, null).Value)
         {
@@ -164,6 +169,11 @@ internal sealed class MemberReconciler(
             return;
         }
 
+        await DeleteNodeAsync(node, reason);
+    }
+
+    private async ValueTask DeleteNodeAsync(string node, string reason)
+    {
         if (store.Current.FindNode(node) is null) return;
         ServerLog.MemberDeregistered(logger, node, reason);
         ProposalResult result = await commands.ProposeAsync(new DeregisterRequest { Datacenter = datacenter, Node = node });

@@ -19,14 +19,16 @@ internal sealed record ServerLeadership(
             server.Metrics, agent.Loggers);
         var sessions = new SessionTimers(server.Store, commands, agent.Timers, logger, server.Metrics);
         var clusterId = new ClusterIdAssigner(server.Store, commands, agent.Cluster, () => raft.Node.Status.CompleteAt is not null, logger);
+        var grace = new RestoreGrace(server.Store, commands, raft.Node, server.Time);
         var members = new MemberReconciler(
-            agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers)
+            agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers,
+            grace)
         {
             ApiVersion = agent.Config.ApiVersion,
         };
         var loop = new LeaderLoop(
             raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
-            logger, server.Metrics, [clusterId, .. routines, autopilot.Loop], server.Readiness);
+            logger, server.Metrics, [clusterId, grace, .. routines, autopilot.Loop], server.Readiness);
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,
             logger);

@@ -105,6 +105,33 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         Assert.Equal("10.0.0.9:8300 is not a known member of this cluster", policy.CheckUnidentifiedPeer(AddressOf(9)));
     }
 
+    [Theory]
+    [InlineData("1.10.12:abc", "other", true)]
+    [InlineData("1.11.0:abc", "other", false)]
+    [InlineData("1.21.4:", "cf_level", true)]
+    public async Task Newer_consul_server_is_neither_added_nor_followed(string build, string tag, bool isAccepted)
+    {
+        Member member = ServerOf(2);
+        member = _fixture.Join(member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", build), new(tag, "1")] });
+        var servers = new ServerLookup("dc1");
+        servers.Refresh(_fixture);
+        var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
+        Assert.True(ServerTags.TryRead(member, out ServerTags tags));
+        string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckUnidentifiedPeer(AddressOf(2))];
+        if (isAccepted) Assert.All(errors, Assert.Null);
+        else Assert.All(errors, static error => Assert.Contains("start the new ones with -restore", error, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Restored_server_rejects_unknown_peers_before_the_cluster_has_an_ID()
+    {
+        _fixture.AddVoters(2);
+        var policy = new RaftPeerPolicy(
+            _cluster, _fence, () => 0, () => _fixture.Raft, new ServerLookup("dc1"), this, TimeProvider.System, isRestored: true);
+        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(2)));
+        Assert.NotNull(policy.CheckUnidentifiedPeer(AddressOf(9)));
+    }
+
     [Fact]
     public async Task Member_history_lasts_as_long_as_the_log()
     {

@@ -1,0 +1,95 @@
+using System.Security.Cryptography;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Inspection;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State.Downgrade;
+
+namespace Consul.Fast.Daemon.Server.Restore;
+
+/// <summary>The verified file of <c>agent -restore</c>, which becomes the first Raft snapshot of a new cluster.</summary>
+internal sealed class InitialSnapshot : IDisposable
+{
+    /// <summary>Gossip tags share 512 bytes, so the checksum is a truncated hash.</summary>
+    private const int ChecksumBytes = 16;
+
+    /// <summary>The term and the log index that the configuration of a bootstrapped cluster has.</summary>
+    private const ulong First = 1;
+
+    private readonly WorkQueue _files;
+    private readonly ReadSnapshot _read;
+
+    /// <exception cref="InvalidDataException">The state cannot be restored.</exception>
+    private InitialSnapshot(ReadSnapshot read, WorkQueue files)
+    {
+        (_read, _files) = (read, files);
+        Warnings = ScratchState.Restore(read.State).Warnings;
+        using DowngradedState state = OpenState();
+        Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
+    }
+
+    /// <summary>Covers the state after conversion, so equal checksums mean equal states, whatever the server versions.</summary>
+    public string Checksum { get; }
+
+    /// <inheritdoc cref="DowngradedState.Warnings"/>
+    public IReadOnlyList<string> Warnings { get; }
+
+    /// <summary>The Raft index of the restored state, which is above every index in the file.</summary>
+    public ulong Index => _read.Meta.Index + 1;
+
+    /// <summary>Unpacks the file and restores it on trial.</summary>
+    /// <exception cref="ConfigException">The file is unreadable or cannot be restored.</exception>
+    public static async Task<InitialSnapshot> OpenAsync(string path, string temporaryDirectory, CancellationToken cancellation)
+    {
+        var files = new WorkQueue("initial-snapshot");
+        ReadSnapshot? read = null;
+        try
+        {
+            await using (FileStream archive = await files.RunAsync(() => File.OpenRead(path)))
+                read = await SnapshotArchive.ReadAsync(archive, temporaryDirectory, cancellation);
+            return await files.RunAsync(() => new InitialSnapshot(read, files));
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException or SnapshotFileException)
+        {
+            read?.Dispose();
+            string reason = ex is InvalidDataException or SnapshotFileException ? ex.Message : GoErrors.Reason(ex, path);
+            throw new ConfigException($"cannot restore snapshot {GoText.Quote(path)}: {reason}");
+        }
+    }
+
+    /// <summary>
+    /// Stores the state and the initial configuration as one Raft snapshot, so that a crash leaves both or neither. Call before Raft
+    /// starts.
+    /// </summary>
+    public Task StoreAsync(ServerStorage storage, ClusterConfiguration configuration) => _files.RunAsync(async () =>
+    {
+        if (storage.Log.HardState.Term < First)
+        {
+            storage.Log.SetHardState(new HardState(First, 0, ""));
+            storage.Log.Sync();
+        }
+
+        using DowngradedState state = OpenState();
+        using var complete = new StateWithMetadata(state,
+        [
+            // The first leader assigns a new ID.
+            StateWithMetadata.CreateEntry(SystemMetadataEntry.ClusterId, ""),
+            StateWithMetadata.CreateEntry(SystemMetadataEntry.RestoreGrace, ""),
+            new SystemMetadataEntry(SystemMetadataEntry.LastRestore, "", Index, Index),
+        ]);
+        await using ISnapshotSink sink = storage.Snapshots.Create(Index, First, configuration, First);
+        complete.CopyTo(sink.Stream);
+        await sink.CommitAsync();
+    }).Unwrap();
+
+    public void Dispose() => _read.Dispose();
+
+    private DowngradedState OpenState()
+    {
+        _read.State.Position = 0;
+        return new DowngradedState(_read.State);
+    }
+}

@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Restore;
+
+/// <summary>Log messages for bootstrapping a cluster from a snapshot.</summary>
+internal static partial class RestoreLog
+{
+    [LoggerMessage(5380, LogLevel.Information, "Raft data found, not restoring the snapshot: path={Path}")]
+    public static partial void DataFound(ILogger logger, string path);
+
+    [LoggerMessage(5381, LogLevel.Information, "verified the snapshot to restore: path={Path} checksum={Checksum}")]
+    public static partial void Verified(ILogger logger, string path, string checksum);
+
+    [LoggerMessage(5382, LogLevel.Warning, "waiting to restore the snapshot: reason=\"{Reason}\"")]
+    public static partial void Waiting(ILogger logger, string reason);
+
+    [LoggerMessage(5383, LogLevel.Information, "existing cluster found, joining it instead of restoring the snapshot: server={Server}")]
+    public static partial void ClusterFound(ILogger logger, string server);
+
+    [LoggerMessage(5384, LogLevel.Information, "bootstrapping from the snapshot: index={Index} peers={Peers}")]
+    public static partial void Restored(ILogger logger, ulong index, string peers);
+}

@@ -1,0 +1,51 @@
+using System.Buffers;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Snapshots;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>Appends system metadata to a snapshot's state. It overrides the snapshot's own entries, because the last record wins.</summary>
+/// <param name="state">The original stream. The caller disposes it.</param>
+internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadataEntry> entries) : ForwardStream
+{
+    private ReadOnlyMemory<byte> _records = Encode(entries);
+
+    /// <summary>Creates an entry with the lowest index, so that it does not wake any blocking query.</summary>
+    public static SystemMetadataEntry CreateEntry(string key, string value) => new(key, value, CreateIndex: 1, ModifyIndex: 1);
+
+    public override int Read(Span<byte> buffer)
+    {
+        int count = state.Read(buffer);
+        return count > 0 ? count : ReadRecords(buffer);
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        int count = await state.ReadAsync(buffer, cancellationToken);
+        return count > 0 ? count : ReadRecords(buffer.Span);
+    }
+
+    private int ReadRecords(Span<byte> buffer)
+    {
+        int count = Math.Min(buffer.Length, _records.Length);
+        _records.Span[..count].CopyTo(buffer);
+        _records = _records[count..];
+        return count;
+    }
+
+    private static byte[] Encode(IEnumerable<SystemMetadataEntry> entries)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        foreach (SystemMetadataEntry entry in entries)
+        {
+            output.Write([(byte)CommandType.SystemMetadata]);
+            SystemMetadataEntryCodec.Write(new MsgPackWriter(output), entry);
+        }
+
+        return output.WrittenSpan.ToArray();
+    }
+}
