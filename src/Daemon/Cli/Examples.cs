@@ -65,6 +65,7 @@ internal static class Examples
         ["rtt"] = ["rtt node-1", "rtt node-1 node-2", "rtt -wan server-1.dc1 server-1.dc2"],
         ["services deregister"] = ["services deregister -id=web-1", "services deregister web.json"],
         ["services register"] = ["services register -name=web -port=80 -tag=v2", "services register web.json"],
+        ["snapshot decode"] = ["snapshot decode backup.snap"],
         ["snapshot inspect"] = ["snapshot inspect backup.snap", "snapshot inspect -kvdetails -kvdepth=1 backup.snap"],
         ["snapshot restore"] = ["snapshot restore backup.snap"],
         ["snapshot save"] = ["snapshot save backup.snap", "snapshot save -stale backup.snap"],

@@ -83,6 +83,7 @@ internal static class CommandList
         new ServicesDeregisterCommand(),
         new ServicesRegisterCommand(),
         Group("snapshot", "Saves, restores and inspects snapshots of Consul server state", "Manages server state snapshots."),
+        new SnapshotDecodeCommand(),
         new SnapshotInspectCommand(),
         new SnapshotRestoreCommand(),
         new SnapshotSaveCommand(),

@@ -92,7 +92,7 @@ internal sealed class ServerNode : IAsyncDisposable
             rpc, [.. acl.LeaderRoutines, mesh.Authority, federation.LeaderRoutine, .. mesh.ConfigRoutines]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
-            server, rpc.Gate, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.RetakeAsync,
+            server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.RetakeAsync,
             loggers.CreateLogger("agent.server.snapshot"), leadership.ClusterId.Adopt, server.Readiness);
         var schedule = new SnapshotSchedule(server, config, snapshots, raft.Storage.TemporaryDirectory, server.Logger);
         AddRecoveryServices(server, methods, mesh, schedule);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -8,12 +9,20 @@ namespace Consul.Fast.Daemon.Server;
 
 /// <summary>Appends system metadata to a snapshot's state. It overrides the snapshot's own entries, because the last record wins.</summary>
 /// <param name="state">The original stream. The caller disposes it.</param>
+/// <param name="entries">Enumerated once, when the original stream has ended.</param>
 internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadataEntry> entries) : ForwardStream
 {
-    private ReadOnlyMemory<byte> _records = Encode(entries);
+    private ReadOnlyMemory<byte>? _records;
 
     /// <summary>Creates an entry with the lowest index, so that it does not wake any blocking query.</summary>
     public static SystemMetadataEntry CreateEntry(string key, string value) => new(key, value, CreateIndex: 1, ModifyIndex: 1);
+
+    /// <summary>Returns the entry for a state level, or none for level 0.</summary>
+    public static IEnumerable<SystemMetadataEntry> CreateLevelEntries(Func<int> getLevel)
+    {
+        int level = getLevel();
+        if (level > 0) yield return CreateEntry(SystemMetadataEntry.StateLevel, level.ToString(CultureInfo.InvariantCulture));
+    }
 
     public override int Read(Span<byte> buffer)
     {
@@ -31,9 +40,10 @@ internal sealed class StateWithMetadata(Stream state, IEnumerable<SystemMetadata
 
     private int ReadRecords(Span<byte> buffer)
     {
-        int count = Math.Min(buffer.Length, _records.Length);
-        _records.Span[..count].CopyTo(buffer);
-        _records = _records[count..];
+        ReadOnlyMemory<byte> records = _records ?? Encode(entries);
+        int count = Math.Min(buffer.Length, records.Length);
+        records.Span[..count].CopyTo(buffer);
+        _records = records[count..];
         return count;
     }
 

@@ -11,10 +11,14 @@ public sealed class ScratchState
 {
     private readonly RestoredState _restored;
 
-    private ScratchState(RestoredState restored, IReadOnlyList<string> warnings) => (_restored, Warnings) = (restored, warnings);
+    private ScratchState(RestoredState restored, DowngradedState source) =>
+        (_restored, Warnings, Level) = (restored, source.Warnings, source.Level.Highest);
 
     /// <inheritdoc cref="DowngradedState.Warnings"/>
     public IReadOnlyList<string> Warnings { get; }
+
+    /// <summary>The content with the highest state level.</summary>
+    public StateFeature Level { get; }
 
     internal StateTables Tables => _restored.Tables;
 
@@ -25,7 +29,7 @@ public sealed class ScratchState
     {
         using var downgraded = new DowngradedState(state);
         RestoredState restored = SnapshotReader.Read(downgraded);
-        return new ScratchState(restored, downgraded.Warnings);
+        return new ScratchState(restored, downgraded);
     }
 
     /// <summary>Returns the number of records per type, omitting empty types.</summary>

@@ -49,6 +49,9 @@ public static class SnapshotArchive
         return await reader.ReadAsync(input, cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the content of an archive's <c>meta.json</c>.</summary>
+    public static byte[] EncodeMeta(SnapshotMeta meta) => SnapshotMetaJson.Encode(meta);
+
     private static string HashLine(byte[] hash, string name) => $"{Convert.ToHexStringLower(hash)}  {name}\n";
 
     private static async Task AddAsync(TarWriter tar, string name, Stream content, CancellationToken cancellation)

@@ -66,6 +66,9 @@ public sealed class SnapshotCommandTests
     [InlineData("snapshot inspect -format=zz nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot restore nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot save", "Missing FILE argument\n")]
+    [InlineData("snapshot save -level=2 x", "Invalid -level 2: it must be between 0 and 1\n")]
+    [InlineData("snapshot decode", "Missing FILE argument\n")]
+    [InlineData("snapshot decode nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot verify", "Missing FILE argument\n")]
     [InlineData("snapshot verify nope", "Error opening snapshot file: open nope: no such file or directory\n")]
     [InlineData("snapshot verify /", "Error verifying snapshot: there is no snapshot in /\n")]
@@ -104,6 +107,26 @@ public sealed class SnapshotCommandTests
             new CliRun(1, "", "Error verifying snapshot: Unrecognized msg type 44 (record at byte 12 of the state stream)\n"),
             await CliRun.Of("snapshot", "verify", await Archive(state)));
         Assert.StartsWith("Error verifying snapshot: the state stream ends inside", (await CliRun.Of("snapshot", "verify", await Archive(State()[..^3]))).Error);
+    }
+
+    [Fact]
+    public async Task Decode_prints_a_line_for_each_record_including_unknown_ones()
+    {
+        byte[] entry = [22, 0xb0, 0xa4, .. "mesh"u8, 0x81, 0xa5, .. "Entry"u8, 0xa3, 0x81, 0xa0, 0xc3];
+        byte[] unknown = [44, 0x82, 0xa1, (byte)'T', 0xaf, 1, .. new byte[12], 0xff, 0xff, 0xa1, (byte)'B', 0x92, 0xa1, 0xff, 0xc0];
+        CliRun run = await CliRun.Of("snapshot", "decode", await Archive([.. State(), .. entry, .. unknown]));
+        Assert.Equal((0, ""), (run.Exit, run.Error));
+        string[] lines = run.Out.Split('\n');
+        Assert.Matches("""^{"Data":{"Version":1,"ID":"2-56-1795403247716","Index":56,.*},"Type":"SnapshotHeader"}$""", lines[0]);
+        Assert.Equal(
+            [
+                """{"Data":{"Key":"z","Value":"dnZ2dnY="},"Type":"KVS"}""", """{"Data":{"Key":"kvs"},"Type":"Index"}""",
+                """{"Data":{"Entry":{"":true}},"Type":"ConfigEntry"}""",
+                """{"Data":{"T":"0001-01-01T00:00:00Z","B":["/w==",null]},"Type":"Unknown(44)"}""", "",
+            ],
+            lines[3..]);
+        Assert.StartsWith(
+            "Error reading snapshot: the state stream ends inside", (await CliRun.Of("snapshot", "decode", await Archive(State()[..^3]))).Error);
     }
 
     [Fact]

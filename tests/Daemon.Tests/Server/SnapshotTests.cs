@@ -142,7 +142,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     {
         byte[] archive = await SaveAsync();
         string missing = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
-        using var snapshots = new SnapshotService(_server, _server.Gate, _server.Snapshots, missing, static _ => default, NullLogger.Instance);
+        using var snapshots = new SnapshotService(_server, _server.Gate, _server.Levels, _server.Snapshots, missing, static _ => default, NullLogger.Instance);
         Assert.Equal(
             "failed to create temp snapshot file: no such file or directory",
             (await snapshots.RestoreAsync(new DcSpecificRequest(), new MemoryStream(archive))).Error);
@@ -152,7 +152,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     public async Task A_corrupt_snapshot_fails_before_anything_is_sent()
     {
         using var snapshots = new SnapshotService(
-            _server, _server.Gate, new DamagedAtTheEnd(), Path.GetTempPath(), static _ => default, NullLogger.Instance);
+            _server, _server.Gate, _server.Levels, new DamagedAtTheEnd(), Path.GetTempPath(), static _ => default, NullLogger.Instance);
         Assert.Equal("failed to write snapshot file: a wrong checksum", (await snapshots.SaveAsync(new DcSpecificRequest())).Error);
     }
 

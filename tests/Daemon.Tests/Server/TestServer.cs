@@ -72,7 +72,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Queries = new BlockingQuery(this, Gate);
         Coordinates = new CoordinateBatcher(Commands, TimeSpan.FromHours(1), Time, NullLogger.Instance);
         _keyrings = new KeyringService(Lan, wan: null, Datacenter);
-        _snapshots = new SnapshotService(this, Gate, Snapshots, Path.GetTempPath(), Retake, NullLogger.Instance);
+        _snapshots = new SnapshotService(this, Gate, Levels, Snapshots, Path.GetTempPath(), Retake, NullLogger.Instance);
         Local = new MethodTable(Tokens, NullLogger.Instance);
         ServerServices.AddTo(
             Local, this, Queries, Commands, this, new OperatorService(this, Commands, Autopilot, NullLogger.Instance),

@@ -66,10 +66,25 @@ public sealed class NewerRecordTests : IDisposable
 
     [Theory]
     [InlineData(34, "Unrecognized msg type 34")]
-    [InlineData(42, "this snapshot holds a v2 catalog, which is not supported")]
+    [InlineData(42, "a record of type 42 cannot be decoded")]
     [InlineData(65, "msg type <65> is a Consul Enterprise log entry. Consul CE cannot restore it")]
     public void Records_that_cannot_be_skipped_safely_fail_the_restore(byte type, string fault) =>
         Assert.StartsWith(fault, Assert.Throws<InvalidDataException>(() => Restore((type, static w => w.WriteMapHeader(0)))).Message);
+
+    [Fact]
+    public void Resources_are_skipped_except_those_of_the_catalog()
+    {
+        Assert.Equal(["skipped 2 resources of the type hcp.Link: not supported"], Restore(Resource("hcp"u8), Resource("hcp"u8)));
+        Assert.StartsWith("this snapshot holds a v2 catalog", Assert.Throws<InvalidDataException>(() => Restore(Resource("catalog"u8))).Message);
+
+        static (byte, Action<MsgPackWriter>) Resource(ReadOnlySpan<byte> group)
+        {
+            byte[] resource = Field(1, [.. Field(2, "name"u8), .. Field(3, [.. Field(1, group), .. Field(3, "Link"u8)])]);
+            return (42, writer => writer.WriteBytes(resource));
+        }
+
+        static byte[] Field(int number, ReadOnlySpan<byte> value) => [(byte)((number << 3) | 2), (byte)value.Length, .. value];
+    }
 
     [Fact]
     public void A_log_verifier_checkpoint_changes_nothing()

@@ -4,7 +4,9 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
@@ -18,11 +20,19 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     private static readonly string[] s_facts = ["version", "dc", "node", "status"];
 
     private readonly Flag<string> _appendFilename;
+    private readonly Flag<long> _level;
 
     public SnapshotSaveCommand()
-        : base(ClientFlagSets.Server) => _appendFilename = Flags.String(
+        : base(ClientFlagSets.Server)
+    {
+        _appendFilename = Flags.String(
             "append-filename",
             "Comma-separated agent properties to append to the file name: version, dc, node and status.");
+        _level = Flags.Int(
+            "level",
+            "The highest state level to save. With 0, Consul 1.10 can restore the snapshot, and what is left out is printed.",
+            StateFeature.SupportedLevel);
+    }
 
     public override string Name => "snapshot save";
 
@@ -39,6 +49,8 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
         if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (_level.Value is < 0 or > StateFeature.SupportedLevel)
+            return context.Fail($"Invalid -level {_level.Value}: it must be between 0 and {StateFeature.SupportedLevel}");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         string[] facts = _appendFilename.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
@@ -56,17 +68,19 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         string unverified = file + ".unverified";
         string temporary = $"{unverified}.tmp{Random.Shared.Next(100_000_000, 1_000_000_000)}";
         ulong index = 0;
+        List<string> warnings = [];
         try
         {
             Task<Reply> saving = client.StreamAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), async response =>
             {
                 index = IndexOf(response);
-                await WriteAsync(temporary, response.Content, context.Cancellation);
+                await WriteAsync(temporary, output => response.Content.CopyToAsync(output, context.Cancellation));
                 File.Move(temporary, unverified, overwrite: true);
             });
             Reply reply = await context.ShowAsync(saving, () => StatusOf(temporary));
             if (reply.Error is not null) return context.Fail($"Error saving snapshot: {reply.Error}");
-            string? damage = await context.ShowAsync(VerifyAsync(unverified, context.Cancellation), static () => "Verifying");
+            string? damage = await context.ShowAsync(
+                VerifyAsync(unverified, temporary, warnings, context.Cancellation), static () => "Verifying");
             if (damage is not null) return context.Fail(damage);
             File.Move(unverified, file, overwrite: true);
         }
@@ -81,6 +95,11 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             Remove(unverified);
         }
 
+        return Finish(file, index, warnings, context);
+    }
+
+    private static int Finish(string file, ulong index, List<string> warnings, CommandContext context)
+    {
         try
         {
             DiskSync.SyncParentDirectory(file);
@@ -90,6 +109,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
             return context.Fail($"Error saving snapshot: {file} may not survive a power failure: {error.Message}");
         }
 
+        foreach (string warning in warnings) context.Error.WriteLine($"Warning: {warning}");
         context.Out.WriteLine($"Saved and verified snapshot to index {index}");
         return ExitCode.Success;
     }
@@ -125,21 +145,28 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         response.Headers.TryGetValues("X-Consul-Index", out IEnumerable<string>? values)
         && ulong.TryParse(values.First(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong index) ? index : 0;
 
-    private static async Task WriteAsync(string path, HttpContent archive, CancellationToken cancellation)
+    private static async Task WriteAsync(string path, Func<Stream, Task> write)
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
         await using var output = new FileStream(path, options);
         File.SetUnixFileMode(output.SafeFileHandle, OwnerOnly);
-        await archive.CopyToAsync(output, cancellation);
+        await write(output);
         DiskSync.SyncFile(output);
     }
 
-    private static async Task<string?> VerifyAsync(string path, CancellationToken cancellation)
+    /// <summary>Verifies an archive, and replaces it with a converted one if <c>-level</c> requires that.</summary>
+    /// <param name="warnings">Receives what the conversion leaves out.</param>
+    /// <returns>The error, or null.</returns>
+    private async Task<string?> VerifyAsync(string path, string temporary, List<string> warnings, CancellationToken cancellation)
     {
         await using FileStream input = File.OpenRead(path);
         try
         {
             using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(input, Path.GetTempPath(), cancellation);
+            if (_level.Value == StateFeature.SupportedLevel) return null;
+            await WriteAsync(temporary, async output =>
+                warnings.AddRange(await DowngradedArchive.WriteAsync(output, snapshot, (int)_level.Value, cancellation)));
+            File.Move(temporary, path, overwrite: true);
             return null;
         }
         catch (InvalidDataException damage)

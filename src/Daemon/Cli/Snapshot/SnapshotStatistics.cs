@@ -103,7 +103,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
     }
 
     /// <summary>Returns Consul's display name for a record type.</summary>
-    private static string NameOf(CommandType type) => type switch
+    public static string NameOf(CommandType type) => type switch
     {
         CommandType.Kvs => "KVS",
         CommandType.AclLegacy => "ACL",

@@ -60,6 +60,7 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
             output.WriteLine();
         }
 
+        if (state.Level is { Level: > 0 } feature) output.WriteLine($"The snapshot has state level {feature.Level}: {feature.Name}");
         IReadOnlyList<string> faults = state.FindFaults(meta.Index);
         foreach (string warning in state.Warnings.Concat(faults.Take(ShownFaults))) output.WriteLine($"Warning: {warning}");
         if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more warnings are not shown");

@@ -73,7 +73,8 @@ internal sealed class InitialSnapshot : IDisposable
         }
 
         using DowngradedState state = OpenState();
-        using var complete = new StateWithMetadata(state,
+        using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => state.Level.Highest.Level));
+        using var complete = new StateWithMetadata(leveled,
         [
             // The first leader assigns a new ID.
             StateWithMetadata.CreateEntry(SystemMetadataEntry.ClusterId, ""),

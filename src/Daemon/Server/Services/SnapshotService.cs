@@ -23,6 +23,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal sealed class SnapshotService(
     IServerContext server,
     LeaderGate gate,
+    StateLevelGate levels,
     ISnapshotStore snapshots,
     string temporaryDirectory,
     Func<CancellationToken, ValueTask<string?>> retakeLeadership,
@@ -106,11 +107,16 @@ internal sealed class SnapshotService(
 
     private async ValueTask<RpcResult<IReadOnlyList<string>>> InstallAsync(ReadSnapshot read, CancellationToken cancellation)
     {
-        await using var state = new DowngradedState(read.State);
+        RpcResult<int> level = await RequireLevelAsync(read.State);
+        if (level.Error is { } rejection) return RpcResult<IReadOnlyList<string>>.Fail(rejection);
+        read.State.Position = 0;
+        await using var state = new DowngradedState(read.State, level.Value);
+        // The level never falls. It is read while Raft installs the state, when no other write can raise it.
+        await using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => levels.Level));
         _readiness.IsRestoring = true;
         try
         {
-            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(state) ?? state, cancellation) is { } error)
+            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(leveled) ?? leveled, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
             foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
@@ -125,6 +131,29 @@ internal sealed class SnapshotService(
         return await retakeLeadership(cancellation) is { } fault
             ? RpcResult<IReadOnlyList<string>>.Fail(fault)
             : RpcResult<IReadOnlyList<string>>.Ok(state.Warnings);
+    }
+
+    /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>
+    /// <returns>The level to convert the state to, which is lower if an old server prevents only describing fields.</returns>
+    private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state)
+    {
+        SnapshotLevel content;
+        try
+        {
+            content = await _reads.RunAsync(() => SnapshotLevel.Measure(state));
+        }
+        catch (Exception ex) when (ex is IOException or InvalidDataException)
+        {
+            ServerLog.SnapshotRestoreFailed(logger, ex);
+            return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {FileErrorText.Of(ex)}");
+        }
+
+        string? error = content.Replicated.Level > 0 ? await levels.RequireAsync(content.Replicated, isReplicated: true) : null;
+        if ((error ?? await levels.RequireAsync(content.Required, isReplicated: false)) is { } rejection)
+            return RpcResult<int>.Fail(rejection);
+        error = await levels.RequireAsync(content.Highest, isReplicated: false);
+        if (error is null) return RpcResult<int>.Ok(StateFeature.SupportedLevel);
+        return RpcErrors.IsStateLevel(error) ? RpcResult<int>.Ok(levels.Level) : RpcResult<int>.Fail(error);
     }
 
     /// <summary>

@@ -1,11 +1,13 @@
 using System.Buffers;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Storage.State.Downgrade;
 
 /// <summary>
-/// A state stream without the records and fields that Consul 1.10 does not know. Records that need no change pass through byte for byte.
+/// A state stream without the records and fields that are unknown or above a state level, and without the entries that describe the
+/// snapshot's cluster rather than its content, such as the cluster's own level.
 /// </summary>
 /// <remarks>
 /// The leader reads a user's snapshot through this stream before Raft stores it, so every follower receives the converted records and
@@ -13,18 +15,25 @@ namespace Consul.Fast.Storage.State.Downgrade;
 /// version's leader sends would then give different states on different servers.
 /// </remarks>
 /// <param name="state">The original stream. The caller disposes it.</param>
-public sealed class DowngradedState(Stream state) : ForwardStream
+/// <param name="level">The highest state level to keep.</param>
+public sealed class DowngradedState(Stream state, int level = StateFeature.SupportedLevel) : ForwardStream
 {
     /// <summary>Records are converted in batches of about this size.</summary>
     private const int BatchBytes = 64 * 1024;
 
     private readonly RecordStream _records = new(state);
-    private readonly RecordDowngrade _downgrade = new();
+    private readonly RecordDowngrade _downgrade = new(level);
     private readonly ArrayBufferWriter<byte> _batch = new();
     private int _consumed;
 
     /// <summary>Describes everything that was dropped or changed. Complete once the stream has been read to its end.</summary>
     public IReadOnlyList<string> Warnings => _downgrade.Warnings;
+
+    /// <summary>The level of the content that was kept. Complete once the stream has been read to its end.</summary>
+    public SnapshotLevel Level => _downgrade.Level;
+
+    /// <summary>The number of converted bytes that have been read.</summary>
+    public long BytesRead { get; private set; }
 
     /// <exception cref="InvalidDataException">The original stream is damaged; the message says where.</exception>
     public override int Read(Span<byte> buffer)
@@ -33,6 +42,7 @@ public sealed class DowngradedState(Stream state) : ForwardStream
         int count = Math.Min(buffer.Length, _batch.WrittenCount - _consumed);
         _batch.WrittenSpan.Slice(_consumed, count).CopyTo(buffer);
         _consumed += count;
+        BytesRead += count;
         return count;
     }
 

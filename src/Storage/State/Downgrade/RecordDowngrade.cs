@@ -1,4 +1,3 @@
-using System.Buffers;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
@@ -7,16 +6,23 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State.Downgrade;
 
-/// <summary>Converts snapshot records of newer Consul versions to records that Consul 1.10 restores without a change of meaning.</summary>
-internal sealed class RecordDowngrade
+/// <summary>
+/// Converts snapshot records to a state level, so that they allow nothing that the originals deny. A field above that level is treated
+/// like an unknown field, because the codecs leave both out.
+/// </summary>
+/// <param name="level">The highest state level to keep.</param>
+internal sealed class RecordDowngrade(int level)
 {
     /// <summary>Has every field of a KV entry, so that checking an entry does not need to decode it.</summary>
     private static readonly byte[] s_emptyKvEntry =
-        Encode(new ArrayBufferWriter<byte>(), new DirEntry { Key = [] }, DirEntryCodec.Write).ToArray();
+        Encode(new LevelBuffer(), new DirEntry { Key = [] }, DirEntryCodec.Write).ToArray();
 
     private readonly NewerRecords _newer = new();
     private readonly DowngradeReport _report = new();
-    private readonly ArrayBufferWriter<byte> _scratch = new();
+    private readonly LevelBuffer _scratch = new(LevelOmission.AllFields, level);
+
+    /// <summary>The level of the records that were kept so far.</summary>
+    public SnapshotLevel Level { get; private set; }
 
     /// <summary>Describes everything that was dropped or changed so far.</summary>
     public IReadOnlyList<string> Warnings => [.. _newer.Skipped, .. _report.Lines];
@@ -35,7 +41,7 @@ internal sealed class RecordDowngrade
             record, "coordinates", static (ref MsgPackReader reader) => MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read) ?? [],
             static (writer, batch) => MsgPackCollections.WriteList(writer, batch, CoordinateCodec.Write)),
         CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
-        CommandType.SystemMetadata => Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write),
+        CommandType.SystemMetadata => ConvertMetadata(record),
         CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),
         CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write),
         CommandType.AclPolicySet => Convert(record, "policies", AclPolicyCodec.Read, AclPolicyCodec.Write),
@@ -51,8 +57,11 @@ internal sealed class RecordDowngrade
         CommandType.FederationState =>
             Convert(record, "federation states", FederationStateRequestCodec.Read, FederationStateRequestCodec.Write),
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
-        _ => _newer.TrySkip(type) is null ? default : record,
+        _ => _newer.TrySkip(type, record) is null ? default : record,
     };
+
+    /// <summary>Whether known content may have to be left out. If not, a record without unknown fields passes byte for byte.</summary>
+    private bool IsLowering => level < StateFeature.SupportedLevel;
 
     /// <param name="kind">The kind of record, in the plural.</param>
     /// <param name="restrict">Rewrites a record that has unknown fields, or returns null to leave the record out.</param>
@@ -65,9 +74,28 @@ internal sealed class RecordDowngrade
         T value = read(ref reader);
         if (reader.Failed) return record;
         var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
-        if (!unknown.Any) return record;
+        if (!unknown.Any && !IsLowering) return Keep(record, value);
         _report.AddFields(kind, unknown.AllNames);
-        return (restrict is null ? value : restrict(value, unknown)) is { } kept ? Encode(_scratch, kept, write) : default;
+        if ((restrict is null || !unknown.Any ? value : restrict(value, unknown)) is not { } kept) return default;
+        ReadOnlySpan<byte> encoded = Encode(_scratch, kept, write);
+        if (_scratch.Required.Level <= level) return Keep(encoded, kept);
+        _newer.Skip($"skipped {{count}} {kind} that need state level {_scratch.Required.Level}");
+        return default;
+    }
+
+    /// <summary>Adds the level of the value that was encoded last, and returns its record.</summary>
+    private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> record, object value)
+    {
+        Level = Level.Add(_scratch.Described, _scratch.Required, value is AclToken or AclRole or AclPolicy or IConfigEntry);
+        return record;
+    }
+
+    private ReadOnlySpan<byte> ConvertMetadata(ReadOnlySpan<byte> record)
+    {
+        var reader = new MsgPackReader(record);
+        string key = SystemMetadataEntryCodec.Read(ref reader).Key.ToLowerInvariant();
+        if (!reader.Failed && key is SystemMetadataEntry.StateLevel or SystemMetadataEntry.RestoreGrace) return default;
+        return Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write);
     }
 
     private ReadOnlySpan<byte> ConvertConfigEntry(ReadOnlySpan<byte> record)
@@ -75,9 +103,16 @@ internal sealed class RecordDowngrade
         var reader = new MsgPackReader(record);
         if (ConfigEntryRequestCodec.Read(ref reader) is not { } request) return record;
         var unknown = UnknownFields.Find(UnwrapEntry(record), UnwrapEntry(Encode(_scratch, request, ConfigEntryRequestCodec.Write)));
-        if (!unknown.Any) return record;
+        if (_scratch.Required.Level > level)
+        {
+            string name = $"{request.Entry.EntryKind}/{request.Entry.Name}";
+            _newer.Skip($"skipped config entry {name}: needs state level {_scratch.Required.Level}");
+            return default;
+        }
+
+        if (!unknown.Any && !IsLowering) return Keep(record, request.Entry);
         return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } kept
-            ? Encode(_scratch, request with { Entry = kept }, ConfigEntryRequestCodec.Write) : default;
+            ? Keep(Encode(_scratch, request with { Entry = kept }, ConfigEntryRequestCodec.Write), kept) : default;
     }
 
     /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
@@ -132,9 +167,9 @@ internal sealed class RecordDowngrade
         return reader.Peek() == MsgPackKind.Map ? entry : reader.ReadBytesInPlace(out _);
     }
 
-    private static ReadOnlySpan<byte> Encode<T>(ArrayBufferWriter<byte> output, T value, MsgPackCollections.ItemWriter<T> write)
+    private static ReadOnlySpan<byte> Encode<T>(LevelBuffer output, T value, MsgPackCollections.ItemWriter<T> write)
     {
-        output.ResetWrittenCount();
+        output.Reset();
         write(new MsgPackWriter(output), value);
         return output.WrittenSpan;
     }

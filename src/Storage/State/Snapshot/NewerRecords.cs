@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -22,7 +23,7 @@ internal sealed class NewerRecords
 
     /// <summary>Skips a record of an unknown type, if that is safe.</summary>
     /// <returns>The reason the record cannot be skipped, or null.</returns>
-    public string? TrySkip(CommandType type)
+    public string? TrySkip(CommandType type, ReadOnlySpan<byte> encoded)
     {
         switch ((int)type)
         {
@@ -35,7 +36,7 @@ internal sealed class NewerRecords
             case 40:
                 return Skip("skipped {count} secrets of cluster peerings");
             case 42:
-                return "this snapshot holds a v2 catalog, which is not supported";
+                return SkipResource(encoded);
             case >= FirstEnterprise:
                 return $"msg type <{(int)type}> is a Consul Enterprise log entry. Consul CE cannot restore it";
             default:
@@ -65,6 +66,33 @@ internal sealed class NewerRecords
         }
     }
 
+    /// <summary>Skipping the resources of the v2 catalog would lose services.</summary>
+    private string? SkipResource(ReadOnlySpan<byte> encoded)
+    {
+        // A protobuf message: field 1 is the ID, whose field 3 is the type, which has the group in field 1 and the kind in field 3.
+        ReadOnlySpan<byte> type = FindField(FindField(new MsgPackReader(encoded).ReadBytesInPlace(out _), 1), 3);
+        (string group, string kind) = (Encoding.UTF8.GetString(FindField(type, 1)), Encoding.UTF8.GetString(FindField(type, 3)));
+        return group switch
+        {
+            "" => "a record of type 42 cannot be decoded",
+            "catalog" => "this snapshot holds a v2 catalog, which is not supported",
+            _ => Skip($"skipped {{count}} resources of the type {group}.{kind}: not supported"),
+        };
+    }
+
+    /// <summary>Returns a string or message field of a protobuf message; empty if the field is missing or malformed.</summary>
+    private static ReadOnlySpan<byte> FindField(ReadOnlySpan<byte> message, int number)
+    {
+        var reader = new ProtobufReader(message);
+        for (int tag = reader.ReadTag(); tag != 0; tag = reader.ReadTag())
+        {
+            if (tag == number) return reader.ReadBytes();
+            reader.Skip();
+        }
+
+        return default;
+    }
+
     private bool SkipsConfigEntry(ReadOnlySpan<byte> encoded)
     {
         var outer = new MsgPackReader(encoded);
@@ -89,7 +117,10 @@ internal sealed class NewerRecords
         }
     }
 
-    private string? Skip(string kind)
+    /// <summary>Counts a skipped record.</summary>
+    /// <param name="kind">The sentence that reports it, in which <c>{count}</c> stands for the number of such records.</param>
+    /// <returns>Always null, which means no error.</returns>
+    public string? Skip(string kind)
     {
         _skipped[kind] = _skipped.GetValueOrDefault(kind) + 1;
         return null;

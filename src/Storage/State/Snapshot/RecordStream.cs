@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.State;
 /// Splits a state stream into msgpack objects, holding one at a time. The buffer grows only with bytes actually received, never based on a
 /// declared length.
 /// </summary>
-internal sealed class RecordStream(Stream input)
+public sealed class RecordStream(Stream input)
 {
     private const int InitialSize = 64 * 1024;
 

@@ -101,7 +101,7 @@ internal sealed class SnapshotReader
                 _chunks = ChunkCodec.Read(ref reader);
                 break;
             default:
-                if (!ReadMeshRecord(type, ref reader, ref fault)) return _newer.TrySkip(type);
+                if (!ReadMeshRecord(type, ref reader, ref fault)) return _newer.TrySkip(type, encoded);
                 break;
         }
 
