@@ -66,7 +66,7 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         while (records.TryReadByte(out byte type))
         {
             BeginLine(json);
-            RecordJson.Write(json, (CommandType)type, records.ReadObject());
+            RawRecordJson.Write(json, (CommandType)type, records.ReadObject());
             EndLine(json, NameOf((CommandType)type), lines);
             if (lines.WrittenCount < FlushBytes) continue;
             context.Cancellation.ThrowIfCancellationRequested();

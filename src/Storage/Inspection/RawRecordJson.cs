@@ -12,7 +12,7 @@ namespace Consul.Fast.Storage.Inspection;
 /// Converts a snapshot record to JSON without its codec, so that unknown records and fields appear too. Consul encodes text, bytes and
 /// times alike, so they are distinguished by field name and content.
 /// </summary>
-public static class RecordJson
+public static class RawRecordJson
 {
     /// <summary>Bounds the recursion, and stays below the default limit of a JSON writer.</summary>
     private const int DepthMax = 500;
