@@ -1,8 +1,10 @@
 using System.IO.Compression;
 using System.Text;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -10,6 +12,8 @@ namespace Consul.Fast.Daemon.Tests.Server;
 
 public sealed class SnapshotTests : IAsyncLifetime
 {
+    private const string NewerEntry = """{"Kind":"service-defaults","Name":"web","MaxInboundConnections":7}""";
+
     private TestServer _server = null!;
 
     public async Task InitializeAsync() => _server = await TestServer.StartAsync();
@@ -169,6 +173,53 @@ public sealed class SnapshotTests : IAsyncLifetime
 
         Reply restored = await _server.PutAsync("/v1/snapshot", archive.ToArray());
         Assert.Equal((200, "skipped 2 virtual addresses of mesh services\n"), (restored.Status, restored.Body));
+    }
+
+    [Fact]
+    public async Task Restore_is_a_write_of_the_level_of_its_content()
+    {
+        await using TestServer source = await TestServer.StartAsync();
+        Assert.Equal(200, (await source.PutAsync("/v1/config", NewerEntry)).Status);
+        byte[] archive = await source.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
+        await _server.PutAsync("/v1/kv/kept", "1");
+        Func<string, ServerTags?> current = _server.FindLevelTags;
+        _server.FindLevelTags = static _ => null;
+        Reply rejected = await _server.PutAsync("/v1/snapshot", archive);
+        Assert.Equal(400, rejected.Status);
+        Assert.Contains("need newer servers", rejected.Body, StringComparison.Ordinal);
+        Assert.Equal((0, "1"), (_server.Levels.Level, (await _server.GetAsync("/v1/kv/kept?raw")).Body));
+
+        _server.FindLevelTags = current;
+        Assert.Equal((200, ""), Both(await _server.PutAsync("/v1/snapshot", archive)));
+        Assert.Equal(1, _server.Levels.Level);
+        Assert.Equal(7, (await _server.GetAsync("/v1/config/service-defaults/web")).Json.GetProperty("MaxInboundConnections").GetInt32());
+    }
+
+    [Fact]
+    public async Task Restore_never_lowers_the_level()
+    {
+        byte[] archive = await SaveAsync();
+        Assert.Equal(200, (await _server.PutAsync("/v1/config", NewerEntry)).Status);
+        Assert.Equal((200, ""), Both(await _server.PutAsync("/v1/snapshot", archive)));
+        Assert.Equal((1, 404), (_server.Levels.Level, (await _server.GetAsync("/v1/config/service-defaults/web")).Status));
+    }
+
+    [Fact]
+    public async Task Snapshot_saved_at_level_0_is_restored_beside_old_servers()
+    {
+        await using TestServer source = await TestServer.StartAsync();
+        Assert.Equal(200, (await source.PutAsync("/v1/config", NewerEntry)).Status);
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        string file = Path.Combine(folder.FullName, "x.snap");
+        CliRun run = await CliRun.Of("snapshot", "save", $"-http-addr={source.Http.Client.BaseAddress!.Authority}", "-level=0", file);
+        Assert.Equal((0, "Warning: service-defaults config entries: dropped unsupported fields: MaxInboundConnections\n"), (run.Exit, run.Error));
+        Assert.DoesNotContain("state-level", (await CliRun.Of("snapshot", "decode", file)).Out, StringComparison.Ordinal);
+        Assert.Single(folder.GetFiles());
+
+        _server.FindLevelTags = static _ => null;
+        Assert.Equal((200, ""), Both(await _server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(file))));
+        Assert.Equal((0, 200), (_server.Levels.Level, (await _server.GetAsync("/v1/config/service-defaults/web")).Status));
+        folder.Delete(recursive: true);
     }
 
     private async Task<byte[]> SaveAsync() => await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));

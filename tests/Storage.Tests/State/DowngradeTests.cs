@@ -3,18 +3,21 @@ using System.Text.Json;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Storage.Tests.State;
 
 /// <summary>
-/// Checks that restoring records from newer Consul versions, written here as JSON, never grants more access than the originals did.
+/// Checks that converting records from newer Consul versions, written here as JSON, never grants more access than the originals did. The
+/// target is state level 0 unless a test sets another.
 /// </summary>
 public sealed class DowngradeTests : IDisposable
 {
     private const string Jwt = """ "JWT":{"Providers":[{"Name":"okta"}]} """;
 
     private readonly StateTestBed _bed = new();
+    private int _level;
 
     public void Dispose() => _bed.Dispose();
 
@@ -121,6 +124,52 @@ public sealed class DowngradeTests : IDisposable
     }
 
     [Fact]
+    public void Level_1_keeps_a_peer_source_beside_the_local_source_of_the_same_name()
+    {
+        _level = 1;
+        IReadOnlyList<string> warnings = Restore(Entry("service-intentions", """
+            "Sources":[{"Name":"web","Peer":"p","Action":"deny"},{"Name":"web","Action":"allow"},{"Name":"x","Future":1,"Action":"allow"}]
+            """));
+        Assert.Equal("web=deny web=allow x=deny", DescribeIntentions());
+        Assert.Equal("p", Restored<ServiceIntentionsConfigEntry>("service-intentions").Sources![0].Peer);
+        Assert.Equal("service-intentions config entries: dropped unsupported fields: Future", warnings[0]);
+    }
+
+    [Fact]
+    public void Unknown_field_inside_a_supported_jwt_requirement_denies()
+    {
+        const string Future = """ "JWT":{"Providers":[{"Name":"okta","Future":1}]} """;
+        _level = 1;
+        Restore(Entry("service-intentions", Future + ""","Sources":[{"Name":"web","Action":"allow"}] """));
+        Assert.Equal("web=deny *=deny", DescribeIntentions());
+        Restore(Entry("service-intentions", """ "Sources":[{"Name":"web","Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/a"},"""
+            + Future + """},{"Action":"allow","HTTP":{"PathPrefix":"/"}}]}] """));
+        Assert.Equal("web=deny:/a,allow:/", DescribeIntentions());
+    }
+
+    [Fact]
+    public void Level_of_a_snapshot_is_that_of_its_content()
+    {
+        byte[] own = Record(CommandType.SystemMetadata, """{"Key":"state-level","Value":"1"}""");
+        Assert.Equal(default, SnapshotLevel.Measure(new MemoryStream([0x80, .. own, .. Entry("service-defaults", """ "Hash":7 """)])));
+        SnapshotLevel level = SnapshotLevel.Measure(new MemoryStream([0x80, .. Entry("service-defaults", """ "MaxInboundConnections":7 """)]));
+        Assert.Equal((1, 1, 1), (level.Highest.Level, level.Required.Level, level.Replicated.Level));
+        Assert.Empty(Restore(own));
+        Assert.Equal(0, _bed.State.Level);
+    }
+
+    [Fact]
+    public void Entries_of_newer_kinds_are_kept_only_at_level_1()
+    {
+        byte[] route = Entry("tcp-route", """ "Services":[{"Name":"web"}] """);
+        Assert.Equal(["skipped config entry tcp-route/db: needs state level 1"], Restore(route));
+        Assert.Null(_bed.State.ConfigEntry("tcp-route", "db", watches: null).Value);
+        _level = 1;
+        Assert.Empty(Restore(route));
+        Assert.NotNull(_bed.State.ConfigEntry("tcp-route", "db", watches: null).Value);
+    }
+
+    [Fact]
     public void Own_snapshot_passes_through_unchanged()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"), checks: StateTestBed.Check("n1", "c"));
@@ -128,18 +177,21 @@ public sealed class DowngradeTests : IDisposable
         for (int i = 0; i < 300; i++) _bed.Kv("set", $"key/{i}", new string('v', 1000));
         _bed.Kv("delete", "key/0");
         byte[] snapshot = _bed.Snapshot();
-        (byte[] downgraded, IReadOnlyList<string> warnings) = Downgrade(snapshot);
-        Assert.Equal(snapshot, downgraded);
-        Assert.Empty(warnings);
+        for (_level = 0; _level <= StateFeature.SupportedLevel; _level++)
+        {
+            (byte[] downgraded, IReadOnlyList<string> warnings) = Downgrade(snapshot);
+            Assert.Equal(snapshot, downgraded);
+            Assert.Empty(warnings);
+        }
     }
 
     /// <summary>Consul 1.10 cannot restore a snapshot that contains an unknown record type.</summary>
     [Fact]
     public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 32, 0x80, 35, 0x80]).State);
 
-    private static (byte[] State, IReadOnlyList<string> Warnings) Downgrade(byte[] state)
+    private (byte[] State, IReadOnlyList<string> Warnings) Downgrade(byte[] state)
     {
-        using var downgraded = new DowngradedState(new MemoryStream(state));
+        using var downgraded = new DowngradedState(new MemoryStream(state), _level);
         using var output = new MemoryStream();
         downgraded.CopyTo(output);
         return (output.ToArray(), downgraded.Warnings);
@@ -150,6 +202,7 @@ public sealed class DowngradeTests : IDisposable
         (byte[] state, IReadOnlyList<string> warnings) = Downgrade([0x80, .. records.SelectMany(static record => record)]);
         // Nothing may remain that another server could interpret differently.
         Assert.Empty(Downgrade(state).Warnings);
+        Assert.InRange(SnapshotLevel.Measure(new MemoryStream(state)).Highest.Level, 0, _level);
         _bed.Store.Restore(new MemoryStream(state));
         return warnings;
     }

@@ -25,7 +25,7 @@ internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unk
         return entry switch
         {
             ServiceIntentionsConfigEntry intentions =>
-                new IntentionDowngrade(Report).Apply(intentions, unknown, [.. unknown.Names.Where(IsRelevant)]),
+                new IntentionDowngrade(Report).Apply(intentions, unknown, [.. unknown.Names.Where(IsRelevant), .. unknown["JWT"].AllNames]),
             ServiceResolverConfigEntry resolver => RemoveRedirect(RemoveFailover(resolver)),
             ServiceConfigEntry defaults => RemovePeerOverrides(defaults),
             IngressGatewayConfigEntry gateway => RemoveTlsListeners(gateway),
@@ -89,7 +89,12 @@ internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unk
         var kept = new List<IngressListener>();
         for (int i = 0; i < listeners.Count; i++)
         {
-            string[] tls = [.. unknown["TLS"].AllNames, .. unknown["Listeners"][i].AllNames.Where(static field => field == "TLS")];
+            UnknownFields listener = unknown["Listeners"][i];
+            string[] tls =
+            [
+                .. unknown["TLS"].AllNames, .. listener["TLS"].AllNames, .. listener.AllNames.Where(static field => field == "TLS"),
+                .. Enumerable.Range(0, listeners[i].Services?.Count ?? 0).SelectMany(each => listener["Services"][each]["TLS"].AllNames),
+            ];
             if (tls.Length == 0) kept.Add(listeners[i]);
             else Report($"removed the listener on port {listeners[i].Port}", tls);
         }

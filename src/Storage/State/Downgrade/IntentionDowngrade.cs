@@ -25,12 +25,13 @@ internal sealed class IntentionDowngrade(Action<string, IEnumerable<string>> rep
         {
             report("all callers are now denied", entryFields);
             sources = [.. sources.Select(Deny), DenyOthers(entry.Name)];
+            entry = entry with { Jwt = null };
         }
 
         // Sources that differed only in an unknown field now have the same name, and the deny rule among them wins.
         SourceIntention[] distinct =
         [
-            .. sources.GroupBy(static source => source.Name, StringComparer.Ordinal)
+            .. sources.GroupBy(static source => (source.Name, source.Peer))
                 .Select(static same => same.FirstOrDefault(static source => source.Action == SourceIntention.Deny) ?? same.First()),
         ];
         return distinct.Length == 0 ? null : entry with { Sources = distinct };
@@ -64,7 +65,7 @@ internal sealed class IntentionDowngrade(Action<string, IEnumerable<string>> rep
     {
         if (!unknown.Any) return permission;
         // A request that matches but fails a JWT requirement is denied; it does not reach the later permissions.
-        if (permission.Action == SourceIntention.Allow && unknown.Names.Count == 0) return null;
+        if (permission.Action == SourceIntention.Allow && permission.Jwt is null && unknown.Names.Count == 0) return null;
         bool keepsMatch = unknown.Names.All(static field => field == Jwt);
         return new IntentionPermission(SourceIntention.Deny, keepsMatch ? Widen(permission.Http, unknown["HTTP"]) : s_allRequests);
     }
