@@ -15,13 +15,16 @@ public sealed class NewerMeshTests
             {"Kind":"service-defaults","Name":"web","MutualTLSMode":"strict","MaxInboundConnections":5,"LocalConnectTimeoutMs":5}
             """)).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"plain","Protocol":"http"}""")).Expect(200);
+        (await agent.Api.Put("/v1/config", """{"Kind":"tcp-route","Name":"route"}""")).Expect(200);
         (await agent.Api.Put("/v1/agent/service/register", """
             {"Name":"api-proxy","Kind":"connect-proxy","Port":1,"Proxy":{"DestinationServiceName":"api","AccessLogs":{"Enabled":true}}}
             """)).Expect(200);
-        await Until.True(() => agent.Output.Contains(Entry), "the warning is logged");
+        await Until.True(() => agent.Output.Contains(Entry) && agent.Output.Contains("service api-proxy has fields"), "the warnings are logged");
         string report = (await agent.Run("doctor")).Out;
         Assert.Contains("settings: " + Entry, report, StringComparison.Ordinal);
         Assert.Contains("services: api-proxy on n1 has fields that are stored but have no effect", report, StringComparison.Ordinal);
+        Assert.Contains("settings: config entry tcp-route/route is stored but has no effect", report, StringComparison.Ordinal);
+        Assert.Contains("config entry tcp-route/route is stored but has no effect", agent.Output.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("plain", report, StringComparison.Ordinal);
     }
 

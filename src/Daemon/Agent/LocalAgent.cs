@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -126,6 +127,8 @@ internal sealed partial class LocalAgent(
             DropOtherSpellings(service.Id, definitions);
             NodeService shown = central?.Apply(service, token) ?? service;
             state.AddService(shown, token, records, isNew: persist);
+            if (service.Kind.Length > 0 && InactiveSettings.DescribeProxy($"service {service.Id}", service.Proxy) is { } inactive)
+                logger.InactiveProxySettings(inactive);
             for (int i = 0; i < records.Length; i++) Run(records[i], definitions[i]);
             ExposeChecks(shown);
             DropOtherIds(service.Id, definitions);

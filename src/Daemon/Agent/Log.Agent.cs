@@ -160,4 +160,7 @@ internal static partial class LogAgent
 
     [LoggerMessage(5652, LogLevel.Error, "no ports available to expose check: check={CheckId}")]
     public static partial void NoPortToExpose(this ILogger logger, string checkId);
+
+    [LoggerMessage(5659, LogLevel.Warning, "{Warning}")]
+    public static partial void InactiveProxySettings(this ILogger logger, string warning);
 }

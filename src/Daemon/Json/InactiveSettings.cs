@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
@@ -13,7 +14,6 @@ internal static class InactiveSettings
     private const string Reason = "because Envoy and cluster peering are not supported";
 
     private static readonly string[] s_active = ["LocalConnectTimeoutMs", "AllowEnablingPermissiveMutualTLS"];
-    private static readonly string[] s_inactiveInProxies = ["AccessLogs", "EnvoyExtensions", "MutualTLSMode"];
 
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
     public static string? Describe(IConfigEntry entry)
@@ -28,16 +28,15 @@ internal static class InactiveSettings
     public static string DescribeKind(string kind, string name) => $"config entry {kind}/{name} is stored but has no effect, {Reason}";
 
     /// <param name="owner">Names the registration.</param>
-    /// <param name="proxy">The <c>Proxy</c> object of a service in an HTTP response.</param>
     /// <returns>A sentence, or null if the proxy has no such settings.</returns>
-    public static string? DescribeProxy(string owner, JsonElement proxy)
+    public static string? DescribeProxy(string owner, ServiceProxy proxy)
     {
-        const string Peer = "DestinationPeer";
-        if (proxy.ValueKind != JsonValueKind.Object) return null;
-        IEnumerable<string> fields = s_inactiveInProxies.Where(name => proxy.TryGetProperty(name, out JsonElement value) && IsSet(value));
-        bool hasPeer = proxy.TryGetProperty("Upstreams", out JsonElement upstreams) && upstreams.ValueKind == JsonValueKind.Array
-            && upstreams.EnumerateArray().Any(static upstream => upstream.TryGetProperty(Peer, out _));
-        return DescribeFields(owner, hasPeer ? fields.Append(Peer) : fields);
+        List<string> fields = [];
+        if (proxy.AccessLogs is not null) fields.Add(nameof(proxy.AccessLogs));
+        if (proxy.EnvoyExtensions is not null) fields.Add(nameof(proxy.EnvoyExtensions));
+        if (proxy.MutualTlsMode.Length > 0) fields.Add("MutualTLSMode");
+        if (proxy.Upstreams?.Any(static upstream => upstream.DestinationPeer.Length > 0) == true) fields.Add("DestinationPeer");
+        return DescribeFields(owner, fields);
     }
 
     private static string? DescribeFields(string owner, IEnumerable<string> fields) =>

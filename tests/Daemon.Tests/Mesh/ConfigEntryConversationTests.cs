@@ -8,9 +8,13 @@ public sealed class ConfigEntryConversationTests
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 13);
         Assert.Equal(30, await mesh.ReplayAsync("http-config-entries"));
-        Assert.Equal(88, await mesh.ReplayAsync("http-config-entries-errors", rewrite: WithValidFilter));
+        Assert.Equal(88, await mesh.ReplayAsync("http-config-entries-errors", rewrite: static recorded => WithoutCas(WithValidFilter(recorded))));
         Assert.Equal(35, await mesh.ReplayAsync("http-gateway-entries"));
     }
+
+    /// <summary>Consul 1.10 ignores the condition of a delete.</summary>
+    private static MeshExchange WithoutCas(MeshExchange recorded) =>
+        recorded.Method == "DELETE" ? recorded with { Target = recorded.Target.Replace("?cas=1", "", StringComparison.Ordinal) } : recorded;
 
     /// <summary>Consul 1.10 stores a malformed filter. The write must still happen, because later responses contain its index.</summary>
     private static MeshExchange WithValidFilter(MeshExchange recorded) =>

@@ -24,8 +24,8 @@ internal static class Examinations
         {
             await new ServerExamination(client, diagnosis, remedies).RunAsync();
             await new KeyringExamination(client, diagnosis, remedies).RunAsync(agent);
-            await new ServiceExamination(client, diagnosis, remedies).RunAsync(agent);
             await new MeshExamination(client, diagnosis, remedies).RunAsync();
+            await new ServiceExamination(client, diagnosis, remedies).RunAsync(agent);
             if (agent is not null) await new DnsExamination(client, diagnosis, remedies).RunAsync(agent);
         }
         else

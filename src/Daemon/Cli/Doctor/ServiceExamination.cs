@@ -100,7 +100,9 @@ internal sealed class ServiceExamination(DoctorClient client, Diagnosis diagnosi
         [.. item.Items("Services").Select(service => DescribeProxy(item.Text("Node"), service)).OfType<string>()]);
 
     private static string? DescribeProxy(string node, JsonElement service) =>
-        InactiveSettings.DescribeProxy($"{service.Text("ID")} on {node}", service.Field("Proxy"));
+        service.Field("Proxy") is { ValueKind: JsonValueKind.Object } proxy
+            ? InactiveSettings.DescribeProxy($"{service.Text("ID")} on {node}", RecordInput.ServiceProxy(new JsonFields(proxy, "Proxy")))
+            : null;
 
     private sealed record Check(
         string Id, string Name, string Status, string Output, string Notes, string ServiceId, string ServiceName, string Type);
