@@ -51,7 +51,8 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             DiscardCheckOutput = config.Checks.DiscardOutput,
         };
         var identity = new NodeRegistration(
-            nodeId, config.Node.Name, config.Addresses.AdvertiseLan.ToString(), config.Node.Datacenter, config.Addresses.Tagged);
+            nodeId, config.Node.Name, config.Addresses.AdvertiseLan.ToString(), config.Node.Datacenter, config.Addresses.Tagged,
+            config.Node.Locality);
         _sync = new CatalogSync(state, services, identity, Tokens, metrics, logger) { Callers = callers };
         var syncer = new StateSyncer(
             _sync, new SyncIntervals { Full = config.Checks.AntiEntropyInterval }, clusterSize, wheel.Time,

@@ -68,6 +68,7 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
             Name = NameOf(definition, asked),
             Tags = asked.Tags is { Count: > 0 } ? asked.Tags : definition.Tags,
             Meta = asked.Meta is { Count: > 0 } ? asked.Meta : definition.Meta,
+            Locality = asked.Locality ?? definition.Locality,
             Address = address,
             Port = port,
             Proxy = proxy,

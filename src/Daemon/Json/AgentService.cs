@@ -13,6 +13,7 @@ internal readonly record struct AgentService(
     [property: Inline("Meta", "Port", Always = true)]
     [property: Inline("Address", "SocketPath", "TaggedAddresses")]
     [property: Inline("Weights", "EnableTagOverride", Always = true)]
+    [property: Inline("Locality")]
     NodeService Registered,
     [property: Field(OmitEmpty = true)] string ContentHash,
     [property: Field(OmitEmpty = true)] ServiceProxy? Proxy,

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Json;
 [ConsulStruct]
 internal sealed record AgentServiceRegistration(
     [property: Inline("Kind", "ID", "Name", "Tags", "Address", "Port", "SocketPath", "TaggedAddresses", "Meta", IfSet = true)]
-    [property: Inline("Weights", "EnableTagOverride", IfSet = true)]
+    [property: Inline("Weights", "EnableTagOverride", "Locality", IfSet = true)]
     ServiceDefinition Service,
     [property: Field(OmitEmpty = true)] IReadOnlyList<AgentServiceCheck> Checks,
     [property: Field(OmitEmpty = true)] ServiceProxy? Proxy,

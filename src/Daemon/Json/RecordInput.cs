@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Json;
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
     typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AclQuestion),
     typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission),
-    typeof(AutoConfigResponse))]
+    typeof(AutoConfigResponse), typeof(ManualVirtualIpsRequest))]
 internal static partial class RecordInput
 {
     /// <summary>
@@ -34,15 +34,10 @@ internal static partial class RecordInput
     /// </summary>
     public static QueryFailover QueryFailover(JsonFields fields)
     {
-        IReadOnlyList<Target> targets = fields.Rows(
-            "QueryFailoverTarget", static target => new Target(target.String("Datacenter"), target.String("Peer", "PeerName")),
-            "Targets") ?? [];
-        if (targets.Any(static target => target.Peer.Length > 0))
-            fields.Fail("Targets names a peer, and there are no cluster peers", "Targets");
         QueryFailover failover = QueryFailoverFields(fields);
-        return targets.Count == 0
-            ? failover
-            : failover with { Datacenters = [.. failover.Datacenters ?? [], .. targets.Select(static target => target.Datacenter)] };
+        if (failover.Targets?.Any(static target => target.Peer.Length > 0) == true)
+            fields.Fail("Targets names a peer, and there are no cluster peers", "Targets");
+        return failover;
     }
 
     /// <summary>Decodes a token. A zero expiration time means that the token never expires.</summary>
@@ -51,6 +46,4 @@ internal static partial class RecordInput
         AclToken token = AclTokenFields(fields);
         return token.Expires ? token : token with { ExpirationTime = null };
     }
-
-    private sealed record Target(string Datacenter, string Peer);
 }

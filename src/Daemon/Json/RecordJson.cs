@@ -9,6 +9,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <summary>Encodes records in the JSON format of Consul's HTTP API.</summary>
 [JsonWriters(typeof(CheckServiceNode), typeof(ServiceInstance), typeof(NodeServices), typeof(NodeServiceList), typeof(Session))]
 [JsonWriters(typeof(AgentService), typeof(AgentServiceRegistration))]
+[JsonWriters(typeof(ManualVirtualIpsResult))]
 [JsonWriters(typeof(DatacenterMap), typeof(TxnResponse), typeof(KeyringResponse))]
 [JsonWriters(typeof(NodeInfo), typeof(NodeSummary), typeof(ServiceSummary), typeof(ServiceBrief))]
 [JsonWriters(typeof(HistorySample), typeof(OutageReport), typeof(PageSettings))]

@@ -17,7 +17,6 @@ internal static class UnknownField
             "peer" or "peername" or "sourcepeer" or "samenessgroup" => Unsupported.Peering,
             "templatedpolicies" or "bindvars" => Unsupported.TemplatedPolicies,
             "osservice" => Unsupported.OsService,
-            "locality" => Unsupported.Locality,
             _ => null,
         };
         if (reason is null) return fault;

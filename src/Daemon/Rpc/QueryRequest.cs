@@ -46,6 +46,20 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public virtual QuerySource Source { get; set; } = QuerySource.None;
 
+    /// <summary>
+    /// The cluster peer whose catalog a newer agent queries. Only <see cref="NamesPeer"/> is retained, and the field is never sent.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string PeerName
+    {
+        get => "";
+        set => NamesPeer = value.Length > 0;
+    }
+
+    /// <summary>Whether the request is for a cluster peer. Servers reject it instead of replying with local data.</summary>
+    [Field(Internal = true)]
+    public bool NamesPeer { get; set; }
+
     /// <summary>Allows the agent cache to serve the request. Servers ignore all cache options.</summary>
     public bool UseCache { get; set; }
 
@@ -122,6 +136,7 @@ public abstract class QueryRequest : IDatacenterRequest
         Filter = "";
         NodeMetaFilters = null;
         Source = QuerySource.None;
+        NamesPeer = false;
         UseCache = false;
         MaxAge = default;
         MustRevalidate = false;

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc;
@@ -97,7 +98,12 @@ internal sealed class ServiceMethod<TRequest, TReply>(
             readRequest,
             (request, stopping) =>
             {
-                if (request is QueryRequest query) query.Cancellation = stopping;
+                if (request is QueryRequest query)
+                {
+                    if (query.NamesPeer) return new(RpcResult<TReply>.Fail(Unsupported.Peering));
+                    query.Cancellation = stopping;
+                }
+
                 return services.CallAsync(this, request);
             },
             writeReply);

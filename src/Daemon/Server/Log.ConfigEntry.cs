@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Log messages for config entries. Event IDs 5590 to 5594.</summary>
+/// <summary>Log messages for config entries. Event IDs 5590 to 5593.</summary>
 internal static partial class ConfigEntryLog
 {
     [LoggerMessage(5590, LogLevel.Warning, "{Warning}")]

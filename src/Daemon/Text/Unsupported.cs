@@ -11,7 +11,6 @@ internal static class Unsupported
     public const string Partitions = "Partitions are a Consul Enterprise feature";
     public const string OsService = "os_service checks work on Windows only";
     public const string SeveralPorts = "several ports need Consul 1.22; register one service per port";
-    public const string Locality = "localities are not stored; use meta";
     public const string TemplatedPolicies = "templated policies are not supported; use policies, or service and node identities";
 
     /// <summary>Returns the error for a partition name, or null if the name is empty or <c>default</c>.</summary>

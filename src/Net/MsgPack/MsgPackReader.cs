@@ -28,6 +28,9 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     /// <summary>Bytes read so far.</summary>
     public readonly int Consumed => _position;
 
+    /// <summary>The input that has not been read yet.</summary>
+    public readonly ReadOnlySpan<byte> Remaining => AtEnd ? default : _input[_position..];
+
     public readonly bool AtEnd => _position >= _input.Length;
 
     /// <summary>Marks the input as malformed. Decoders call this for values that are well-formed but invalid.</summary>

@@ -35,4 +35,7 @@ public enum CommandType : byte
     ChunkingState = 29,
     FederationState = 30,
     SystemMetadata = 31,
+    ServiceVirtualIp = 32,
+    FreeVirtualIp = 33,
+    ManualVirtualIps = 43,
 }

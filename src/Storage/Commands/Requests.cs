@@ -19,6 +19,9 @@ public sealed record RegisterRequest : IDatacenterRequest
 
     public SortedMap<string>? NodeMeta { get; init; }
 
+    [Field(Level = 1, Describes = true, Feature = Locality.Feature)]
+    public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
+
     public NodeService? Service { get; init; }
 
     public HealthCheck? Check { get; init; }
@@ -28,6 +31,10 @@ public sealed record RegisterRequest : IDatacenterRequest
     public bool SkipNodeUpdate { get; init; }
 
     public string Token { get; init; } = "";
+
+    /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
+    [Field(Internal = true)]
+    public bool NamesPeer { get; init; }
 
     /// <summary>Zero in the log; the node's indexes in snapshots.</summary>
     public ulong CreateIndex { get; init; }
@@ -50,6 +57,10 @@ public sealed record DeregisterRequest : IDatacenterRequest
 
     [Field("CheckID")]
     public string CheckId { get; init; } = "";
+
+    /// <summary>Set by newer agents to deregister something that was imported from a cluster peer. Such a request is rejected.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string PeerName { get; init; } = "";
 
     public string Token { get; init; } = "";
 
@@ -87,10 +98,7 @@ public static class KvsOp
     public const string CheckIndex = "check-index";
     public const string CheckNotExists = "check-not-exists";
 
-    /// <summary>
-    /// A get that returns an entry without a value if the key does not exist. Never written to the Raft log, because older servers do not
-    /// know it.
-    /// </summary>
+    /// <summary>A get that returns an entry without a value if the key does not exist. Needs state level 1 in the Raft log.</summary>
     public const string GetOrEmpty = "get-or-empty";
 }
 

@@ -22,7 +22,7 @@ public sealed record FederationStateRequest : IDatacenterRequest
 
 /// <summary>A change to a system metadata entry, proposed by the leader.</summary>
 [ConsulStruct]
-public sealed record SystemMetadataRequest
+public sealed record SystemMetadataRequest : ILeveled
 {
     public const string Upsert = "upsert";
     public const string Delete = "delete";
@@ -34,4 +34,7 @@ public sealed record SystemMetadataRequest
     public SystemMetadataEntry? Entry { get; init; }
 
     public string Token { get; init; } = "";
+
+    StateFeature? ILeveled.RequiredFeature =>
+        Entry?.Key is SystemMetadataEntry.VirtualIps or SystemMetadataEntry.GatewayVirtualIps ? ServiceVirtualIp.Feature : null;
 }

@@ -4,13 +4,20 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Txn.Apply and Txn.Read: operations that are applied atomically.</summary>
 [ConsulStruct]
-public sealed record TxnRequest : IDatacenterRequest
+public sealed record TxnRequest : IDatacenterRequest, ILeveled
 {
     public string Datacenter { get; init; } = "";
 
     public IReadOnlyList<TxnOp> Ops { get; init; } = [];
 
     public string Token { get; init; } = "";
+
+    /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
+    [Field(Internal = true)]
+    public bool NamesPeer { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature => Ops.Any(static op => op.Kv?.Verb == KvsOp.GetOrEmpty)
+        ? new StateFeature(1, "transactions that write and use get-or-empty") : null;
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }

@@ -40,6 +40,13 @@ public sealed record CompiledDiscoveryChain
     public SortedMap<DiscoveryGraphNode> Nodes { get; init; } = SortedMap<DiscoveryGraphNode>.Empty;
 
     public SortedMap<DiscoveryTarget> Targets { get; init; } = SortedMap<DiscoveryTarget>.Empty;
+
+    /// <summary>The virtual IP that the servers assigned to the service.</summary>
+    [Field("AutoVirtualIPs", OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<string>? AutoVirtualIps { get; init; }
+
+    [Field("ManualVirtualIPs", OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<string>? ManualVirtualIps { get; init; }
 }
 
 /// <summary>A router, a splitter or a resolver.</summary>

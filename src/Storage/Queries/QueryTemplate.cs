@@ -83,7 +83,12 @@ internal static class QueryTemplate
         return query with
         {
             Service = replace(".Service", query.Service),
-            Failover = query.Failover with { Datacenters = List(".Failover.Datacenters", query.Failover.Datacenters) },
+            Failover = query.Failover with
+            {
+                Datacenters = List(".Failover.Datacenters", query.Failover.Datacenters),
+                Targets = query.Failover.Targets?.Select((target, place) =>
+                    target with { Datacenter = replace($".Failover.Targets[{place}].Datacenter", target.Datacenter) }).ToArray(),
+            },
             IgnoreCheckIds = List(".IgnoreCheckIDs", query.IgnoreCheckIds),
             Near = replace(".Near", query.Near),
             Tags = List(".Tags", query.Tags),

@@ -31,7 +31,7 @@ public static class TemplateLimits
         ServiceQuery service = query.Service;
         IEnumerable<string> texts =
         [
-            query.Template.Regexp, service.Service, service.Near, .. service.Failover.Datacenters ?? [], .. service.IgnoreCheckIds ?? [],
+            query.Template.Regexp, service.Service, service.Near, .. service.Failover.ListedDatacenters, .. service.IgnoreCheckIds ?? [],
             .. service.Tags ?? [], .. GetValues(service.NodeMeta), .. GetValues(service.ServiceMeta),
         ];
         // An empty string has a cost too.

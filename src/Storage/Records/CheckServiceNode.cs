@@ -10,7 +10,7 @@ public sealed record ServiceInstance(
     [property: Inline("TaggedAddresses=ServiceTaggedAddresses")]
     [property: Inline("Weights=ServiceWeights", "Meta=ServiceMeta", "Port=ServicePort", "SocketPath=ServiceSocketPath", Always = true)]
     [property: Inline("EnableTagOverride=ServiceEnableTagOverride", "Proxy=ServiceProxy", "Connect=ServiceConnect")]
-    [property: Inline("CreateIndex", "ModifyIndex")]
+    [property: Inline("Locality=ServiceLocality", "CreateIndex", "ModifyIndex")]
     NodeService Service);
 
 /// <summary>A service instance with its node and the checks that decide its health: node checks first, then its own.</summary>

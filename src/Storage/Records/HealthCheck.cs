@@ -2,8 +2,10 @@ namespace Consul.Fast.Storage.Records;
 
 /// <summary>A health check in the catalog, on a node or on one of its services.</summary>
 [ConsulStruct(RaftIndex = 11, EnterpriseMeta = 13)]
-public sealed record HealthCheck
+public sealed record HealthCheck : ILeveled
 {
+    public const string SessionType = "session";
+
     [Field(Number = 1)]
     public string Node { get; init; } = "";
 
@@ -52,6 +54,11 @@ public sealed record HealthCheck
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    /// <summary>Whether the servers set the status when a session with the name in the definition is created or invalidated.</summary>
+    public bool FollowsSession => Definition.SessionName.Length > 0 && Type == SessionType;
+
+    StateFeature? ILeveled.RequiredFeature => FollowsSession ? new StateFeature(1, "session checks") : null;
 }
 
 public static class CheckStatus

@@ -6,6 +6,8 @@ public sealed record HealthCheckDefinition
 {
     public static readonly HealthCheckDefinition None = new();
 
+    private const string NewerFields = "check definitions with UDP, TCPUseTLS, OSService, H2PingUseTLS or SessionName";
+
     [Field("Interval", OmitEmpty = true, DurationText = true, Number = 6)]
     public long IntervalNs { get; init; }
 
@@ -42,8 +44,24 @@ public sealed record HealthCheckDefinition
     [Field("TCP", OmitEmpty = true, Number = 5)]
     public string Tcp { get; init; } = "";
 
+    [Field("TCPUseTLS", OmitEmpty = true, Number = 25, Level = 1, Describes = true, Feature = NewerFields)]
+    public bool TcpUseTls { get; init; }
+
+    [Field("UDP", OmitEmpty = true, Number = 23, Level = 1, Describes = true, Feature = NewerFields)]
+    public string Udp { get; init; } = "";
+
     [Field("H2PING", OmitEmpty = true, Number = 20)]
     public string H2Ping { get; init; } = "";
+
+    [Field("OSService", OmitEmpty = true, Number = 24, Level = 1, Describes = true, Feature = NewerFields)]
+    public string OsService { get; init; } = "";
+
+    [Field("H2PingUseTLS", OmitEmpty = true, Number = 21, Level = 1, Describes = true, Feature = NewerFields)]
+    public bool H2PingUseTls { get; init; }
+
+    /// <summary>The name of the session that a check of the type <c>session</c> follows.</summary>
+    [Field(OmitEmpty = true, Number = 26, Level = 1, Describes = true, Feature = NewerFields)]
+    public string SessionName { get; init; } = "";
 
     [Field(OmitEmpty = true, Number = 10)]
     public IReadOnlyList<string>? ScriptArgs { get; init; }

@@ -23,6 +23,9 @@ public sealed record Node
     [Field(Number = 6)]
     public SortedMap<string>? Meta { get; init; }
 
+    [Field(OmitEmpty = true, NotInFilter = true, Number = 10, Level = 1, Describes = true, Feature = Locality.Feature)]
+    public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }

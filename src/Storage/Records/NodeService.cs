@@ -40,6 +40,9 @@ public sealed record NodeService
     [Field(Number = 9)]
     public bool EnableTagOverride { get; init; }
 
+    [Field(OmitEmpty = true, NotInFilter = true, Number = 19, Level = 1, Describes = true, Feature = Locality.Feature)]
+    public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
+
     [Field(Number = 11)]
     public ServiceProxy Proxy { get; init; } = ServiceProxy.None;
 

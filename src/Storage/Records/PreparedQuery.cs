@@ -72,6 +72,18 @@ public sealed record ServiceQuery
 
     /// <summary>Returns only Connect-capable instances.</summary>
     public bool Connect { get; init; }
+
+    /// <summary>The cluster peer that a newer agent names. Only <see cref="NamesPeer"/> is retained, and the field is never sent.</summary>
+    [Field(OmitEmptyInMsgPack = true, NotInJson = true)]
+    public string Peer
+    {
+        get => "";
+        init => NamesPeer = value.Length > 0;
+    }
+
+    /// <summary>Whether the query is for a cluster peer. Servers reject it instead of querying the local service.</summary>
+    [Field(Internal = true)]
+    public bool NamesPeer { get; private init; }
 }
 
 /// <summary>The datacenters to query when there is no healthy local instance.</summary>
@@ -82,7 +94,23 @@ public sealed record QueryFailover
     public long NearestN { get; init; }
 
     public IReadOnlyList<string>? Datacenters { get; init; }
+
+    /// <summary>The datacenters to try, in order, as an alternative to the two fields above.</summary>
+    [Field(OmitEmpty = true, Level = 1, Feature = "failover targets in prepared queries")]
+    public IReadOnlyList<QueryFailoverTarget>? Targets { get; init; }
+
+    /// <summary>Fails over even if there are healthy local instances.</summary>
+    [Field(OmitEmpty = true, Level = 1, Feature = "prepared queries that skip the local datacenter")]
+    public bool SkipLocalDatacenter { get; init; }
+
+    /// <summary>The datacenters that the query lists in either field. Targets in cluster peers are left out.</summary>
+    public IEnumerable<string> ListedDatacenters =>
+        (Datacenters ?? []).Concat((Targets ?? []).Where(static each => each.Peer.Length == 0).Select(static each => each.Datacenter));
 }
+
+/// <param name="Peer">Must be empty, because cluster peering is not supported.</param>
+[ConsulStruct]
+public sealed record QueryFailoverTarget([property: Field(Aliases = ["PeerName"])] string Peer, string Datacenter);
 
 [ConsulStruct("QueryDNSOptions")]
 public sealed record QueryDnsOptions

@@ -46,6 +46,9 @@ public sealed record ServiceDefinition
     [Field(Aliases = ["enable_tag_override"])]
     public bool EnableTagOverride { get; init; }
 
+    [Field(OmitEmpty = true, Level = 1, Describes = true, Feature = Locality.Feature)]
+    public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
+
     /// <summary>Null when the registration has no proxy settings.</summary>
     public ServiceProxy? Proxy { get; init; }
 

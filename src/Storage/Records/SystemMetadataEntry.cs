@@ -11,6 +11,12 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
     /// <summary>The intention format value once intentions are stored as config entries.</summary>
     public const string IntentionsAreConfigEntries = "config-entry";
 
+    /// <summary>The key that enables virtual IPs.</summary>
+    public const string VirtualIps = "virtual-ips";
+
+    /// <summary>The key that Consul needs in addition for the virtual IPs of services behind terminating gateways.</summary>
+    public const string GatewayVirtualIps = "virtual-ips-term-gateway";
+
     /// <summary>The key for the cluster ID.</summary>
     public const string ClusterId = "cluster-id";
 

@@ -54,6 +54,8 @@ internal static class RaftCommands
                 return FederationCommands.TryApply(edit, index, body, out result);
             case CommandType.SystemMetadata:
                 return SystemMetadataCommands.TryApply(edit, index, body, out result);
+            case CommandType.ManualVirtualIps:
+                return VirtualIps.TryApplyManual(edit, index, body, out result);
             case CommandType.ConnectCaLeaf:
                 return CertificateCommands.TryApply(edit, index, body, out result);
             case CommandType.PreparedQuery:

@@ -45,6 +45,7 @@ internal static class SystemMetadataCommands
         ulong createIndex = edit.Get(Table, key)?.CreateIndex ?? index;
         edit.Set(Table, key, entry with { CreateIndex = createIndex, ModifyIndex = index });
         edit.SetIndex(IndexNames.SystemMetadata, index);
+        if (entry.Key == SystemMetadataEntry.VirtualIps) VirtualIps.Enable(edit, index);
         return ApplyResults.Of(true);
     }
 

@@ -52,6 +52,7 @@ internal static class IndexNames
     public const string ConfigEntries = "config-entries";
     public const string GatewayServices = "gateway-services";
     public const string MeshTopology = "mesh-topology";
+    public const string VirtualIps = "service-virtual-ips";
     public const string CaRoots = "connect-ca-roots";
 
     /// <summary>The state of the built-in CA provider.</summary>

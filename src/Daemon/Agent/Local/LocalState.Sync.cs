@@ -285,7 +285,7 @@ internal sealed partial class LocalState
 
             if (entry is not { Deleted: false, Service: not null }) continue;
             TakeTags(entry, remote);
-            entry.Compared(RecordComparison.Same(entry.Service, remote));
+            entry.Compared(RecordComparison.Same(VirtualIpTags.Remove(entry.Service), VirtualIpTags.Remove(remote)));
         }
     }
 

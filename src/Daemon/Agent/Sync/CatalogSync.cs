@@ -80,6 +80,7 @@ internal sealed class CatalogSync(
         _ownsName = remote is null ? null : remote.Id.Length == 0 || remote.Id == node.Id;
         bool same = remote is not null
             && remote.Id == node.Id
+            && remote.Locality == node.Locality
             && RecordComparison.Same(remote.TaggedAddresses, node.TaggedAddresses)
             && RecordComparison.Same(remote.Meta, state.Node.Metadata);
         state.Compare(same, known.Value.Services ?? [], checks.Value);
@@ -255,6 +256,7 @@ internal sealed class CatalogSync(
         Address = node.Address,
         TaggedAddresses = node.TaggedAddresses,
         NodeMeta = told.Metadata,
+        Locality = node.Locality,
         SkipNodeUpdate = told.InSync,
         Token = token,
     };

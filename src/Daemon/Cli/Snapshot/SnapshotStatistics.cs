@@ -113,6 +113,8 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         CommandType.ConnectCaProviderState => "ConnectCAProviderState",
         CommandType.ConnectCaConfig => "ConnectCAConfig",
         CommandType.ConnectCaLeaf => "ConnectCALeaf",
+        CommandType.ServiceVirtualIp => "ServiceVirtualIP",
+        CommandType.FreeVirtualIp => "FreeVirtualIP",
         CommandType.AclTokenSet => "ACLToken",
         CommandType.AclTokenDelete => "ACLTokenDelete",
         CommandType.AclPolicySet => "ACLPolicy",

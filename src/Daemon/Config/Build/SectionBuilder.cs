@@ -19,6 +19,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             Name = NodeName(),
             Id = reader.Text("node_id"),
             Meta = reader.StringMap("node_meta"),
+            Locality = Locality.NullIfEmpty(new(reader.Text("locality.region"), reader.Text("locality.zone"))),
             Datacenter = datacenter,
             PrimaryDatacenter = primary.Length > 0 ? primary : datacenter,
             DataDir = reader.Text("data_dir"),

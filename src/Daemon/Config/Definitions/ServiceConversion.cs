@@ -23,6 +23,7 @@ internal static class ServiceConversion
         SocketPath = definition.SocketPath,
         Weights = definition.Weights ?? ServiceWeights.Default,
         EnableTagOverride = definition.EnableTagOverride,
+        Locality = definition.Locality,
         Proxy = definition.Proxy is { } proxy ? WithDestinationTypes(proxy) : ServiceProxy.None,
         Connect = definition.Connect is { Native: true } ? new ServiceConnect(true, null) : ServiceConnect.None,
     };

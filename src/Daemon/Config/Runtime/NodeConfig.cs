@@ -20,6 +20,9 @@ internal sealed record NodeConfig
     /// <summary>Node metadata; never null.</summary>
     public SortedMap<string> Meta { get; init; } = SortedMap<string>.Empty;
 
+    /// <summary>Null if no region is configured.</summary>
+    public Locality? Locality { get; init; }
+
     /// <summary>The datacenter name, in lowercase.</summary>
     public string Datacenter { get; init; } = KeyDefaults.Text("datacenter");
 

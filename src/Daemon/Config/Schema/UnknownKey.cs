@@ -37,7 +37,6 @@ internal static class UnknownKey
         ["https.verify_server_hostname"] = OnlyServers,
         ["check.os_service"] = Unsupported.OsService,
         ["service.ports"] = Unsupported.SeveralPorts,
-        ["service.locality"] = Unsupported.Locality,
         ["tls.http"] = Nomad,
         ["tls.rpc"] = Nomad,
         ["tls.verify_https_client"] = Nomad,

@@ -21,6 +21,9 @@ internal enum NameKind
     Ingress,
     Query,
 
+    /// <summary>A service's virtual IP.</summary>
+    Virtual,
+
     /// <summary>An IP address encoded in the name.</summary>
     Address,
 }
@@ -46,19 +49,49 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         for (int i = words.Count - 1; i >= 0; i--)
         {
             NameKind kind = KindOf(words[i]);
+            // In web.service.virtual, the last label is a datacenter.
+            if (kind == NameKind.Virtual && i > 1 && i == words.Count - 1 && KindOf(words[i - 1]) != NameKind.None) continue;
             bool isShort = kind == NameKind.None && words[i].StartsWith('_');
             // Other query types use the short form only while a resolver walks down to an SRV name.
             if (isShort && type != RecordType.Srv && (i > 1 || words.Take(i).Any(static word => !word.StartsWith('_')))) continue;
             if (kind == NameKind.None && !isShort) continue;
             string[] subject = [.. words[..(isShort ? i + 1 : i)]];
             string[] suffix = [.. words[(i + 1)..]];
-            if (suffix.Length > 1 && (kind != NameKind.Address || subject.Length == 0)) return s_none;
-            string datacenter = suffix.Length == 1 ? suffix[0] : "";
+            string? datacenter = suffix.Length <= 1 ? suffix.FirstOrDefault("") : kind switch
+            {
+                NameKind.Address => subject.Length == 0 ? null : "",
+                NameKind.Query => null,
+                _ => ParsePairs(suffix),
+            };
+            if (datacenter is null) return s_none;
             if (subject.Length == 0 || (isShort && type != RecordType.Srv)) return new(NameKind.Parent, Datacenter: datacenter);
             return Make(isShort ? NameKind.Service : kind, subject, datacenter);
         }
 
-        return words.Count <= 1 ? new(NameKind.Parent, Datacenter: words.FirstOrDefault("")) : s_none;
+        return ParseParent([.. words]) is { } parent ? new(NameKind.Parent, Datacenter: parent) : s_none;
+    }
+
+    /// <summary>Returns the datacenter of a name that is only the end of a lookup, such as <c>dc1</c> or <c>ns.dc1.dc</c>.</summary>
+    private static string? ParseParent(string[] words) => words switch
+    {
+        ["dc" or "ns" or "ap", ..] when words.Length % 2 == 1 => ParsePairs(words.AsSpan(1)),
+        [string datacenter] => datacenter,
+        _ => ParsePairs(words),
+    };
+
+    /// <summary>Parses labeled pairs in any order, such as <c>default.ns.dc1.dc</c>.</summary>
+    /// <returns>The datacenter, empty for the local one. Null for a peer, a sameness group, or another namespace or partition.</returns>
+    private static string? ParsePairs(ReadOnlySpan<string> words)
+    {
+        if (words.Length % 2 == 1) return null;
+        string datacenter = "";
+        for (int i = 0; i < words.Length; i += 2)
+        {
+            if (words[i + 1] == "dc" && datacenter.Length == 0) datacenter = words[i];
+            else if (words[i + 1] is not ("ns" or "ap") || words[i] != "default") return null;
+        }
+
+        return datacenter;
     }
 
     private static NameKind KindOf(string word) => word switch
@@ -67,6 +100,7 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         "service" => NameKind.Service,
         "connect" => NameKind.Connect,
         "ingress" => NameKind.Ingress,
+        "virtual" => NameKind.Virtual,
         "query" => NameKind.Query,
         "addr" => NameKind.Address,
         _ => NameKind.None,
@@ -79,7 +113,7 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         NameKind.Query when subject is [['_', ..], .., ['_', ..]] => new(kind, string.Join('.', subject[..^1])[1..], "", datacenter),
         // Tags, like node and query names, may contain dots.
         NameKind.Service => new(kind, subject[^1], string.Join('.', subject[..^1]), datacenter),
-        NameKind.Connect or NameKind.Ingress => new(kind, subject[^1], "", datacenter),
+        NameKind.Connect or NameKind.Ingress or NameKind.Virtual => new(kind, subject[^1], "", datacenter),
         NameKind.Address => subject.Length == 1 ? new(kind, subject[0]) : s_none,
         _ => new(kind, string.Join('.', subject), "", datacenter),
     };

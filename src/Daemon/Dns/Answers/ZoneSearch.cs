@@ -38,6 +38,7 @@ internal sealed class ZoneSearch : IAliases
             NameKind.Node => await FindNodeAsync(name, inquiry),
             NameKind.Service or NameKind.Connect or NameKind.Ingress => await FindServiceAsync(name, inquiry),
             NameKind.Query => await RunQueryAsync(name, inquiry),
+            NameKind.Virtual => await FindVirtualIpAsync(name, inquiry),
             NameKind.Address => FindAddress(name, inquiry),
             _ => RejectName(inquiry),
         };
@@ -217,6 +218,19 @@ internal sealed class ZoneSearch : IAliases
         if (usable.Count == 0) return Finding.Unknown;
         uint ttl = inquiry.Settings.ServiceTtl(name.Subject);
         return Finding.Of(await _services.MakeAsync(usable, request.Datacenter, ttl, isShuffled: true, inquiry));
+    }
+
+    private async ValueTask<Finding> FindVirtualIpAsync(QuestionName name, Inquiry inquiry)
+    {
+        // Each datacenter assigns the same range, so another datacenter's address would lead to the wrong local service.
+        if (name.Datacenter.Length > 0 && name.Datacenter != inquiry.Settings.Datacenter) return Finding.Unknown;
+        var request = new ServiceSpecificRequest { ServiceName = name.Subject };
+        RpcResult<string> found = await _catalog.ReadAsync(CatalogMethods.VirtualIpForService, request, inquiry);
+        if (found.Error is { } error)
+            return RpcErrors.IsPermissionDenied(error) || RpcErrors.IsUnknownMethod(error) ? Finding.Unknown : Fail(error, inquiry);
+        if (AddressChoice.Parse(found.Value) is not { } address) return Finding.Unknown;
+        if (inquiry.Type is not (RecordType.A or RecordType.Any)) return Finding.NoData;
+        return Finding.Of(new AnswerSection([new AnswerPart(DnsRecords.Address(null, inquiry.Settings.NodeTtl, address))]));
     }
 
     private async ValueTask<Finding> RunQueryAsync(QuestionName name, Inquiry inquiry)

@@ -36,6 +36,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
     {
         routes.Add("/v1/catalog/register", "PUT", RegisterAsync);
         routes.Add("/v1/catalog/deregister", "PUT", DeregisterAsync);
+        routes.Add("/v1/internal/service-virtual-ip", "PUT", AssignVirtualIpsAsync);
         routes.Add("/v1/catalog/datacenters", "GET", DatacentersAsync);
         routes.Read(
             "/v1/catalog/nodes", services.Fetch(CatalogMethods.ListNodes), ReadStyle.Discovery with { Namespace = NamespaceCheck.None },
@@ -114,6 +115,26 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
         }));
+    }
+
+    private async ValueTask AssignVirtualIpsAsync(HttpExchange exchange)
+    {
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, ManualVirtualIpsRequest request) = await exchange.DecodeAsync(
+            "Request decode failed", "structs.AssignServiceManualVIPsRequest", RecordInput.ManualVirtualIpsRequest);
+        if (!isRead) return;
+        if (request.Validate() is { } invalid)
+        {
+            exchange.BadRequest(invalid);
+            return;
+        }
+
+        request = request with
+        {
+            Datacenter = request.Datacenter.Length == 0 ? exchange.TargetDatacenter() : request.Datacenter,
+            Token = exchange.Token(),
+        };
+        exchange.Respond(await services.CallAsync(InternalMethods.AssignManualServiceVips, request), RecordJson.Write);
     }
 
     /// <summary>

@@ -23,6 +23,7 @@ internal static class CatalogInput
             Address = fields.String("Address"),
             TaggedAddresses = fields.StringMap("TaggedAddresses"),
             NodeMeta = fields.StringMap("NodeMeta"),
+            Locality = fields.Nested("Locality", RecordInput.Locality, "Locality"),
             Service = fields.Nested("NodeService", RecordInput.NodeService, "Service"),
             Check = fields.Nested("HealthCheck", RecordInput.HealthCheck, "Check"),
             Checks = fields.List("HealthCheck", RecordInput.HealthCheck, "Checks") is { } checks ? [.. checks.OfType<HealthCheck>()] : null,

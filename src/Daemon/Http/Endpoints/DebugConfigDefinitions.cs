@@ -25,8 +25,11 @@ internal static partial class DebugConfigDefinitions
     public static DebugGroup Service(ServiceDefinition service, int outputMaxSize) =>
         ServiceDefinition(Effective(service, outputMaxSize));
 
-    private static DebugGroup ServiceDefinition(ServiceDefinition service) =>
-        new([.. ServiceDefinitionFields(service).Settings, ("EnterpriseMeta", Group())]);
+    private static DebugGroup ServiceDefinition(ServiceDefinition service) => new(
+    [
+        .. ServiceDefinitionFields(service).Settings.Where(member => member.Name != "Locality" || service.Locality is not null),
+        ("EnterpriseMeta", Group()),
+    ]);
 
     private static DebugGroup CheckType(CheckType check) => CheckTypeFields(check with
     {

@@ -43,11 +43,12 @@ internal static class TxnRecordInput
         return RecordInput.NodeService(fields);
     }
 
-    /// <summary>Decodes a health check, ignoring its <c>Type</c>.</summary>
+    /// <summary>Decodes a health check, ignoring its <c>Type</c> unless the check follows a session.</summary>
     private static HealthCheck HealthCheck(JsonFields fields)
     {
         _ = fields.String("Namespace");
-        _ = fields.String("Type");
+        HealthCheckDefinition definition = fields.Nested("HealthCheckDefinition", Definition, "Definition") ?? HealthCheckDefinition.None;
+        string type = fields.String("Type");
         return new HealthCheck
         {
             Node = fields.String("Node"),
@@ -59,7 +60,9 @@ internal static class TxnRecordInput
             ServiceId = fields.String("ServiceID"),
             ServiceName = fields.String("ServiceName"),
             ServiceTags = fields.Strings("ServiceTags"),
-            Definition = fields.Nested("HealthCheckDefinition", Definition, "Definition") ?? HealthCheckDefinition.None,
+            Type = type == Storage.Records.HealthCheck.SessionType && definition.SessionName.Length > 0 ? type : "",
+            ExposedPort = fields.Int("ExposedPort"),
+            Definition = definition,
             CreateIndex = fields.UInt64("CreateIndex"),
             ModifyIndex = fields.UInt64("ModifyIndex"),
         };

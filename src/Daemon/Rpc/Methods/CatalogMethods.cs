@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -10,9 +11,10 @@ internal static class CatalogMethods
 {
     public static readonly ServiceMethod<RegisterRequest, bool> Register = new(
         "Catalog.Register", MethodRoute.Write, RpcScheduling.Inline,
-        RegisterRequestCodec.Write, RegisterRequestCodec.Read, ReplyForm.Empty)
+        RegisterRequestCodec.Write, PeerProbes.ReadRegistration, ReplyForm.Empty)
     {
         Access = new("node:write, service:write") { IsByService = true },
+        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
     };
 
     public static readonly ServiceMethod<DeregisterRequest, bool> Deregister = new(
@@ -20,6 +22,7 @@ internal static class CatalogMethods
         ReplyForm.Empty)
     {
         Access = new("node:write or service:write") { IsByService = true },
+        Check = static request => request.PeerName.Length > 0 ? Unsupported.Peering : null,
     };
 
     public static readonly ServiceMethod<DatacentersRequest, IReadOnlyList<string>> ListDatacenters = new(
@@ -72,6 +75,14 @@ internal static class CatalogMethods
             Nothing = Unset.List<ServiceInstance>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
+    };
+
+    /// <summary>Returns a service's virtual IP, or an empty string if it has none. Never blocks.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, string> VirtualIpForService = new(
+        "Catalog.VirtualIPForService", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("service:read") { Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.ServiceName) },
     };
 
     /// <summary>Like <see cref="NodeServiceList"/>, but in the older format. Returns null for an unknown node.</summary>

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
@@ -47,6 +48,16 @@ internal static class InternalMethods
         KeyPageRequestCodec.Write, KeyPageRequestCodec.Read, KeyPageCodec.WriteReply, KeyPageCodec.ReadReply)
     {
         Access = new("key:read, key:list") { IsByService = true },
+    };
+
+    /// <summary>Replaces a service's manual virtual IPs, and removes those addresses from other services.</summary>
+    public static readonly ServiceMethod<ManualVirtualIpsRequest, ManualVirtualIpsResult> AssignManualServiceVips = new(
+        "Internal.AssignManualServiceVIPs", MethodRoute.Write, RpcScheduling.ThreadPool,
+        ManualVirtualIpsRequestCodec.Write, ManualVirtualIpsRequestCodec.Read,
+        ReplyForm.Plain(ManualVirtualIpsResultCodec.Write, ManualVirtualIpsResultCodec.Read))
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator, "") },
+        Check = static request => request.Validate(),
     };
 
     /// <summary>Broadcasts a user event. The result is always true.</summary>

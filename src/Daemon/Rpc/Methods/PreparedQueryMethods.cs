@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -63,6 +64,7 @@ internal static class PreparedQueryMethods
     {
         // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
+        Check = static request => request.Query.Service.NamesPeer ? Unsupported.Peering : null,
     };
 
     public static bool IsNotFound(string error) => error.Contains(NotFound, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
@@ -8,15 +9,16 @@ internal static class TxnMethods
 {
     public static readonly ServiceMethod<TxnRequest, TxnResponse> Apply = new(
         "Txn.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        TxnRequestCodec.Write, TxnRequestCodec.Read, ReplyForm.Plain(TxnResponseCodec.Write, TxnResponseCodec.Read))
+        TxnRequestCodec.Write, PeerProbes.ReadTxn, ReplyForm.Plain(TxnResponseCodec.Write, TxnResponseCodec.Read))
     {
         Access = new("by operation") { IsByService = true },
+        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
     };
 
     /// <summary>Runs a read-only transaction. Never blocks.</summary>
     public static readonly ServiceMethod<TxnReadRequest, TxnResponse> Read = new(
         "Txn.Read", MethodRoute.Read, RpcScheduling.ThreadPool,
-        TxnReadRequestCodec.Write, TxnReadRequestCodec.Read, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)
+        TxnReadRequestCodec.Write, PeerProbes.ReadReadOnlyTxn, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)
     {
         Access = new("by operation") { IsByService = true },
     };

@@ -92,6 +92,7 @@ internal static class CatalogAuthorization
         return request.Id != node.Id
             || !request.Node.Equals(node.Name, StringComparison.OrdinalIgnoreCase)
             || request.Address != node.Address
+            || request.Locality != node.Locality
             || (request.Datacenter.Length > 0 && request.Datacenter != datacenter)
             || !SortedMap<string>.Same(request.TaggedAddresses, node.TaggedAddresses)
             || !SortedMap<string>.Same(request.NodeMeta, node.Meta);

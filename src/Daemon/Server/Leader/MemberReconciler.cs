@@ -116,6 +116,7 @@ internal sealed class MemberReconciler(
             SkipNodeUpdate = node is null || (node.Address == address && node.Id == id),
             TaggedAddresses = node?.TaggedAddresses,
             NodeMeta = node is null ? CreateInitialMeta(member) : node.Meta,
+            Locality = node?.Locality,
             Service = service,
             Check = SerfCheck(member.Name, CheckStatus.Passing, AliveOutput),
         });

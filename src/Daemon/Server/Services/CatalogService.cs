@@ -22,16 +22,18 @@ internal sealed class CatalogService
     private readonly IServerContext _server;
     private readonly BlockingQuery _queries;
     private readonly CommandProposer _commands;
+    private readonly VirtualIpSwitch _virtualIps;
     private readonly IMetricSeries _registered;
     private readonly IMetricSeries _deregistered;
     private readonly ListQuery<DcSpecificRequest, Node> _nodes;
     private readonly ListQuery<ServiceSpecificRequest, ServiceInstance> _instances;
 
-    public CatalogService(IServerContext server, BlockingQuery queries, CommandProposer commands)
+    public CatalogService(IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps)
     {
         _server = server;
         _queries = queries;
         _commands = commands;
+        _virtualIps = virtualIps;
         _registered = server.Metrics.Series(MetricKind.Sample, "catalog.register");
         _deregistered = server.Metrics.Series(MetricKind.Sample, "catalog.deregister");
         _nodes = new(queries, server.Datacenter, FilterSelectors.Node, static (state, _, watches) => state.Nodes(watches))
@@ -71,9 +73,10 @@ internal sealed class CatalogService
         long start = Stopwatch.GetTimestamp();
         if ((Prepare(ref request) ?? CatalogAuthorization.Refuse(caller.Authorizer, request, _server)) is { } fault)
             return RpcResult<bool>.Fail(fault);
-        ProposalResult result = await _commands.ProposeAsync(request);
+        RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
         _registered.RecordSince(start);
-        return Outcome(result);
+        if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request.Service)) await _virtualIps.EnableOrWarnAsync();
+        return outcome;
     }
 
     private async ValueTask<RpcResult<bool>> DeregisterAsync(DeregisterRequest request, ResolvedToken caller)

@@ -29,6 +29,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         ConfigEntryKinds.TerminatingGateway,
     ];
 
+    private readonly VirtualIpSwitch _virtualIps = new(server, commands, logger);
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "config_entry.apply");
     private readonly IMetricSeries _deleted = server.Metrics.Series(MetricKind.Sample, "config_entry.delete");
     private readonly IMetricSeries _resolved = server.Metrics.Series(MetricKind.Sample, "config_entry.resolve_service_config");
@@ -36,7 +37,8 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     public void AddTo(MethodTable table) => table
         .Serve(
             ConfigEntryMethods.Apply,
-            (request, caller) => ApplyAsync(request, caller.Authorizer).MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
+            (request, caller) => ApplyWithVirtualIpsAsync(request, caller.Authorizer)
+                .MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
         .Serve(
             ConfigEntryMethods.Delete,
             (request, caller) => DeleteAsync(request, caller.Authorizer).MeasuredAsync(_deleted, Stopwatch.GetTimestamp()))
@@ -46,6 +48,13 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         .Serve(
             ConfigEntryMethods.ResolveServiceConfig,
             request => ResolveAsync(request).MeasuredAsync(_resolved, Stopwatch.GetTimestamp()));
+
+    private async ValueTask<RpcResult<bool>> ApplyWithVirtualIpsAsync(ConfigEntryRequest request, Authorizer rights)
+    {
+        RpcResult<bool> result = await ApplyAsync(request, rights);
+        if (result is { Error: null, Value: true } && VirtualIpSwitch.IsNeededBy(request.Entry)) await _virtualIps.EnableOrWarnAsync();
+        return result;
+    }
 
     /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check, except for filter syntax.</summary>
     private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights)

@@ -15,7 +15,7 @@ internal sealed class DatacenterFailover(
     public async ValueTask<PreparedQueryExecuteResponse> RunAsync(
         PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here)
     {
-        if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 } }) return here;
+        if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 }, Targets: null or { Count: 0 } }) return here;
         IReadOnlyList<string> datacenters = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
         PreparedQueryExecuteResponse last = here;
         int asked = 0;
@@ -46,14 +46,18 @@ internal sealed class DatacenterFailover(
     {
         List<string> others = [.. nearest.Where(datacenter => datacenter != server.Datacenter)];
         List<string> near = [.. others.Take((int)Math.Min(failover.NearestN, others.Count))];
-        return [.. near, .. (failover.Datacenters ?? []).Where(listed => others.Contains(listed) && !near.Contains(listed))];
+        return [.. near, .. failover.ListedDatacenters.Where(listed => others.Contains(listed) && !near.Contains(listed))];
     }
 
     private static PreparedQueryExecuteRemoteRequest Remote(
         PreparedQuery query, PreparedQueryExecuteRequest request, string datacenter) => new()
         {
             Datacenter = datacenter,
-            Query = query,
+            // The other datacenter does not fail over, and its servers may be too old for these fields.
+            Query = query with
+            {
+                Service = query.Service with { Failover = query.Service.Failover with { Targets = null, SkipLocalDatacenter = false } },
+            },
             Limit = request.Limit,
             Connect = request.Connect,
             Token = request.Token,

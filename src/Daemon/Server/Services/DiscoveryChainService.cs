@@ -51,7 +51,10 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
                 },
                 watches);
             if (found.Value.Chain is not { } chain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(found.Value.Fault!);
-            return new(found.Index, chain, NotFound: !found.Value.HasEntries, IsSame: s_isSame);
+            QueryResult<ServiceAddresses?> virtualIps = state.VirtualIpsOf(request.Name, watches);
+            if (virtualIps.Value is { } own) chain = chain with { AutoVirtualIps = [own.Automatic], ManualVirtualIps = own.Manual };
+            bool isDefault = !found.Value.HasEntries && virtualIps.Value is null;
+            return new(Math.Max(found.Index, virtualIps.Index), chain, NotFound: isDefault, IsSame: s_isSame);
         }
     }
 }

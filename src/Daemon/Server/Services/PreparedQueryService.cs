@@ -145,9 +145,10 @@ internal sealed class PreparedQueryService(
         ClusterState state, PreparedQueryExecuteRequest request)
     {
         QueryOutcome<PreparedQuery> resolved = Resolve(state, request);
-        return resolved.Error is { } error
-            ? QueryOutcome<(PreparedQuery, CheckServiceNode[])>.Fail(error)
-            : new(1, (resolved.Value, ServiceQueryRun.Find(state, resolved.Value.Service, request.Connect)));
+        if (resolved.Error is { } error) return QueryOutcome<(PreparedQuery, CheckServiceNode[])>.Fail(error);
+        ServiceQuery service = resolved.Value.Service;
+        CheckServiceNode[] found = service.Failover.SkipLocalDatacenter ? [] : ServiceQueryRun.Find(state, service, request.Connect);
+        return new(1, (resolved.Value, found));
     }
 
     private static PreparedQueryExecuteResponse Response(string datacenter, PreparedQuery query, IReadOnlyList<CheckServiceNode> nodes) =>

@@ -44,9 +44,11 @@ internal static class RegistrationRules
         if (periodic && definition.Http.Length > 0) return "http";
         if (definition.TtlNs > 0) return "ttl";
         if (periodic && definition.Tcp.Length > 0) return "tcp";
+        if (periodic && definition.Udp.Length > 0) return "udp";
         if (definition.AliasNode.Length > 0 || definition.AliasService.Length > 0) return "alias";
         if (periodic && script && definition.DockerContainerId.Length > 0) return "docker";
         if (script) return "script";
-        return periodic && definition.H2Ping.Length > 0 ? "h2ping" : "";
+        if (periodic && definition.H2Ping.Length > 0) return "h2ping";
+        return periodic && definition.OsService.Length > 0 ? "os_service" : "";
     }
 }

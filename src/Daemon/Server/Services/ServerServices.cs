@@ -24,11 +24,13 @@ internal static class ServerServices
     {
         ILogger queryLogger = loggers.CreateLogger("agent.server.prepared_query");
         var failover = new DatacenterFailover(server, queryOther, queryLogger);
-        new CatalogService(server, queries, commands).AddTo(table);
+        var virtualIps = new VirtualIpSwitch(server, commands, loggers.CreateLogger("agent.server.catalog"));
+        new CatalogService(server, queries, commands, virtualIps).AddTo(table);
+        new VirtualIpService(queries, commands, virtualIps).AddTo(table);
         new HealthService(server, queries).AddTo(table);
         new KvsService(server, queries, commands).AddTo(table);
         new SessionService(server, queries, commands, sessions).AddTo(table);
-        new TxnService(server, queries, commands).AddTo(table);
+        new TxnService(server, queries, commands, virtualIps).AddTo(table);
         new PreparedQueryService(server, queries, commands, failover, queryLogger).AddTo(table);
         new StatusService(server).AddTo(table);
         operators.AddTo(table);

@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// The <c>Txn</c> RPC endpoint. Per-operation errors are returned in the response. If validation fails, the transaction is not applied, so
 /// errors that only applying it would find are not reported. Thread safe.
 /// </summary>
-internal sealed class TxnService(IServerContext server, BlockingQuery queries, CommandProposer commands)
+internal sealed class TxnService(IServerContext server, BlockingQuery queries, CommandProposer commands, VirtualIpSwitch virtualIps)
 {
     private const string ApplyPrefix = "raft apply failed: ";
 
@@ -31,14 +31,14 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     private async ValueTask<RpcResult<TxnResponse>> ApplyAsync(TxnRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if (UnloggedFaults(request.Ops) is { } unlogged) return RpcResult<TxnResponse>.Ok(unlogged);
         if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } faults) return RpcResult<TxnResponse>.Ok(faults);
         ProposalResult result = await commands.ProposeAsync(request with { Ops = ops });
         _applied.RecordSince(start);
         if (ProposalError.Of(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
-        return result.Value is TxnResponse response
-            ? RpcResult<TxnResponse>.Ok(TxnAuthorization.Shown(caller.Authorizer, response))
-            : throw new InvalidOperationException($"a transaction was applied with the result {result.Value ?? "null"}");
+        if (result.Value is not TxnResponse response)
+            throw new InvalidOperationException($"a transaction was applied with the result {result.Value ?? "null"}");
+        if (response.Errors is null && ops.Any(WritesTransparentProxy)) await virtualIps.EnableOrWarnAsync();
+        return RpcResult<TxnResponse>.Ok(TxnAuthorization.Shown(caller.Authorizer, response));
     }
 
     private ValueTask<RpcResult<TxnResponse>> ReadAsync(TxnReadRequest request, ResolvedToken caller)
@@ -51,19 +51,6 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
             (Ops: ops, Faults: faults, Rights: caller.Authorizer),
             static (state, a, _) => new QueryOutcome<TxnResponse>(1, a.Faults ?? TxnAuthorization.Shown(a.Rights, state.ReadTxn(a.Ops))))
             .MeasuredAsync(_read, start);
-    }
-
-    /// <summary>
-    /// Returns errors for operations that must not enter the Raft log because older servers cannot apply them, or null if there are none.
-    /// </summary>
-    private static TxnResponse? UnloggedFaults(IReadOnlyList<TxnOp> ops)
-    {
-        TxnError[] errors =
-        [
-            .. ops.Index().Where(static each => each.Item.Kv?.Verb == KvsOp.GetOrEmpty)
-                .Select(static each => new TxnError(each.Index, $"verb {KvsOp.GetOrEmpty} is for transactions without writes; use get")),
-        ];
-        return errors.Length == 0 ? null : new TxnResponse(null, errors);
     }
 
     /// <summary>Returns errors for the write operations in a read-only transaction, or null if all operations are reads.</summary>
@@ -82,6 +69,9 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
 
         return errors is null ? null : new TxnResponse(null, errors);
     }
+
+    private static bool WritesTransparentProxy(TxnOp op) =>
+        op.Service is { Verb: KvsOp.Set or KvsOp.Cas } write && VirtualIpSwitch.IsNeededBy(write.Service);
 
     private static string Inserting(TxnOp op) => op switch
     {

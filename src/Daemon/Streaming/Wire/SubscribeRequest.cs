@@ -53,6 +53,9 @@ internal sealed record SubscribeRequest(
                 case 6:
                     request = request with { Namespace = reader.ReadText() };
                     break;
+                case 8:
+                    request = request with { PeerName = reader.ReadText() };
+                    break;
                 case 9:
                     request = request with { IsWildcard = reader.ReadFlag() };
                     break;
@@ -66,7 +69,11 @@ internal sealed record SubscribeRequest(
         }
 
         if (reader.Failed) return null;
-        return request with { Key = subject.Key.Length > 0 ? subject.Key : request.Key, PeerName = subject.PeerName };
+        return request with
+        {
+            Key = subject.Key.Length > 0 ? subject.Key : request.Key,
+            PeerName = subject.PeerName.Length > 0 ? subject.PeerName : request.PeerName,
+        };
     }
 
     private static (string Key, string PeerName) ReadSubject(ref ProtobufReader reader)

@@ -29,6 +29,7 @@ internal static class CatalogCommands
         if (changesNode && NodeWriter.Ensure(edit, index, node, keepIndexes) is { } nodeFault) return $"failed inserting node: {nodeFault}";
         if (request.Service is { } service)
         {
+            if (!keepIndexes) service = VirtualIps.Tag(edit, index, service);
             NodeService? existing = ServiceWriter.Find(edit, request.Node, service.Id);
             bool same = existing is not null && RecordEquality.Same(existing, service);
             if (!same && ServiceWriter.Ensure(edit, index, request.Node, service, keepIndexes) is { } serviceFault)
@@ -70,6 +71,7 @@ internal static class CatalogCommands
         Datacenter = request.Datacenter,
         TaggedAddresses = request.TaggedAddresses,
         Meta = request.NodeMeta,
+        Locality = request.Locality,
         CreateIndex = keepIndexes ? request.CreateIndex : 0,
         ModifyIndex = keepIndexes ? request.ModifyIndex : 0,
     };

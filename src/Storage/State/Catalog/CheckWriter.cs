@@ -48,12 +48,12 @@ internal static class CheckWriter
         {
             if (ServiceWriter.Find(edit, check.Node, check.ServiceId) is not { } service) return CatalogErrors.MissingService;
             check = check with { ServiceName = service.Service, ServiceTags = service.Tags };
-            changed = existing is null || !RecordEquality.Same(existing, check);
+            changed = Differs(existing, check);
             if (changed) edit.RaiseService(service.Service, service.Kind, index);
         }
         else
         {
-            changed = existing is null || !RecordEquality.Same(existing, check);
+            changed = Differs(existing, check);
             if (changed) NodeWriter.RaiseServices(edit, index, check.Node);
         }
 
@@ -93,6 +93,10 @@ internal static class CheckWriter
         SessionWriter.InvalidateByCheck(edit, index, node, checkId);
     }
 
+    /// <summary>A different type alone is not a change, unless it decides whether the check follows a session.</summary>
+    private static bool Differs(HealthCheck? existing, HealthCheck check) =>
+        existing is null || !RecordEquality.Same(existing, check) || existing.FollowsSession != check.FollowsSession;
+
     private static void ReportState(StateEdit edit, HealthCheck? check)
     {
         if (check is not null) edit.Changes.Add(WatchTable.CheckStates, Encoding.UTF8.GetBytes(check.Status.ToLowerInvariant()));
@@ -104,6 +108,7 @@ internal static class CheckWriter
         AddKey(ref key, check.Node, check.CheckId);
         byte[] row = key.ToArray();
         edit.Checks.Set(row, check);
+        SessionChecks.Add(edit, check);
         edit.Changes.Add(WatchTable.Checks, row);
         key.Clear();
         AddInstanceKey(ref key, check);
@@ -132,6 +137,7 @@ internal static class CheckWriter
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddInstanceKey(ref key, check);
         edit.ChecksByInstance.Remove(key.Span);
+        SessionChecks.Remove(edit, check);
         if (check.ServiceName.Length == 0) return;
         key.Clear();
         AddServiceKey(ref key, check);

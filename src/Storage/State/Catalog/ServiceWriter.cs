@@ -37,6 +37,7 @@ internal static class ServiceWriter
         if (!IsValid(service.Weights)) service = service with { Weights = ServiceWeights.Default };
         // Only the registering agent needs this flag, so the catalog does not store it.
         if (service.LocallyRegisteredAsSidecar) service = service with { LocallyRegisteredAsSidecar = false };
+        if (!keepIndexes) service = VirtualIps.Tag(edit, index, service);
         if (existing is not null && RecordEquality.SameStored(existing, service)) return null;
         if (!keepIndexes) service = service with { CreateIndex = existing?.CreateIndex ?? index, ModifyIndex = index };
         if (existing is not null)
@@ -45,11 +46,18 @@ internal static class ServiceWriter
             RemoveByConnect(edit, node, existing);
         }
 
+        Store(edit, node, service);
+        if (existing is not null && !keepIndexes) VirtualIps.RemoveInstance(edit, index, existing);
+        return null;
+    }
+
+    /// <summary>Stores an instance and raises its indexes. A previous version with other names must have been removed.</summary>
+    public static void Store(StateEdit edit, string node, NodeService service)
+    {
         Insert(edit, node, service);
         edit.RaiseIndex(IndexNames.Services, service.ModifyIndex);
         edit.RaiseService(service.Service, service.Kind, service.ModifyIndex);
         edit.ReportService(WatchTable.Instances, service.Service);
-        return null;
     }
 
     /// <summary>Deletes an instance and its checks. A missing instance is not an error.</summary>
@@ -68,6 +76,7 @@ internal static class ServiceWriter
         edit.RaiseIndex(IndexNames.Services, index);
         edit.RaiseKind(service.Kind, index);
         MeshTopology.RemoveProxy(edit, index, node, service);
+        VirtualIps.RemoveInstance(edit, index, service);
         if (HasInstances(edit, service.Service))
         {
             edit.RaiseServiceName(service.Service, index);
@@ -112,7 +121,7 @@ internal static class ServiceWriter
     /// Returns the service that an instance serves in the mesh: a proxy's destination, a Connect-native instance's own service, or null
     /// otherwise.
     /// </summary>
-    private static string? ConnectName(NodeService service)
+    public static string? ConnectName(NodeService service)
     {
         if (service.Kind == ServiceKinds.ConnectProxy) return service.Proxy.DestinationServiceName;
         return service.Connect.Native ? service.Service : null;

@@ -56,6 +56,8 @@ internal sealed class RecordDowngrade(int level)
         CommandType.ConnectCaConfig => Convert(record, "CA configuration", CAConfigurationCodec.Read, CAConfigurationCodec.Write),
         CommandType.FederationState =>
             Convert(record, "federation states", FederationStateRequestCodec.Read, FederationStateRequestCodec.Write),
+        CommandType.ServiceVirtualIp => Convert(record, "virtual IPs", ServiceVirtualIpCodec.Read, ServiceVirtualIpCodec.Write),
+        CommandType.FreeVirtualIp => Convert(record, "free virtual IPs", FreeVirtualIpCodec.Read, FreeVirtualIpCodec.Write),
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         _ => _newer.TrySkip(type, record) is null ? default : record,
     };

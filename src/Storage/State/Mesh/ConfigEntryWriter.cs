@@ -32,7 +32,10 @@ internal static class ConfigEntryWriter
         }
 
         entry = entry.WithIndexes(stored?.CreateIndex ?? index, index);
-        return ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
+        string? error =
+            ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
+        if (error is null) VirtualIps.ReplaceEntry(edit, index, stored, entry);
+        return error;
     }
 
     /// <summary>Restores an entry from a snapshot, unmodified.</summary>
@@ -50,6 +53,7 @@ internal static class ConfigEntryWriter
         RemoveIds(edit, stored);
         edit.Remove(Table, key);
         edit.SetIndex(IndexNames.ConfigEntries, index);
+        VirtualIps.ReplaceEntry(edit, index, stored, after: null);
         return null;
     }
 

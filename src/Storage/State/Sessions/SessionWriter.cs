@@ -30,12 +30,15 @@ internal static class SessionWriter
         foreach (string id in CheckIds(session))
         {
             if (CheckWriter.Find(edit, session.Node, id) is not { } check) return $"Missing check '{id}' registration";
-            if (check.Status == CheckStatus.Critical) return $"Check '{id}' is in critical state";
+            // A check that follows this session is critical until the session exists.
+            if (check.Status == CheckStatus.Critical && !SessionChecks.Follows(check, session))
+                return $"Check '{id}' is in critical state";
         }
 
         if (UuidText.Check(session.Id) is { } malformed) return $"failed inserting session: failed to build primary index: {malformed}";
         Insert(edit, session with { CreateIndex = index, ModifyIndex = index });
         edit.SetIndex(IndexNames.Sessions, index);
+        SessionChecks.Update(edit, index, session);
         return null;
     }
 
@@ -64,6 +67,7 @@ internal static class SessionWriter
         }
 
         QueryCommands.DeleteOfSession(edit, index, session.Id);
+        SessionChecks.Update(edit, index, session);
     }
 
     /// <summary>Invalidates every session that depends on a check.</summary>
@@ -82,11 +86,12 @@ internal static class SessionWriter
         InvalidateAll(edit, index, edit.SessionsByNode, scope.Span);
     }
 
-    /// <summary>Deletes only the session row, without cascading, as the transaction verb does.</summary>
+    /// <summary>Deletes the session row without releasing its locks, as the transaction verb does.</summary>
     public static bool RemoveRow(StateEdit edit, ulong index, string id)
     {
         if (Find(edit, id) is not { } session) return false;
         RemoveRow(edit, index, session);
+        SessionChecks.Update(edit, index, session);
         return true;
     }
 

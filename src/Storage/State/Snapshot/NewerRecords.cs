@@ -27,8 +27,6 @@ internal sealed class NewerRecords
     {
         switch ((int)type)
         {
-            case 32 or 33:
-                return Skip("skipped {count} virtual addresses of mesh services");
             case 35:
                 return Skip("skipped {count} cluster peerings: not supported");
             case 38:

@@ -153,6 +153,12 @@ internal sealed class SnapshotReader
             case CommandType.ConfigEntry:
                 if (ConfigEntryRequestCodec.Read(ref reader) is { Entry: var entry }) fault = ConfigEntryWriter.Restore(_edit, entry);
                 break;
+            case CommandType.ServiceVirtualIp:
+                fault = Restore<ServiceVirtualIp>(ref reader, ServiceVirtualIpCodec.Read, VirtualIpPool.Restore);
+                break;
+            case CommandType.FreeVirtualIp:
+                fault = Restore<FreeVirtualIp>(ref reader, FreeVirtualIpCodec.Read, VirtualIpPool.Restore);
+                break;
             case CommandType.FederationState:
                 Restore(ref reader, FederationStateRequestCodec.Read, FederationCommands.Restore);
                 break;

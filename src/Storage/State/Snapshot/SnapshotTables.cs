@@ -113,6 +113,13 @@ internal static class SnapshotTables
             CommandType.FederationState, ("federation state", "federation states"), static t => t.Rare.Of(FederationCommands.Table),
             static (_, state) => state.Datacenter, static (writer, _, state) => FederationStateRequestCodec.Write(
                 writer, new FederationStateRequest { Op = FederationStateRequest.Upsert, State = state })));
+        visitor.Visit(new SnapshotTable<ServiceVirtualIp>(
+            CommandType.ServiceVirtualIp, ("virtual IP", "virtual IPs"), static t => t.Rare.Of(VirtualIpPool.Assigned),
+            static (_, row) => row.Service.ServiceName.Name, static (writer, _, row) => ServiceVirtualIpCodec.Write(writer, row)));
+        visitor.Visit(new SnapshotTable<FreeVirtualIp>(
+            CommandType.FreeVirtualIp, ("free virtual IP", "free virtual IPs"), static t => t.Rare.Of(VirtualIpPool.Free),
+            static (key, row) => row.IsCounter ? "counter" : Convert.ToHexStringLower(key),
+            static (writer, _, row) => FreeVirtualIpCodec.Write(writer, row)));
     }
 
     private static string Text(byte[] key) => System.Text.Encoding.UTF8.GetString(key);

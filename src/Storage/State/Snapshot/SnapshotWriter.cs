@@ -53,6 +53,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
             Address = node.Address,
             TaggedAddresses = node.TaggedAddresses,
             NodeMeta = node.Meta,
+            Locality = node.Locality,
             CreateIndex = node.CreateIndex,
             ModifyIndex = node.ModifyIndex,
         };

@@ -1,0 +1,49 @@
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>
+/// Enables virtual IPs when they are first needed, so that a mesh without transparent proxies stays at state level 0. Thread safe.
+/// </summary>
+internal sealed partial class VirtualIpSwitch(IServerContext server, CommandProposer commands, ILogger logger)
+{
+    private const string TransparentMode = "transparent";
+
+    /// <summary>The key that takes effect is written last.</summary>
+    private static readonly string[] s_keys = [SystemMetadataEntry.GatewayVirtualIps, SystemMetadataEntry.VirtualIps];
+
+    private string? _loggedError;
+
+    public static bool IsNeededBy(NodeService? service) => service?.Proxy.Mode == TransparentMode;
+
+    public static bool IsNeededBy(IConfigEntry entry) =>
+        entry is ServiceConfigEntry { Mode: TransparentMode } or ProxyConfigEntry { Mode: TransparentMode };
+
+    /// <returns>The error, or null if virtual IPs are enabled.</returns>
+    public async ValueTask<string?> EnableAsync()
+    {
+        foreach (string key in s_keys)
+        {
+            if (server.Store.Current.HasVirtualIps) return null;
+            var request = new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new SystemMetadataEntry(key, "true") };
+            if (ProposalError.Of(await commands.ProposeAsync(request)) is { } error) return error;
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Enables virtual IPs after a successful write that uses transparent mode. The write is valid without them, so an error is only
+    /// logged, and the next such write tries again.
+    /// </summary>
+    public async ValueTask EnableOrWarnAsync()
+    {
+        if (await EnableAsync() is { } error && Interlocked.Exchange(ref _loggedError, error) != error) LogNotEnabled(logger, error);
+    }
+
+    [LoggerMessage(5594, LogLevel.Warning, "transparent proxies have no virtual IPs yet: error={Error}")]
+    private static partial void LogNotEnabled(ILogger logger, string error);
+}

@@ -1,0 +1,19 @@
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>The virtual IP that the servers assigned to a service, and those that were added through the API.</summary>
+public sealed record ServiceAddresses(string Automatic, IReadOnlyList<string>? Manual);
+
+/// <summary>Virtual IP queries.</summary>
+public sealed partial class ClusterState
+{
+    /// <summary>Whether mesh services get virtual IPs.</summary>
+    public bool HasVirtualIps => Tables.Rare.Of(VirtualIpPool.Free).Count > 0;
+
+    /// <summary>Returns the virtual IPs of a local service, or null if it has none.</summary>
+    public QueryResult<ServiceAddresses?> VirtualIpsOf(string service, WatchSet? watches) => new(
+        IndexOf(IndexNames.VirtualIps),
+        Row(VirtualIpPool.Assigned, VirtualIpPool.KeyOf(service), watches) is { } row
+            ? new ServiceAddresses(VirtualIpPool.AddressOf(row), row.ManualIps is { Count: > 0 } manual ? manual : null) : null);
+}

@@ -1,0 +1,57 @@
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Updates the checks that follow a session by its name. A check sees only the sessions of its own node.</summary>
+internal static class SessionChecks
+{
+    /// <summary>The IDs of these checks, by node and check ID. Derived from the checks, and not stored in snapshots.</summary>
+    private static readonly GenericTable<string> s_table = new();
+
+    public static void Add(StateEdit edit, HealthCheck check)
+    {
+        if (check.FollowsSession) edit.Set(s_table, KeyOf(check), check.CheckId);
+    }
+
+    public static void Remove(StateEdit edit, HealthCheck check)
+    {
+        if (check.FollowsSession) edit.Remove(s_table, KeyOf(check));
+    }
+
+    public static bool Follows(HealthCheck check, Session session) => check.FollowsSession && check.Definition.SessionName == session.Name;
+
+    /// <summary>Sets the checks that follow a session, after it was added or removed. They pass while any session has that name.</summary>
+    public static void Update(StateEdit edit, ulong index, Session session)
+    {
+        if (session.Name.Length == 0 || edit.Rows(s_table).Count == 0) return;
+        byte[] node = RowKey.ScopeOf(session.Node);
+        var ids = new List<string>();
+        foreach (ByteMapEntry<string> row in edit.Rows(s_table).WithPrefix(node)) ids.Add(row.Value);
+        foreach (string id in ids)
+        {
+            if (CheckWriter.Find(edit, session.Node, id) is not { } check || !Follows(check, session)) continue;
+            bool exists = HasSession(edit, node, session.Name);
+            HealthCheck updated = check with
+            {
+                Status = exists ? CheckStatus.Passing : CheckStatus.Critical,
+                Output = $"Session {GoText.Quote(session.Name)} {(exists ? "is active" : "has ended")}",
+            };
+            // The write cannot fail, because the node and the service of a stored check exist.
+            _ = CheckWriter.Ensure(edit, index, updated, keepIndexes: false);
+        }
+    }
+
+    private static bool HasSession(StateEdit edit, byte[] node, string name)
+    {
+        foreach (ByteMapEntry<Session> row in edit.SessionsByNode.WithPrefix(node))
+        {
+            if (row.Value.Name == name) return true;
+        }
+
+        return false;
+    }
+
+    private static byte[] KeyOf(HealthCheck check) => [.. RowKey.ScopeOf(check.Node), .. RowKey.OfName(check.CheckId)];
+}
