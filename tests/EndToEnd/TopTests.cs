@@ -53,7 +53,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Equal(404, (await _agent.Api.Get("/api/catalog/v2")).Status);
         Answer read = (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"nowhere"}}]""")).Expect(200);
         Assert.Contains("\"Key\":\"nowhere\"", read.Text, StringComparison.Ordinal);
-        Assert.Equal(409, (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"a"}},{"KV":{"Verb":"set","Key":"b"}}]""")).Status);
+        Assert.Equal(200, (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"a"}},{"KV":{"Verb":"set","Key":"b"}}]""")).Status);
         CommandResult peering = await _agent.Run("peering", "list");
         Assert.Equal((1, "peering must be enabled to use this endpoint: cluster peering is not supported, use WAN federation (retry_join_wan)\n"), (peering.Exit, peering.Error));
     }

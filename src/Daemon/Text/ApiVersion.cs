@@ -79,6 +79,9 @@ internal sealed class ApiVersion
     /// <summary>Whether a service's <c>ContentHash</c> covers the field <c>PeerName</c>.</summary>
     public bool HashesPeerName => _is121;
 
+    /// <summary>Whether a prepared query's failover <c>Targets</c> are stored as given, and not appended to its datacenters.</summary>
+    public bool KeepsFailoverTargets => _is121;
+
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
 

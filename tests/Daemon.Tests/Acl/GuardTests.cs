@@ -237,6 +237,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         "/v1/txn" => """[{"KV":{"Verb":"set","Key":"web","Value":"dg=="}}]""",
         "/v1/catalog/register" => """{"Node":"web","Address":"10.0.0.1","Service":{"Service":"web"}}""",
         "/v1/catalog/deregister" => """{"Node":"n1"}""",
+        "/v1/internal/service-virtual-ip" => """{"Service":"web","ManualVIPs":["10.0.0.9"]}""",
         "/v1/session/create" => """{"Node":"s1"}""",
         "/v1/coordinate/update" => """{"Node":"n1","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0}}""",
         "/v1/query" => """{"Name":"web","Service":{"Service":"web"}}""",

@@ -93,9 +93,9 @@ public sealed class SnapshotCommandTests
             The snapshot is intact and can be restored
 
             """, ""), await CliRun.Of("snapshot", "verify", await Archive()));
-        CliRun run = await CliRun.Of("snapshot", "verify", await Archive([.. State(), 32, 0x80]));
+        CliRun run = await CliRun.Of("snapshot", "verify", await Archive([.. State(), 35, 0x80]));
         Assert.Equal(2, run.Exit);
-        Assert.Contains("\nWarning: skipped 1 virtual addresses of mesh services\n", run.Out, StringComparison.Ordinal);
+        Assert.Contains("\nWarning: skipped 1 cluster peerings: not supported\n", run.Out, StringComparison.Ordinal);
     }
 
     [Fact]

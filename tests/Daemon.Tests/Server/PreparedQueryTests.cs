@@ -191,6 +191,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("""{"NearestN":3}""", "dc2 dc3 dc4", 3, "dc4")]
     [InlineData("""{"NearestN":1,"Datacenters":["dc9","dc4","dc2"]}""", "dc2 dc4", 2, "dc4")]
     [InlineData("""{"Datacenters":["dc3","dc2"]}""", "dc3 dc2", 2, "dc2")]
+    [InlineData("""{"Targets":[{"Datacenter":"dc3"},{"Datacenter":"dc4"}]}""", "dc3 dc4", 2, "dc4")]
     [InlineData("""{"Datacenters":["dc9"]}""", "", 0, "dc1")]
     public async Task Failover_queries_datacenters_until_one_has_instances(string failover, string asked, int failovers, string datacenter)
     {

@@ -166,13 +166,13 @@ public sealed class SnapshotTests : IAsyncLifetime
         using ReadSnapshot saved = await SnapshotArchive.ReadAsync(new MemoryStream(await SaveAsync()), Path.GetTempPath());
         using var state = new MemoryStream();
         await saved.State.CopyToAsync(state);
-        state.Write([32, 0x80, 33, 0x80]);
+        state.Write([35, 0x80, 35, 0x80]);
         state.Position = 0;
         using var archive = new MemoryStream();
         await SnapshotArchive.WriteAsync(archive, saved.Meta with { Size = state.Length }, state);
 
         Reply restored = await _server.PutAsync("/v1/snapshot", archive.ToArray());
-        Assert.Equal((200, "skipped 2 virtual addresses of mesh services\n"), (restored.Status, restored.Body));
+        Assert.Equal((200, "skipped 2 cluster peerings: not supported\n"), (restored.Status, restored.Body));
     }
 
     [Fact]

@@ -23,6 +23,15 @@ public sealed class SubscribeRequestTests
     }
 
     [Fact]
+    public void Peer_is_read_from_a_request_without_a_subject()
+    {
+        _writer.Clear();
+        _writer.WriteText(2, "web");
+        _writer.WriteText(8, "other");
+        Assert.Equal("other", SubscribeRequest.Read(_writer.Written)!.PeerName);
+    }
+
+    [Fact]
     public void Service_name_is_read_from_the_subject_sent_by_newer_agents()
     {
         _writer.Clear();

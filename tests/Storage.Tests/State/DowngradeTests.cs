@@ -109,15 +109,15 @@ public sealed class DowngradeTests : IDisposable
     public void Each_unknown_field_that_is_set_is_named_once_per_kind()
     {
         IReadOnlyList<string> warnings = Restore(
-            Record(CommandType.Register, """{"Node":"a","Locality":{"Region":"x"},"PeerName":"","NodeMeta":{"Peer":"user data"}}"""),
-            Record(CommandType.Register, """{"Node":"b","Locality":{"Region":"y"},"Unset":{"A":0,"B":[],"C":null}}"""),
+            Record(CommandType.Register, """{"Node":"a","Rack":{"Row":"x"},"PeerName":"","NodeMeta":{"Peer":"user data"}}"""),
+            Record(CommandType.Register, """{"Node":"b","Rack":{"Row":"y"},"Unset":{"A":0,"B":[],"C":null}}"""),
             Record(CommandType.Kvs, """{"Key":"k","Future":true}"""),
             Entry("proxy-defaults", """ "Hash":7,"AccessLogs":{"Enabled":true},"Config":{"free":{"form":1}} """, "global"),
             Entry("service-defaults", """ "Hash":7 """));
         Assert.Equal(
             [
                 "keys: dropped unsupported fields: Future", "proxy-defaults config entries: dropped unsupported fields: AccessLogs",
-                "registrations: dropped unsupported fields: Locality",
+                "registrations: dropped unsupported fields: Rack",
             ],
             warnings);
         Assert.NotNull(_bed.Get("k"));
@@ -187,7 +187,7 @@ public sealed class DowngradeTests : IDisposable
 
     /// <summary>Consul 1.10 cannot restore a snapshot that contains an unknown record type.</summary>
     [Fact]
-    public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 32, 0x80, 35, 0x80]).State);
+    public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 35, 0x80]).State);
 
     private (byte[] State, IReadOnlyList<string> Warnings) Downgrade(byte[] state)
     {

@@ -16,11 +16,11 @@ public sealed class NewerRecordTests : IDisposable
     public void Records_of_unsupported_features_are_skipped_and_counted()
     {
         IReadOnlyList<string> warnings = Restore(
-            (32, static w => w.WriteMapHeader(0)), (33, static w => w.WriteMapHeader(0)), (35, static w => w.WriteMapHeader(0)),
+            (35, static w => w.WriteMapHeader(0)),
             (0, static w => Registration(w, "remote", "cluster-02")), (0, static w => Registration(w, "local", "")));
         Assert.Equal(
             [
-                "skipped 2 virtual addresses of mesh services", "skipped 1 cluster peerings: not supported",
+                "skipped 1 cluster peerings: not supported",
                 "skipped 1 instances imported from peers",
             ],
             warnings);

@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 

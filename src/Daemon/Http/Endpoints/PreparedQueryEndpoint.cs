@@ -166,7 +166,15 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         }
 
         if (error.Length > 0) exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + error);
+        if (!exchange.Options.ApiVersion.KeepsFailoverTargets) query = WithTargetsAsDatacenters(query);
         return error.Length == 0;
+    }
+
+    private static PreparedQuery WithTargetsAsDatacenters(PreparedQuery query)
+    {
+        if (query.Service.Failover is not { Targets.Count: > 0 } failover) return query;
+        failover = failover with { Datacenters = [.. failover.ListedDatacenters], Targets = null };
+        return query with { Service = query.Service with { Failover = failover } };
     }
 
     private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) =>

@@ -56,7 +56,7 @@ internal static class InternalMethods
         ManualVirtualIpsRequestCodec.Write, ManualVirtualIpsRequestCodec.Read,
         ReplyForm.Plain(ManualVirtualIpsResultCodec.Write, ManualVirtualIpsResultCodec.Read))
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator, "") },
+        Access = new("mesh:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Mesh) },
         Check = static request => request.Validate(),
     };
 

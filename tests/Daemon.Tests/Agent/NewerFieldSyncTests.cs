@@ -1,0 +1,40 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Agent;
+
+/// <summary>Tests anti-entropy where the servers add or remove fields of a registration.</summary>
+public sealed class NewerFieldSyncTests : IDisposable
+{
+    private static readonly NodeService s_web = new() { Id = "web", Service = "web", Locality = new("west", "a") };
+
+    private readonly SyncTestBed _bed = new();
+
+    public void Dispose() => _bed.Dispose();
+
+    [Fact]
+    public async Task Locality_that_the_servers_removed_is_sent_again_only_by_a_full_sync()
+    {
+        int writes = await SyncAndReplaceAsync(s_web with { Locality = null });
+        Assert.Null(await _bed.ChangesAsync());
+        Assert.Equal(writes, _bed.Catalog.Writes);
+        Assert.Null(await _bed.FullAsync());
+        Assert.Equal((writes + 1, s_web.Locality), (_bed.Catalog.Writes, _bed.Catalog.Service("web")!.Locality));
+    }
+
+    [Fact]
+    public async Task Virtual_ips_are_not_a_difference()
+    {
+        var tagged = SortedMap<ServiceAddress>.Create([new("consul-virtual", new("240.0.0.1", 0)), new("consul-virtual:db", new("240.0.0.2", 0))]);
+        int writes = await SyncAndReplaceAsync(s_web with { TaggedAddresses = tagged });
+        Assert.Null(await _bed.FullAsync());
+        Assert.Equal(writes, _bed.Catalog.Writes);
+    }
+
+    private async Task<int> SyncAndReplaceAsync(NodeService stored)
+    {
+        _bed.State.AddService(s_web, "");
+        Assert.Null(await _bed.FullAsync());
+        _bed.Catalog.Services["web"] = stored;
+        return _bed.Catalog.Writes;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Tests.Server.Forwarding;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Server;
+
+/// <summary>Checks that RPCs of newer agents that name a cluster peer never read or change the local catalog.</summary>
+public sealed class PeerRequestTests
+{
+    [Theory]
+    [InlineData("Catalog.ListNodes", """{"PeerName":"PEER"}""")]
+    [InlineData("Catalog.ServiceNodes", """{"ServiceName":"web","PeerName":"PEER"}""")]
+    [InlineData("Catalog.NodeServiceList", """{"Node":"n1","PeerName":"PEER"}""")]
+    [InlineData("Catalog.VirtualIPForService", """{"ServiceName":"web","PeerName":"PEER"}""")]
+    [InlineData("Health.ServiceNodes", """{"ServiceName":"web","PeerName":"PEER"}""")]
+    [InlineData("Health.ChecksInState", """{"State":"any","PeerName":"PEER"}""")]
+    [InlineData("Internal.ServiceDump", """{"PeerName":"PEER"}""")]
+    [InlineData("Catalog.Register", """{"Node":"a","Address":"a","PeerName":"PEER","NodeMeta":{"PeerName":"user data"}}""")]
+    [InlineData("Catalog.Register", """{"Node":"a","Address":"a","PeerName":"","Service":{"Service":"web","PeerName":"PEER"}}""")]
+    [InlineData("Catalog.Register", """{"Node":"a","Address":"a","Checks":[{"Name":"c","PeerName":"PEER"}]}""")]
+    [InlineData("Catalog.Deregister", """{"Node":"n1","PeerName":"PEER"}""")]
+    [InlineData("Txn.Apply", """{"Ops":[{"Node":{"Verb":"delete","Node":{"Node":"n1","PeerName":"PEER"}}}]}""")]
+    [InlineData("Txn.Read", """{"Ops":[{"Check":{"Verb":"get","Check":{"Node":"n1","CheckID":"serfHealth","PeerName":"PEER"}}}]}""")]
+    [InlineData("PreparedQuery.Apply", """{"Op":"create","Query":{"Name":"q","Service":{"Service":"web","Peer":"PEER"}}}""")]
+    [InlineData("PreparedQuery.Apply", """{"Op":"create","Query":{"Name":"q","Service":{"Service":"web","Failover":{"Targets":[{"Peer":"PEER"}]}}}}""")]
+    [InlineData("PreparedQuery.ExecuteRemote", """{"Query":{"Service":{"Service":"web","Peer":"PEER"}}}""")]
+    public async Task Request_is_rejected_only_if_it_names_a_peer(string method, string body)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await using TestPort port = TestPort.Open(server);
+        using var timers = new TimerWheel();
+        await using var pool = new RpcPool(new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, timers, NullLogger.Instance);
+        var call = new RpcMethodCall<FreeMap?, int>(method, FreeMapCodec.Write, static (ref reader) => reader.ReadEncoded().Length);
+
+        ulong version = server.Store.Current.Version;
+        Assert.EndsWith(Unsupported.Peering, await CallAsync("east"), StringComparison.Ordinal);
+        Assert.Equal(version, server.Store.Current.Version);
+        Assert.Null(await CallAsync(""));
+
+        async Task<string?> CallAsync(string peer)
+        {
+            using var json = JsonDocument.Parse(body.Replace("PEER", peer, StringComparison.Ordinal));
+            return (await pool.CallAsync(new RpcServerAddress("dc1", "n1", port.Address), call, JsonFreeMap.Read(json.RootElement))).Error;
+        }
+    }
+}
