@@ -45,7 +45,7 @@ public sealed class PeerRequestTests
         async Task<string?> CallAsync(string peer)
         {
             using var json = JsonDocument.Parse(body.Replace("PEER", peer, StringComparison.Ordinal));
-            return (await pool.CallAsync(new RpcServerAddress("dc1", "n1", port.Address), call, JsonFreeMap.Read(json.RootElement))).Error;
+            return (await pool.CallAsync(new RpcServerAddress("dc1", "n1", port.Address, 2), call, JsonFreeMap.Read(json.RootElement))).Error;
         }
     }
 }

@@ -61,7 +61,7 @@ public sealed class VirtualIpTests : IDisposable
         Assert.Equal(("", null), (Tags("gateway"), Address("b")));
 
         static TerminatingGatewayConfigEntry Gateway(params string[] names) =>
-            new() { Name = "gateway", Services = [.. names.Select(static name => new LinkedService { Name = name })] };
+            new() { Name = "gateway", Services = [.. names.Select(static name => new LinkedService(name, "", "", "", ""))] };
     }
 
     [Fact]
