@@ -9,7 +9,7 @@ public sealed record ServiceVirtualIp : ILeveled
 {
     public static readonly StateFeature Feature = new(1, "virtual IPs");
 
-    public PeeredServiceName Service { get; init; } = PeeredServiceName.Local("");
+    public PeeredServiceName Service { get; init; } = PeeredServiceName.None;
 
     /// <summary>The offset from 240.0.0.0, encoded as an IP address of 4 or 16 bytes.</summary>
     [Field("IP")]
@@ -41,6 +41,8 @@ public sealed record FreeVirtualIp([property: Field("IP")] byte[]? Offset, bool 
 [ConsulStruct]
 public sealed record PeeredServiceName(ServiceName ServiceName, string Peer)
 {
+    public static readonly PeeredServiceName None = new(ServiceName.None, "");
+
     /// <summary>The service name in snapshots of Consul 1.11 and 1.12.</summary>
     [Field("Name", OmitEmptyInMsgPack = true, NotInJson = true)]
     public string LegacyName { get; init; } = "";

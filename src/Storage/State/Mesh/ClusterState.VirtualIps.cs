@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
