@@ -228,7 +228,7 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData("""[{"Node":{"Verb":"get","Node":{"Namespace":"x"}}}]""", "Failed to parse body: json: unknown field \"Namespace\"")]
     [InlineData("""[{"Check":{"Verb":"set","Check":{"Interval":"1s"}}}]""", "Failed to parse body: json: unknown field \"Interval\"")]
     [InlineData("""[{"Check":{"Verb":"set","Check":{"Timeout":"1s"}}}]""", "Failed to parse body: json: unknown field \"Timeout\"")]
-    [InlineData("""[{"Check":{"Verb":"set","Check":{"ExposedPort":1}}}]""", "Failed to parse body: json: unknown field \"ExposedPort\"")]
+    [InlineData("""[{"Check":{"Verb":"set","Check":{"Bogus":1}}}]""", "Failed to parse body: json: unknown field \"Bogus\"")]
     [InlineData(
         """[{"Check":{"Verb":"set","Check":{"Definition":{"Interval":true}}}}]""", "Failed to parse body: strconv.ParseFloat: parsing \"true\": invalid syntax")]
     [InlineData("""[{"KV":{"Verb":"set","Key":"k","Value":"*"}}]""", "Failed to parse body: illegal base64 data at input byte 0")]

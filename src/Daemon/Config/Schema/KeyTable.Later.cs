@@ -25,7 +25,7 @@ internal static partial class KeyTable
         new("limits.request_limits.write_rate", KeyType.Float, KeyEffect.NotYet, Reloadable: true),
         new("limits.rpc_client_timeout", KeyType.Duration, Reloadable: true, ComputedDefault: "`60s` with `api_version = \"1.21\"`",
             Description: "How long a client agent waits for the reply to an RPC that is not a blocking query. Zero waits indefinitely."),
-        new("locality", KeyType.Block),
+        new("locality", KeyType.Block, Description: "Where this node runs. Needs state level 1."),
         new("locality.region", KeyType.String, Description: "The region in which this node runs, as shown in the catalog."),
         new("locality.zone", KeyType.String, Description: "The zone in which this node runs. Needs `locality.region`."),
         new("partition", KeyType.String, KeyEffect.Ignored, Description: "A value other than `default` causes a warning."),
