@@ -2,6 +2,8 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Daemon.Tests.Dns.Answers;
 using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;
 
@@ -103,6 +105,24 @@ public sealed class NewerCatalogTests
         Assert.Equal(["web.virtual.consul. 0 IN A 240.0.0.1"], (await lab.AskAsync("web.virtual.consul", "A")).Answers);
         Assert.Empty((await lab.AskAsync("web.virtual.consul", "AAAA")).Answers);
         Assert.Equal("NXDOMAIN", (await lab.AskAsync("web.virtual.dc2.dc.consul", "A")).Code);
+    }
+
+    [Fact]
+    public async Task Discovery_chain_shows_virtual_ips_and_wakes_when_they_change()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        var authority = new CAConfiguration { ClusterId = "11111111-0000-0000-0000-000000000001", Provider = "consul" };
+        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = authority }, CommandCodec.Encode);
+        await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""");
+        Reply before = await server.GetAsync("/v1/discovery-chain/web");
+        Assert.DoesNotContain("VirtualIPs", before.Body, StringComparison.Ordinal);
+        Task<Reply> blocked = server.GetAsync($"/v1/discovery-chain/web?index={before.Index}");
+
+        Reply assigned = await server.PutAsync("/v1/internal/service-virtual-ip", """{"Service":"web","ManualVIPs":["10.0.0.9"]}""");
+        Assert.Equal("""{"Found":true,"UnassignedFrom":null}""", assigned.Body);
+        Assert.Equal("""["240.0.0.1"]""", (await blocked).Json.GetProperty("Chain").GetProperty("AutoVirtualIPs").GetRawText());
+        JsonElement chain = (await server.GetAsync("/v1/discovery-chain/web")).Json.GetProperty("Chain");
+        Assert.Equal("""["10.0.0.9"]""", chain.GetProperty("ManualVirtualIPs").GetRawText());
     }
 
     [Theory]

@@ -101,8 +101,6 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
     /// <summary>Also names the record types of later Consul versions.</summary>
     private static string NameOf(CommandType type) => (int)type switch
     {
-        32 => "ServiceVirtualIP",
-        33 => "FreeVirtualIP",
         35 => "Peering",
         38 => "PeeringTrustBundle",
         40 => "PeeringSecret",
