@@ -63,6 +63,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Config/", Files)] = "the start; a reload runs on a work queue",
         [("src/Daemon/Host/", Files)] = "the start and the end; the configuration watch runs on a work queue",
         [("src/Daemon/Agent/Persistence/", Files)] = "runs on the agent's work queues",
+        [("src/Daemon/AutoJoin/CloudLookup.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Files/", Files)] = "the start, commands, and work queues",
         [("src/Daemon/Pools/ClusterIdentity.cs", Files)] = "the start, and once in the life of a server",
         [("src/Daemon/Pools/GossipPools.cs", Files)] = "the start",

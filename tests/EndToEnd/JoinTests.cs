@@ -40,9 +40,9 @@ public sealed class JoinTests
     [Fact]
     public async Task Retries_do_not_delay_shutdown()
     {
-        using Agent client = Client("c1", "{}", $"-retry-join=127.0.0.1:{Ports.Free()}", "-retry-join=provider=aws tag_key=k");
+        using Agent client = Client("c1", "{}", $"-retry-join=127.0.0.1:{Ports.Free()}", "-retry-join=provider=vsphere tag_key=k");
         await Until.True(() => client.Output.Contains("Join cluster failed, will retry: cluster=LAN retry_interval=30s"), "a failed attempt");
-        Assert.Contains("Cannot discover address: cluster=LAN address=\"provider=aws tag_key=k\" error=\"discover: provider aws is not supported", client.Output.Text);
+        Assert.Contains("Cannot discover address: cluster=LAN address=\"provider=vsphere tag_key=k\" error=\"discover: provider vsphere is not supported", client.Output.Text);
         await Until.True(() => client.Output.Contains("Consul agent running!"), "the end of the start");
         client.Send(Signal.Interrupt);
         await client.WaitForExit(TimeSpan.FromSeconds(10));

@@ -10,7 +10,7 @@ public sealed class SecretExposureTests
     private const string JoinSecret = "j0in-s3cr3t";
 
     private const string Config = $$"""
-        {"log_level":"debug","retry_join":["provider=aws secret_access_key={{JoinSecret}}"],
+        {"log_level":"debug","retry_join":["provider=vsphere secret_access_key={{JoinSecret}}"],
          "acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{Root}}","agent":"{{Root}}"} } }
         """;
 
@@ -42,7 +42,7 @@ public sealed class SecretExposureTests
             report.Split('\n').Order(StringComparer.Ordinal));
 
         await Until.True(() => agent.Output.Contains("url=/v1/session/renew/<hidden>?token=<hidden>"), "the request log");
-        await Until.True(() => agent.Output.Contains("address=\"provider=aws secret_access_key=hidden\""), "the join error");
+        await Until.True(() => agent.Output.Contains("address=\"provider=vsphere secret_access_key=hidden\""), "the join error");
         string shown = agent.Output.Text + (await agent.Api.Get($"/v1/agent/self?token={Root}")).Expect(200).Text
             + (await agent.Api.Get($"/v1/agent/metrics?token={Root}")).Expect(200).Text;
         Assert.All([Root, viewer, session, query, JoinSecret], secret => Assert.DoesNotContain(secret, shown, StringComparison.Ordinal));

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
@@ -84,7 +85,10 @@ internal sealed class AgentCommand : ICommand
         using var hostGauges = HostGauges.Start(config, metrics, TimeProvider.System, logger);
         logging.Start(config.Logging.Json ? "" : Banner.Format(config));
         AutoConfigEnrollment? servers = config.AutoConfig.Enabled
-            ? new(config, Load, TimeProvider.System, logging.CreateLogger("agent.auto_config")) : null;
+            ? new(
+                config, Load, new ServerDiscovery(DiscoveryEnvironment.ForProcess(TimeProvider.System)), TimeProvider.System,
+                logging.CreateLogger("agent.auto_config"))
+            : null;
         LoadedConfig running = loaded with { Config = config };
         int stopExitCode = SystemdService.GetStopExitCode(Environment.GetEnvironmentVariable);
         int? exitCode = servers is null

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Execution;
+using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns;
@@ -39,6 +40,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly SemaphoreSlim _reloading = new(1, 1);
     private readonly GossipPools _pools;
     private readonly PoolMetrics _poolMetrics;
+    private readonly ServerDiscovery _discovery;
     private readonly ClusterJoin _join;
     private readonly AgentTls _tls;
     private readonly CertificateWatch _certificates;
@@ -70,7 +72,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _logger = context.Logging.CreateLogger("agent");
         _timers = new TimerWheel(context.Time);
         _pools = new GossipPools(config, context.Time, context.Logging);
-        _join = ClusterJoin.Of(_pools, config, context.Time, context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
+        _discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(context.Time));
+        _join = ClusterJoin.Of(_pools, config, _discovery, context.Time, context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
         _tls = AgentTls.Load(config, context.Logging.CreateLogger("agent.tlsutil"));
         _tokens = new TokenStore(_logger);
         _tokens.Load(config);
@@ -285,7 +288,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
         if (_context.AutoConfig is { } given) given.TokenReplaced = _tokens.ReplaceGivenAsync;
         Enrollment? enrollment = _config.AutoEncrypt.Tls
-            ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _context.Time, logger) : _context.AutoConfig;
+            ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _discovery, _context.Time, logger) : _context.AutoConfig;
         return enrollment is null ? null : new AgentCertificate(
             enrollment, _tls, _kept.Leaves, _kept.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time, logger);
     }

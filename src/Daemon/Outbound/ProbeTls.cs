@@ -23,6 +23,9 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     /// <summary>The CAs to trust instead of the system's; null to use the system's.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
 
+    /// <summary>The certificate to present if <see cref="Agent"/> is not set; null for none.</summary>
+    public SslStreamCertificateContext? ClientCertificate { get; init; }
+
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string SubjectAlternativeName = "2.5.29.17";
 
@@ -37,6 +40,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
             Agent?.ForStrangers() ?? new SslClientAuthenticationOptions
             {
                 CertificateChainPolicy = Authorities is null ? ChainPolicies.OfSystem() : ChainPolicies.Of(Authorities),
+                ClientCertificateContext = ClientCertificate,
             };
         options.TargetHost = name;
         options.ApplicationProtocols = Protocol is { } protocol ? [protocol] : null;

@@ -19,6 +19,7 @@ internal sealed class ClusterJoin(
     AgentConfig config,
     PoolJoiner lan,
     PoolJoiner? wan,
+    IServerDiscovery discovery,
     SystemdNotifier systemd,
     TimeProvider time,
     ILogger logger,
@@ -32,14 +33,15 @@ internal sealed class ClusterJoin(
     private Task _retrying = Task.CompletedTask;
     private int _disposed;
 
-    public static ClusterJoin Of(GossipPools pools, AgentConfig config, TimeProvider time, ILoggerFactory loggers, Action exhausted)
+    public static ClusterJoin Of(
+        GossipPools pools, AgentConfig config, IServerDiscovery discovery, TimeProvider time, ILoggerFactory loggers, Action exhausted)
     {
         ILogger logger = loggers.CreateLogger("agent");
         string parent = config.Server.Enabled ? "agent.server.memberlist" : "agent.client.memberlist";
         PoolJoiner? wan = pools.Wan is null ? null : Joiner("WAN", pools.Wan, loggers.CreateLogger($"{parent}.wan"));
         var systemd = new SystemdNotifier(Environment.GetEnvironmentVariable(SystemdNotifier.Variable) ?? "");
         var join = new ClusterJoin(
-            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, systemd, time, logger, exhausted);
+            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, discovery, systemd, time, logger, exhausted);
         pools.LanEvents.MemberChanged += change =>
         {
             if (change.Kind == MemberEventKind.Join && change.Member.Name != config.Node.Name) join._hasPeer.TrySetResult();
@@ -58,8 +60,9 @@ internal sealed class ClusterJoin(
         JoinConfig join = config.Join;
         var retryLan = new RetryJoinOptions("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan);
         var retryWan = new RetryJoinOptions("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan);
-        Task ofLan = RetryAsync(new RetryJoin(retryLan, JoinLanAsync, time, logger));
-        Task ofWan = config.Server.Enabled ? RetryAsync(new RetryJoin(retryWan, JoinWanAsync, time, logger)) : Task.CompletedTask;
+        Task ofLan = RetryAsync(new RetryJoin(retryLan, discovery, JoinLanAsync, time, logger));
+        Task ofWan = config.Server.Enabled
+            ? RetryAsync(new RetryJoin(retryWan, discovery, JoinWanAsync, time, logger)) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.
         Task ready = join.StartLan.Count > 0 ? Task.CompletedTask : join.RetryLan.Count > 0 ? TellReadyWithPeerAsync() : TellReadyAsync();
         _retrying = Task.WhenAll(ofLan, ofWan, ready);

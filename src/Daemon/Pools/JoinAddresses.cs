@@ -18,6 +18,8 @@ internal delegate ValueTask<NameAnswer> HostLookup(string host, CancellationToke
 /// <param name="defaultPort">Returns the local pool's port, which is known once the pool has started.</param>
 internal sealed class JoinAddresses(Func<int> defaultPort, HostLookup? lookup = null)
 {
+    private const string RetryJoinOnly = "discover: cloud auto-join is not supported here, use it in retry_join or retry_join_wan";
+
     private readonly HostLookup _lookup = lookup ?? NameResolver.Cluster.ResolveAsync;
 
     /// <summary>Resolves all addresses concurrently. The results are in input order.</summary>
@@ -27,7 +29,7 @@ internal sealed class JoinAddresses(Func<int> defaultPort, HostLookup? lookup = 
     private async Task<ResolvedJoin> ResolveAsync(string text, CancellationToken cancellation)
     {
         // Cloud auto-join settings may hold credentials, which must not reach a DNS server.
-        if (RetryJoin.ProviderFault(text) is { } unsupported) return Failed(Secrets.RedactJoinAddress(text), unsupported);
+        if (JoinEntry.Parse(text) is { } entry) return Failed(Secrets.RedactJoinAddress(text), entry.Error ?? RetryJoinOnly);
         int slash = text.IndexOf('/', StringComparison.Ordinal);
         if (slash == 0) return Failed(text, "empty node name provided");
         string? node = slash < 0 ? null : text[..slash];

@@ -37,9 +37,6 @@ internal static partial class LogJoining
     [LoggerMessage(5868, LogLevel.Warning, "Join cluster failed, will retry: cluster={Cluster} retry_interval={Interval} error={Error}")]
     public static partial void JoinWillBeRetried(this ILogger logger, string cluster, TimeSpan interval, string error);
 
-    [LoggerMessage(5869, LogLevel.Error, "Cannot discover address: cluster={Cluster} address={Address} error={Error}")]
-    public static partial void CannotDiscover(this ILogger logger, string cluster, string address, string error);
-
     [LoggerMessage(5870, LogLevel.Error, "Retry join failed: error={Error}")]
     public static partial void RetryJoinFailed(this ILogger logger, string error);
 

@@ -43,8 +43,17 @@ internal static partial class Secrets
     /// <summary>Whether a join address consists of <c>key=value</c> settings for cloud auto-join.</summary>
     public static bool HasJoinSettings(string address) => address.Contains('=', StringComparison.Ordinal);
 
-    /// <summary>Replaces the values of cloud auto-join settings with <c>hidden</c>, unless they are known to be public.</summary>
-    public static string RedactJoinAddress(string address) => !HasJoinSettings(address) ? address : JoinSetting().Replace(
+    /// <summary>Returns the program and arguments of an <c>exec=</c> join address, or null for any other address.</summary>
+    public static string[]? SplitJoinCommand(string address) => address.TrimStart().Split('=', 2) is ["exec", var command]
+        ? command.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) : null;
+
+    /// <summary>Hides the arguments of an <c>exec=</c> entry, and all cloud auto-join settings that are not known to be public.</summary>
+    public static string RedactJoinAddress(string address) =>
+        !HasJoinSettings(address) ? address
+        : SplitJoinCommand(address) is not { } command ? RedactJoinSettings(address)
+        : "exec=" + string.Join(' ', command.Select(static (word, index) => index == 0 && !HasJoinSettings(word) ? word : "hidden"));
+
+    private static string RedactJoinSettings(string address) => JoinSetting().Replace(
         address, static setting => (setting.Groups["key"].Value, setting.Groups["value"].Value) switch
         {
             ("", _) => "hidden",

@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Daemon.Tests.AutoJoin;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
@@ -34,7 +35,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
             Addresses = Agent.Config.Addresses with { SerfLanBind = anyPort, SerfLanAdvertise = anyPort },
         };
         Pools = new GossipPools(config, TimeProvider.System, NullLoggerFactory.Instance);
-        _join = ClusterJoin.Of(Pools, config, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
+        _join = ClusterJoin.Of(Pools, config, CloudFixture.Offline, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
     }
 
     public AgentHarness Agent { get; }

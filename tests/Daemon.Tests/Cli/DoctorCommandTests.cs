@@ -173,7 +173,8 @@ public sealed class DoctorCommandTests
     [InlineData("\"join\":{\"last_error\":\"Member 's2' part of wrong datacenter 'dc2'\"}", "", "belongs to another datacenter")]
     [InlineData("\"join\":{\"last_error\":\"connection refused\"}", "", "connection refused. Check the addresses in retry_join")]
     [InlineData("\"serf_lan\":{\"members\":\"4\"}", "", "no server in it is alive")]
-    [InlineData("", "\"RetryJoinLAN\":[\"provider=aws\"]", "provider aws is not supported")]
+    [InlineData("", "\"RetryJoinLAN\":[\"provider=vsphere\"]", "provider vsphere is not supported")]
+    [InlineData("", "\"RetryJoinLAN\":[\"provider=aws tag_key=k\"]", "cloud auto-join has found no server")]
     [InlineData("", "", "Set retry_join")]
     public async Task Client_without_servers_is_told_the_cause(string stats, string config, string cause)
     {

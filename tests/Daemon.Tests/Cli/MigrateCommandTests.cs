@@ -57,7 +57,7 @@ public sealed class MigrateCommandTests : IDisposable
 
     [Theory]
     [InlineData(Server + " bootstrap_expect = 1", "", "start a new cluster")]
-    [InlineData("""retry_join = ["provider=aws secret_access_key=hunter2"]""", "", "cloud auto-join")]
+    [InlineData("""retry_join = ["provider=vsphere password=hunter2"]""", "", "cloud auto-join")]
     [InlineData("no_such_key = 1", "", "invalid config key no_such_key")]
     [InlineData("""ca_file = "/nonexistent/ca.pem" """, "", "/nonexistent/ca.pem")]
     [InlineData(Server, "node-id", "does not hold a UUID")]

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Tests.AutoJoin;
 using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
@@ -61,10 +62,10 @@ public sealed class ClusterJoinTests
     public async Task Wan_needs_a_server_and_a_port()
     {
         await using var client = new ClusterJoin(
-            ConfigSetup.Server("server = false").Config, Joiner("LAN", _lan), null, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
+            ConfigSetup.Server("server = false").Config, Joiner("LAN", _lan), null, CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
         Assert.Equal("Must be a server to join WAN cluster", await client.JoinAsync("127.0.0.1", inWan: true, default));
         await using var server = new ClusterJoin(
-            ConfigSetup.Server("ports { serf_wan = -1 }").Config, Joiner("LAN", _lan), null, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
+            ConfigSetup.Server("ports { serf_wan = -1 }").Config, Joiner("LAN", _lan), null, CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
         Assert.Equal("WAN Federation is disabled", await server.JoinAsync("127.0.0.1", inWan: true, default));
     }
 
@@ -72,7 +73,7 @@ public sealed class ClusterJoinTests
     {
         AgentConfig config = ConfigSetup.Server(settings).Config;
         return new ClusterJoin(
-            config, Joiner("LAN", _lan), Joiner("WAN", _wan), new SystemdNotifier(""), TimeProvider.System, _log, () => Interlocked.Increment(ref _exhausted));
+            config, Joiner("LAN", _lan), Joiner("WAN", _wan), CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => Interlocked.Increment(ref _exhausted));
     }
 
     private PoolJoiner Joiner(string name, JoinablePool pool) => new(name, pool, new JoinAddresses(static () => 8301), _log, _log);

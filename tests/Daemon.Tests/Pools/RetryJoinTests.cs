@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Tests.AutoJoin;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
@@ -42,24 +43,24 @@ public sealed class RetryJoinTests
     }
 
     [Fact]
-    public async Task Cloud_auto_join_entry_is_logged_and_skipped()
+    public async Task Unusable_cloud_auto_join_entry_is_logged_and_skipped()
     {
-        var options = new RetryJoinOptions("LAN", ["provider=aws tag_key=k", "a", "provider=zz", "provider="], TimeSpan.Zero, 0);
+        var options = new RetryJoinOptions("LAN", ["provider=vsphere tag_key=k", "a", "provider=zz", "provider="], TimeSpan.Zero, 0);
         Assert.Null(await Retry(options, failures: 0).RunAsync(default));
         Assert.Equal(["a"], _asked);
         Assert.Equal(
             [
-                "Error: Cannot discover address: cluster=LAN address=provider=aws tag_key=k error=discover: provider aws is not supported, write addresses or a DNS name instead",
+                "Error: Cannot discover address: cluster=LAN address=provider=vsphere tag_key=k error=discover: provider vsphere is not supported, write addresses or a DNS name instead",
                 "Error: Cannot discover address: cluster=LAN address=provider=zz error=discover: unknown provider zz",
-                "Error: Cannot discover address: cluster=LAN address=provider= error=discover: no provider",
+                "Error: Cannot discover address: cluster=LAN address=entry 4 error=discover: provider: missing value",
             ],
             _log.Lines.Where(static line => line.StartsWith("Error", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public async Task Only_cloud_auto_join_entries_leave_no_servers_to_join()
+    public async Task Only_failed_cloud_auto_join_entries_leave_no_servers_to_join()
     {
-        var options = new RetryJoinOptions("LAN", ["provider=aws"], TimeSpan.Zero, 1);
+        var options = new RetryJoinOptions("LAN", ["provider=vsphere"], TimeSpan.Zero, 1);
         Assert.Equal("agent: max join LAN retry exhausted, exiting", await Retry(options, failures: 0).RunAsync(default));
         Assert.Contains("Warning: Join cluster failed, will retry: cluster=LAN retry_interval=00:00:00 error=No servers to join", _log.Lines);
     }
@@ -76,7 +77,7 @@ public sealed class RetryJoinTests
 
     private RetryJoin Retry(RetryJoinOptions options, int failures)
     {
-        return new RetryJoin(options, Join, TimeProvider.System, _log);
+        return new RetryJoin(options, CloudFixture.Offline, Join, TimeProvider.System, _log);
 
         Task<JoinOutcome> Join(IReadOnlyList<string> addresses, CancellationToken cancellation)
         {

@@ -46,6 +46,8 @@ public sealed partial class SecretsTests
     [InlineData("provider=vsphere password = \"a \\\" b\" region=r", "provider=vsphere password=hidden region=r")]
     [InlineData("provider=aws region= secret_access_key=s", "provider=aws region=hidden")]
     [InlineData("provider=os password=two words", "provider=os password=hidden hidden")]
+    [InlineData("exec=/bin/find --token abc region=r c2VjcmV0=", "exec=/bin/find hidden hidden hidden hidden")]
+    [InlineData("exec=TOKEN=abc find", "exec=hidden hidden")]
     public void Join_settings_are_redacted(string address, string expected) => Assert.Equal(expected, Secrets.RedactJoinAddress(address));
 
     [Theory]

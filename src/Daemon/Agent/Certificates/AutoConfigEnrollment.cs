@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tls;
@@ -20,8 +21,9 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// </summary>
 /// <param name="config">The local configuration, without the settings from the servers.</param>
 /// <param name="load">Loads the configuration, merged with the settings from the servers.</param>
-internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject, LoadedConfig> load, TimeProvider time, ILogger logger)
-    : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, time, logger)
+internal sealed class AutoConfigEnrollment(
+    AgentConfig config, Func<ConfigObject, LoadedConfig> load, IServerDiscovery discovery, TimeProvider time, ILogger logger)
+    : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, discovery, time, logger)
 {
     /// <summary>The longest that unresponsive servers delay the start of an agent that has persisted settings.</summary>
     private static readonly TimeSpan s_refreshTimeout = TimeSpan.FromSeconds(30);
@@ -43,6 +45,8 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
 
     protected override string HostsKey => "auto_config.server_addresses";
 
+    protected override IReadOnlyList<string> HostEntries => Config.AutoConfig.ServerAddresses;
+
     private string Token => _given.Config?.Acl?.Tokens?.Agent ?? "";
 
     /// <summary>
@@ -63,6 +67,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
             await base.FirstAsync(LoadConfiguredTls(), cancellation);
         }
 
+        if (_given.Config?.Gossip?.RetryJoinLan.All(AutoConfigSource.IsPlainAddress) == false) CertificateLog.JoinEntryIgnored(Logger);
         LoadedConfig loaded = load(Source);
         Config = loaded.Config;
         return loaded;
@@ -73,19 +78,6 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
         KeepAsync(_given with { Certificate = certificate, CaRoots = AutoConfigRoots.Of(roots.Value, roots.Meta.Index) });
-
-    protected override IReadOnlyList<string> Hosts()
-    {
-        List<string> hosts = [];
-        foreach (string text in Config.AutoConfig.ServerAddresses)
-        {
-            // A cloud auto-join string may contain credentials, which must not appear in a DNS lookup or in the log.
-            if (RetryJoin.ProviderFault(text) is { } fault) CertificateLog.NotResolved(Logger, fault);
-            else hosts.Add(text);
-        }
-
-        return hosts;
-    }
 
     protected override async Task<SignedResponse?> AskAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation)
@@ -157,7 +149,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         (path, ex) => CertificateLog.SettingsNotKept(logger, GoErrors.File("open", path, ex)));
 
     /// <summary>The addresses without cloud auto-join strings, whose credentials must not be written to disk.</summary>
-    private string[] PlainAddresses() => [.. Config.AutoConfig.ServerAddresses.Where(static text => RetryJoin.ProviderFault(text) is null)];
+    private string[] PlainAddresses() => [.. Config.AutoConfig.ServerAddresses.Where(static text => !Secrets.HasJoinSettings(text))];
 
     private Task SaveOriginAsync()
     {

@@ -1,11 +1,18 @@
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>Converts the settings from the servers to config file keys. Empty strings are treated as unset.</summary>
 internal static class AutoConfigSource
 {
+    /// <summary>
+    /// Servers may send only plain join addresses. A cloud auto-join entry could run a command or disclose this host's credentials, and a
+    /// template could expand to such an entry.
+    /// </summary>
+    public static bool IsPlainAddress(string entry) => !Secrets.HasJoinSettings(entry) && !entry.Contains("{{", StringComparison.Ordinal);
+
     /// <param name="moreJoinAddresses">Addresses to join in addition to those that the servers sent.</param>
     public static ConfigObject Of(AutoConfigValues? given, IReadOnlyList<string>? moreJoinAddresses = null)
     {
@@ -14,7 +21,7 @@ internal static class AutoConfigSource
         source["datacenter"] = given.Datacenter;
         source["primary_datacenter"] = given.PrimaryDatacenter;
         source["node_name"] = given.NodeName;
-        source["retry_join"] = new List<object?>((given.Gossip?.RetryJoinLan ?? []).Union(moreJoinAddresses ?? []));
+        source["retry_join"] = new List<object?>((given.Gossip?.RetryJoinLan ?? []).Where(IsPlainAddress).Union(moreJoinAddresses ?? []));
         if (given.Acl is { } acl)
         {
             source["acl"] = new ConfigObject

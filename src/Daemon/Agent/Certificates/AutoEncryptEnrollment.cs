@@ -13,8 +13,9 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// Implements <c>auto_encrypt</c>: the agent uses its ACL token to request a certificate from its join addresses. The certificate is
 /// persisted, so that the agent can restart while no server is reachable.
 /// </summary>
-internal sealed class AutoEncryptEnrollment(AgentConfig config, Func<string> token, TimeProvider time, ILogger logger)
-    : Enrollment(Kind, config.AutoEncrypt.DnsSan, config.AutoEncrypt.IpSan, config, time, logger)
+internal sealed class AutoEncryptEnrollment(
+    AgentConfig config, Func<string> token, IServerDiscovery discovery, TimeProvider time, ILogger logger)
+    : Enrollment(Kind, config.AutoEncrypt.DnsSan, config.AutoEncrypt.IpSan, config, discovery, time, logger)
 {
     private const string Kind = "auto-encrypt";
 
@@ -23,6 +24,8 @@ internal sealed class AutoEncryptEnrollment(AgentConfig config, Func<string> tok
     private AutoConfigResponse _persisted = new();
 
     protected override string HostsKey => "retry_join";
+
+    protected override IReadOnlyList<string> HostEntries => [.. Config.Join.StartLan, .. Config.Join.RetryLan];
 
     /// <summary>
     /// Restores the certificate even if it has expired, because local checks and the HTTP API don't need it. Does not restore trust: the
@@ -51,12 +54,12 @@ internal sealed class AutoEncryptEnrollment(AgentConfig config, Func<string> tok
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
         PersistAsync(_persisted with { Certificate = certificate });
 
-    protected override IReadOnlyList<string> Hosts()
+    /// <summary>Drops the ports, which are gossip ports.</summary>
+    protected override IReadOnlyList<string> ToRpcAddresses(IReadOnlyList<string> found)
     {
         List<string> hosts = [];
-        foreach (string text in Config.Join.StartLan.Concat(Config.Join.RetryLan))
+        foreach (string text in found)
         {
-            if (text.Contains("provider=", StringComparison.Ordinal)) continue;
             string address = text[(text.IndexOf('/', StringComparison.Ordinal) + 1)..];
             if (HostPort.Split(address, Config.Ports.Server, out string host, out _) is null) hosts.Add(host);
         }

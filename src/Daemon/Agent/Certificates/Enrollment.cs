@@ -17,7 +17,8 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// </summary>
 /// <param name="kind">The enrollment method's name in logs.</param>
 internal abstract class Enrollment(
-    string kind, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, AgentConfig config, TimeProvider time, ILogger logger)
+    string kind, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, AgentConfig config, IServerDiscovery discovery,
+    TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(10);
 
@@ -71,7 +72,8 @@ internal abstract class Enrollment(
         // The trust domain is unknown until a server replies.
         string csr = SigningRequest.Create(new SpiffeAgent("unknown", datacenter, Names.Node), key, Names.DnsNames, Names.Addresses);
         List<IPEndPoint> servers = known is null ? [] : [known];
-        foreach (ResolvedJoin found in await new JoinAddresses(() => Config.Ports.Server).ResolveAsync(Hosts(), cancellation))
+        IReadOnlyList<string> hosts = ToRpcAddresses(await discovery.ExpandAsync(kind, HostEntries, logger, cancellation));
+        foreach (ResolvedJoin found in await new JoinAddresses(() => Config.Ports.Server).ResolveAsync(hosts, cancellation))
         {
             if (found.Fault is { } fault) CertificateLog.NotResolved(logger, fault);
             servers.AddRange(found.Addresses.Select(static one => one.Address));
@@ -94,8 +96,11 @@ internal abstract class Enrollment(
     /// <summary>The config key that lists the servers.</summary>
     protected abstract string HostsKey { get; }
 
-    /// <summary>Returns the server addresses, each with an optional RPC port.</summary>
-    protected abstract IReadOnlyList<string> Hosts();
+    /// <summary>The configured addresses and cloud auto-join entries of the servers.</summary>
+    protected abstract IReadOnlyList<string> HostEntries { get; }
+
+    /// <summary>Converts configured and discovered addresses to server addresses, each with an optional RPC port.</summary>
+    protected virtual IReadOnlyList<string> ToRpcAddresses(IReadOnlyList<string> found) => found;
 
     /// <summary>Requests a certificate from one server. On failure, logs the error and returns null.</summary>
     /// <param name="key">The private key, which is attached to the result and never sent to the server.</param>

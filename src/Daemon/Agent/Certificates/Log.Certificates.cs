@@ -60,4 +60,7 @@ internal static partial class CertificateLog
 
     [LoggerMessage(6437, LogLevel.Warning, "no server sent a new configuration, using the persisted one: path={Path}")]
     public static partial void SettingsNotRefreshed(ILogger logger, string path);
+
+    [LoggerMessage(5880, LogLevel.Warning, "ignoring join addresses from the servers that are templates or cloud auto-join entries")]
+    public static partial void JoinEntryIgnored(ILogger logger);
 }

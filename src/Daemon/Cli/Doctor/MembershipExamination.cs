@@ -73,8 +73,11 @@ internal sealed class MembershipExamination(Diagnosis diagnosis, Remedies remedi
         }
         else
         {
-            string cause = agent.RetryJoin.Select(RetryJoin.ProviderFault).FirstOrDefault(static error => error is not null)
-                ?? "check that these are the servers' addresses and that their gossip port (8301 by default) is reachable";
+            JoinEntry[] entries = [.. agent.RetryJoin.Select(JoinEntry.Parse).OfType<JoinEntry>()];
+            string cause = entries.Length == 0
+                ? "check that these are the servers' addresses and that their gossip port (8301 by default) is reachable"
+                : Array.Find(entries, static entry => entry.Error is not null)?.Error
+                    ?? "cloud auto-join has found no server; search the log for \"Cannot discover address\" and \"Discovered servers\"";
             diagnosis.AddCritical(
                 Areas.Membership, $"{agent.Node} has not joined the cluster through {string.Join(", ", agent.RetryJoin)}: {cause}",
                 Remedies.ShowLog);

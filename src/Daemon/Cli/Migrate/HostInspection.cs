@@ -4,7 +4,6 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Records;
@@ -79,9 +78,9 @@ internal sealed class HostInspection
         string[] addresses = [.. config.Join.RetryLan, .. config.Join.StartLan];
         foreach ((string pool, IReadOnlyList<string> list) in new[] { ("retry_join", addresses), ("retry_join_wan", config.Join.RetryWan) })
         {
-            if (!list.Any(Secrets.HasJoinSettings)) continue;
-            string text = $"{pool} uses cloud auto-join, which is not supported; list the servers' addresses or DNS names";
-            Add(list.All(Secrets.HasJoinSettings) ? Problem : Note, Topic, text);
+            string[] errors = [.. list.Select(static entry => JoinEntry.Parse(entry)?.Error).OfType<string>()];
+            if (errors.Length == 0) continue;
+            Add(errors.Length == list.Count ? Problem : Note, Topic, $"{pool} has an unusable cloud auto-join entry: {errors[0]}");
         }
 
         if (!config.Server.Enabled) return;

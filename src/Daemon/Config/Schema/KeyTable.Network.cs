@@ -100,11 +100,11 @@ internal static partial class KeyTable
         new("retry_interval", KeyType.Duration, Default: "30s", Description: "The interval between LAN join attempts."),
         new("retry_interval_wan", KeyType.Duration, Default: "30s", Description: "The interval between WAN join attempts."),
         new("retry_join", KeyType.StringList,
-            Description: "Agents to join in the LAN pool, with retries. Entries are addresses or templates; cloud auto-join "
-                + "entries (`provider=`) are logged and skipped."),
+            Description: "Agents to join in the LAN pool, with retries. Entries are addresses, templates or "
+                + "[cloud auto-join](../operate/auto-join.md) entries."),
         new("retry_join_wan", KeyType.StringList,
-            Description: "Servers to join in the WAN pool, with retries. Entries are addresses or templates; cloud auto-join "
-                + "entries (`provider=`) are logged and skipped."),
+            Description: "Servers to join in the WAN pool, with retries. Entries are addresses, templates or "
+                + "[cloud auto-join](../operate/auto-join.md) entries."),
         new("retry_max", KeyType.Int, Default: 0, Description: "The maximum number of LAN join attempts. Zero retries indefinitely."),
         new("retry_max_wan", KeyType.Int, Default: 0, Description: "The maximum number of WAN join attempts. Zero retries indefinitely."),
         new("serf_lan", KeyType.String, ComputedDefault: "`bind_addr`",

@@ -19,9 +19,13 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
 {
     public const string Prefix = "CONSUL_FAST_";
 
+    /// <summary>Read by cloud auto-join; not a configuration key.</summary>
+    public const string ServiceAccountFolder = Prefix + "K8S_SERVICE_ACCOUNT_DIR";
+
     /// <summary>The recognized variable names.</summary>
     private readonly HashSet<string> _known = new(
-        new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable), StringComparer.Ordinal);
+        new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable).Append(ServiceAccountFolder),
+        StringComparer.Ordinal);
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>
     public IReadOnlyList<string> ConfigFiles() => [.. FilesOf(Variable("config-file")), .. FilesOf(Variable("config-dir"))];

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Tests.AutoJoin;
 using Consul.Fast.Daemon.Tests.Config;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -55,19 +56,37 @@ public sealed class PersistedEnrollmentTests : IDisposable
             verify_outgoing = true
             auto_config { enabled = true intro_token = "t" server_addresses = ["192.0.2.1", "192.0.2.2:8300", "[2001:db8::1]:8300", "provider=aws key=secret"] }
             """);
-        var enrollment = new AutoConfigEnrollment(loaded.Config, _ => loaded, TimeProvider.System, NullLogger.Instance);
+        var enrollment = new AutoConfigEnrollment(loaded.Config, _ => loaded, CloudFixture.Offline, TimeProvider.System, NullLogger.Instance);
         await enrollment.ConfigureAsync(CancellationToken.None);
         ConfigObject source = enrollment.Source;
         Assert.Equal(["192.0.2.1:9301", "192.0.2.2:9301", "[2001:db8::1]:9301"], ((List<object?>)source["retry_join"]!).Cast<string>());
         Assert.DoesNotContain("secret", await File.ReadAllTextAsync(Path.Combine(_folder, "auto-config-servers")), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("exec=/bin/true")]
+    [InlineData("provider=digitalocean api_token=t")]
+    [InlineData("{{ \"exec\\x3d/bin/true\" }}")]
+    public async Task Auto_config_accepts_only_plain_join_addresses_from_the_servers(string entry)
+    {
+        Persist("auto-config", entry);
+        LoadedConfig loaded = Load("""
+            verify_outgoing = true
+            auto_config { enabled = true intro_token = "t" server_addresses = ["provider=vsphere"] }
+            """);
+        var log = new LogLines();
+        var enrollment = new AutoConfigEnrollment(loaded.Config, _ => loaded, CloudFixture.Offline, TimeProvider.System, log);
+        await enrollment.ConfigureAsync(CancellationToken.None);
+        Assert.Equal(["192.0.2.1:9301"], ((List<object?>)enrollment.Source["retry_join"]!).Cast<string>());
+        Assert.Contains(log.Lines, static line => line.StartsWith("Warning: ignoring join addresses", StringComparison.Ordinal));
+    }
+
     private Task<SignedResponse?> RestoreAsync(string setting) =>
-        new AutoEncryptEnrollment(Load(setting).Config, static () => "", TimeProvider.System, NullLogger.Instance).RestoreAsync();
+        new AutoEncryptEnrollment(Load(setting).Config, static () => "", CloudFixture.Offline, TimeProvider.System, NullLogger.Instance).RestoreAsync();
 
     private LoadedConfig Load(string setting) => new ConfigSetup().Load($"-data-dir={_folder}", "-bind=127.0.0.1", $"-hcl={setting}");
 
-    private IssuedCert Persist(string kind)
+    private IssuedCert Persist(string kind, params string[] moreJoinEntries)
     {
         using SigningKey key = SigningKey.Create();
         var certificate = new IssuedCert
@@ -81,7 +100,7 @@ public sealed class PersistedEnrollmentTests : IDisposable
             {
                 NodeName = "host",
                 Datacenter = "dc1",
-                Gossip = new AutoConfigGossip { RetryJoinLan = ["192.0.2.1:9301"] },
+                Gossip = new AutoConfigGossip { RetryJoinLan = ["192.0.2.1:9301", .. moreJoinEntries] },
                 Tls = new AutoConfigTls { VerifyServerHostname = true },
             },
             Certificate = certificate,

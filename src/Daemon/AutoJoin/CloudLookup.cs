@@ -1,0 +1,136 @@
+using System.Globalization;
+using System.Text;
+using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net;
+using Consul.Fast.Net.Text;
+
+namespace Consul.Fast.Daemon.AutoJoin;
+
+/// <summary>
+/// One attempt to resolve one entry: a provider's access to settings, variables, files and HTTP. Failures are thrown as
+/// <see cref="DiscoveryException"/>.
+/// </summary>
+internal sealed class CloudLookup(
+    JoinEntry entry, DiscoveryEnvironment environment, CredentialCache credentials, WorkQueue blocking, CancellationToken cancellation)
+{
+    private const int PagesMax = 100;
+
+    private readonly CloudHttp _http = new(environment);
+
+    public JoinEntry Entry => entry;
+
+    public CredentialCache Credentials => credentials;
+
+    /// <summary>Runs calls that block their thread.</summary>
+    public WorkQueue Blocking => blocking;
+
+    public DateTimeOffset Now => environment.Time.GetUtcNow();
+
+    /// <summary>Canceled at the entry's timeout, and at shutdown.</summary>
+    public CancellationToken Cancellation => cancellation;
+
+    /// <summary>Returns an environment variable, or null if it is unset or empty.</summary>
+    public string? GetVariable(string name) => environment.Variable(name) is { Length: > 0 } value ? value : null;
+
+    /// <summary>Returns a setting of the entry, or else the first of the variables that is set, or else null.</summary>
+    public string? GetSetting(string key, params string[] variables) =>
+        entry[key] is { Length: > 0 } value ? value : variables.Select(GetVariable).FirstOrDefault(static value => value is not null);
+
+    public string GetRequired(string key, params string[] variables) =>
+        GetSetting(key, variables) ?? throw new DiscoveryException($"{key} is required");
+
+    /// <summary>Returns a path in the home directory, or null if there is no home directory.</summary>
+    public string? GetHomePath(string path) => GetVariable("HOME") is { } home ? Path.Combine(home, path) : null;
+
+    /// <summary>Returns the entry's <c>endpoint</c>, or null if it has none.</summary>
+    public string? GetEndpoint() => GetSetting("endpoint") is { } url ? ToBaseUrl("endpoint", url) : null;
+
+    /// <summary>Returns the base URL in a variable, or null if the variable is unset.</summary>
+    public string? GetOverride(string variable) => GetVariable(variable) is { } url ? ToBaseUrl(variable, url) : null;
+
+    /// <summary>Validates a URL that paths are appended to, and removes its trailing slashes.</summary>
+    /// <param name="name">The URL's source, for the error.</param>
+    public static string ToBaseUrl(string name, string text) =>
+        ParseUrl(name, text).Query is null ? text.TrimEnd('/') : throw new DiscoveryException($"{name} must not have a query");
+
+    /// <param name="name">The URL's source, for the error.</param>
+    public static ProbeUrl ParseUrl(string name, string text) =>
+        ProbeUrl.TryParse(text, out ProbeUrl url, out _) && !text.AsSpan().ContainsAny(' ', '#')
+        && url is { Scheme: "http" or "https", HostName.Length: > 0, Port: > 0 and <= ushort.MaxValue, UserInfo: null }
+            ? url : throw new DiscoveryException($"{name} is not a valid URL; write http://HOST[:PORT] or https://HOST[:PORT]");
+
+    public Task<bool> FileExistsAsync(string? path) => blocking.RunAsync(() => File.Exists(path)).WaitAsync(cancellation);
+
+    /// <param name="name">The path's source. Errors omit the path, because users sometimes supply the content instead.</param>
+    public async Task<string> ReadFileAsync(string name, string path)
+    {
+        try
+        {
+            return await blocking.RunAsync(() => TextFile.Read(path)).WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            string reason = ex switch
+            {
+                FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
+                UnauthorizedAccessException => "permission denied",
+                InvalidTextException => "the file is not UTF-8 text",
+                _ => "not a readable file",
+            };
+            throw new DiscoveryException($"cannot read {name}: {reason}");
+        }
+    }
+
+    /// <inheritdoc cref="ReadFileAsync" path="/param"/>
+    public async Task<string> ReadTokenAsync(string name, string path) => (await ReadFileAsync(name, path).ConfigureAwait(false)).Trim();
+
+    public async Task<string> FetchTextAsync(CloudRequest request) =>
+        Encoding.UTF8.GetString(await _http.SendAsync(request, cancellation).ConfigureAwait(false)).Trim();
+
+    public async Task<DataNode> FetchJsonAsync(CloudRequest request) =>
+        JsonTree.Parse(await _http.SendAsync(request, cancellation).ConfigureAwait(false))
+        ?? throw new DiscoveryException($"{request.Action}: the response is not a JSON object");
+
+    public async Task<DataNode> FetchXmlAsync(CloudRequest request) =>
+        XmlTree.Parse(await _http.SendAsync(request, cancellation).ConfigureAwait(false))
+        ?? throw new DiscoveryException($"{request.Action}: the response is not XML");
+
+    /// <summary>Returns a cached OAuth 2.0 access token, or requests a new one.</summary>
+    /// <param name="identity">Distinguishes the token from those of other entries.</param>
+    public async Task<string> GetAccessTokenAsync(string identity, Func<Task<CloudRequest>> createRequest)
+    {
+        DataNode token = await credentials.GetAsync(identity, FetchAsync, GetExpiry).ConfigureAwait(false);
+        return token["access_token"].Text;
+
+        async Task<DataNode> FetchAsync()
+        {
+            CloudRequest request = await createRequest().ConfigureAwait(false);
+            DataNode response = await FetchJsonAsync(request).ConfigureAwait(false);
+            return response["access_token"].Text.Length > 0
+                ? response : throw new DiscoveryException($"{request.Action}: the response has no access_token");
+        }
+
+        DateTimeOffset GetExpiry(DataNode response) =>
+            Now.AddSeconds(int.TryParse(response["expires_in"].Text, CultureInfo.InvariantCulture, out int seconds) ? seconds : 0);
+    }
+
+    /// <summary>Collects values from all pages of a list.</summary>
+    /// <param name="fetch">Fetches the page with the given cursor, which is null for the first page.</param>
+    /// <param name="next">Returns the cursor of the following page; empty after the last page.</param>
+    public static async Task<List<string>> ReadPagesAsync(
+        Func<string?, Task<DataNode>> fetch, Func<DataNode, string> next, Func<DataNode, IEnumerable<string>> select)
+    {
+        List<string> values = [];
+        string? cursor = null;
+        for (int count = 0; count < PagesMax; count++)
+        {
+            DataNode page = await fetch(cursor).ConfigureAwait(false);
+            values.AddRange(select(page));
+            if ((cursor = next(page)).Length == 0) return values;
+        }
+
+        throw new DiscoveryException($"the list has more than {PagesMax} pages; narrow the query");
+    }
+}
