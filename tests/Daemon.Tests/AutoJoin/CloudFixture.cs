@@ -2,7 +2,6 @@ using System.Net;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Daemon.Tests.AutoJoin;
 
@@ -23,8 +22,8 @@ internal sealed class CloudFixture : IDisposable
         Variables = CreateOverrides(url, Home);
         Environment = new DiscoveryEnvironment(name => Variables.GetValueOrDefault(name), ConnectAsync, TimeProvider.System)
         {
-            MetadataTimeout = Until.Deadline,
-            ApiTimeout = Until.Deadline,
+            MetadataTimeout = TimeSpan.FromSeconds(30),
+            ApiTimeout = TimeSpan.FromSeconds(30),
             FirstBackoff = TimeSpan.FromMilliseconds(1),
         };
     }

@@ -8,6 +8,9 @@ internal static class PeerProgram
     public const string Traefik = "traefik";
     public const string Nginx = "nginx";
     public const string Prometheus = "prometheus";
+    public const string Moto = "moto_server";
+    public const string KubeApiServer = "kube-apiserver";
+    public const string Etcd = "etcd";
 
     /// <summary>Names the folder with the programs that Debian does not package.</summary>
     private const string Variable = "CONSUL_FAST_PEER_PROGRAMS";
@@ -15,7 +18,7 @@ internal static class PeerProgram
     private static string Folder => Environment.GetEnvironmentVariable(Variable) ?? "";
 
     /// <summary>Returns true if the program is not in Debian and no folder was named for it.</summary>
-    public static bool IsOptional(string name) => name is Nomad or Vault or Traefik && Folder.Length == 0;
+    public static bool IsOptional(string name) => name is Nomad or Vault or Traefik or Moto or KubeApiServer or Etcd && Folder.Length == 0;
 
     public static string Locate(string name) => name switch
     {

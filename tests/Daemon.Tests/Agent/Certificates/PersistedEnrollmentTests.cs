@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.AutoJoin;
 using Consul.Fast.Daemon.Tests.Config;
+using Consul.Fast.Daemon.Tests.Pools;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent.Certificates;
