@@ -12,6 +12,10 @@ internal static class AccessErrors
     /// <summary>The token is unknown, expired or deleted. Also returned when reading a token or policy that does not exist.</summary>
     public const string NotFound = RpcErrors.TokenNotFound;
 
+    /// <summary>The token is unknown, and no management token has been created yet.</summary>
+    public const string NotBootstrapped =
+        "ACL system must be bootstrapped before making any requests that require authorization: " + NotFound;
+
     /// <summary>The secret is the name of a built-in authorizer.</summary>
     public const string ReservedSecret = "Cannot resolve root ACL";
 
@@ -23,6 +27,9 @@ internal static class AccessErrors
 
     /// <param name="level">The missing permission, for example <c>service:write</c>.</param>
     public static string Missing(string level, string name) => $"{PermissionDenied}: Missing {level} on {name}";
+
+    /// <param name="kind">The type of the ACL object, such as <c>binding rule</c>.</param>
+    public static string DescribeMissingObject(string kind) => $"Requested {kind} does not exist: {NotFound}";
 
     public static bool IsDisabled(string error) => error.Contains(Disabled, StringComparison.Ordinal);
 }

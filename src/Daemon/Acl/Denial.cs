@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Acl;
 /// <summary>Records the last permission denied during one request, so that the error can name it. Not thread safe.</summary>
 internal sealed class Denial
 {
-    /// <summary>The HTTP header that carries the explanation. The body keeps the short message that Consul 1.10 clients expect.</summary>
+    /// <summary>The HTTP header that carries the explanation if the body keeps the short message that Consul 1.10 clients expect.</summary>
     public const string Header = "X-Consul-Denied";
 
     private const string Named = ": token with AccessorID ";
@@ -31,6 +31,9 @@ internal sealed class Denial
         int end = at + AccessErrors.PermissionDenied.Length;
         return (error[..end], error[(end + ": ".Length)..]);
     }
+
+    /// <summary>Whether a permission has been denied.</summary>
+    public bool IsRecorded => _last is not null;
 
     public void Note(AccessResource resource, string name, AccessLevel level) =>
         _last = resource == AccessResource.Snapshot ? (AccessResource.Acl, "", AccessLevel.Write) : (resource, name, level);

@@ -34,6 +34,8 @@ internal sealed class ResolvedToken
 
     public static readonly ResolvedToken NotFound = Fail(AccessErrors.NotFound);
 
+    public static readonly ResolvedToken NotBootstrapped = Fail(AccessErrors.NotBootstrapped);
+
     public static readonly ResolvedToken Reserved = Fail(AccessErrors.ReservedSecret);
 
     /// <summary>The token's authorizer. Denies everything if resolution failed.</summary>
@@ -56,6 +58,9 @@ internal sealed class ResolvedToken
 
     /// <summary>The servers were unreachable, so <c>acl.down_policy</c> supplied the permissions.</summary>
     public bool IsFromDownPolicy { get; init; }
+
+    /// <summary>Whether no valid token has the secret.</summary>
+    public bool IsUnknown => Error is AccessErrors.NotFound or AccessErrors.NotBootstrapped;
 
     public bool IsAnonymous => Token?.SecretId == AclToken.AnonymousSecret;
 

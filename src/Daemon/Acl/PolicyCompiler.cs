@@ -11,7 +11,8 @@ namespace Consul.Fast.Daemon.Acl;
 /// </summary>
 /// <param name="datacenter">The local datacenter. Policies and identities that are not valid in it are ignored.</param>
 /// <param name="node">The local agent's node name.</param>
-internal sealed class PolicyCompiler(string datacenter, string node, Authorizer fallback)
+/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
+internal sealed class PolicyCompiler(string datacenter, string node, Authorizer fallback, bool readRestricts = false)
 {
     /// <summary>
     /// Maximum number of cached parsed policies. At the limit the cache is cleared, and policies in use are parsed again.
@@ -51,7 +52,7 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
     {
         string version = FormatPermissionsVersion(token, roles, policies);
         var all = new List<AccessRules>();
-        if (!HasLinks(token))
+        if (!token.HasLinks)
         {
             if (OldRules(token) is not { } old) return Result(token, fallback, version);
             policies = [old];
@@ -63,17 +64,26 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             if (s_parsed.Count >= ParsedMax) s_parsed.Clear();
             Parsed parsed = s_parsed.GetOrAdd(policy, static each => new Parsed(each));
             if (parsed.Error.Length > 0) return ResolvedToken.Fail(parsed.Error);
-            all.Add(parsed.Rules);
+            all.Add(AddImpliedRules(policy, parsed.Rules, readRestricts));
         }
 
         all.AddRange(IdentityRules.Of(token.ServiceIdentities, token.NodeIdentities, datacenter));
-        foreach (AclRole role in roles) all.AddRange(IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, datacenter));
-        return Result(token, Authorizer.Create(all, fallback), version);
+        all.AddRange(TemplatedRules.Of(token.TemplatedPolicies, datacenter));
+        foreach (AclRole role in roles)
+        {
+            all.AddRange(IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, datacenter));
+            all.AddRange(TemplatedRules.Of(role.TemplatedPolicies, datacenter));
+        }
+
+        return Result(token, Authorizer.Create(all, fallback, readRestricts), version);
     }
 
-    /// <summary>Returns whether the token has policies, roles or identities. If not, its legacy rules apply.</summary>
-    private static bool HasLinks(AclToken token) => token.Policies is { Count: > 0 } || token.Roles is { Count: > 0 }
-        || token.ServiceIdentities is { Count: > 0 } || token.NodeIdentities is { Count: > 0 };
+    /// <summary>
+    /// Adds the mesh and peering rules that the text of global-management lacks, so that another policy's read rule does not restrict it.
+    /// </summary>
+    public static AccessRules AddImpliedRules(AclPolicy policy, AccessRules rules, bool readRestricts) =>
+        readRestricts && policy.Id == AclPolicy.GlobalManagementId
+            ? rules with { Mesh = AccessLevel.Write, Peering = AccessLevel.Write } : rules;
 
     private static AclPolicy? OldRules(AclToken token)
     {

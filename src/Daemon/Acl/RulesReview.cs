@@ -28,12 +28,16 @@ internal sealed class RulesReview
 
     /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
     /// <param name="isStored">True if the rules are already stored, in which case fewer problems are errors.</param>
-    public static RulesReview Of(string text, int syntax, bool isStored)
+    /// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
+    public static RulesReview Of(string text, int syntax, bool isStored, bool readRestricts = false)
     {
         var review = new RulesReview { IsStored = isStored };
         try
         {
-            new RulesDecoder(syntax == AccessRules.OldSyntax, review).Decode(RulesText.Read(text, out bool hasTrailingText));
+            var decoder = new RulesDecoder(syntax == AccessRules.OldSyntax, review);
+            AccessRules rules = decoder.Decode(RulesText.Read(text, out bool hasTrailingText));
+            if (!readRestricts && (rules.Mesh == AccessLevel.Read || rules.Peering == AccessLevel.Read))
+                review.Warn(RuleValue.NoPlace, "\"read\" for mesh or peering overrides operator:write only with api_version \"1.21\"");
             if (hasTrailingText) review.Warn(RuleValue.NoPlace, "the text after the JSON object is ignored");
             if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
                 review.Warn(RuleValue.NoPlace, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");

@@ -31,7 +31,8 @@ internal sealed class RemoteTokenResolver(
 
     private readonly AclConfig _config = config.Acl;
     private readonly PolicyCompiler _rights = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy));
+        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+        config.ApiVersion.RestrictsByMeshRead);
 
     private readonly AgedCache<AclToken> _tokens = new(TokensMax, config.Acl.TokenTtl, time);
     private readonly AgedCache<AclPolicy> _policies = new(LinkedMax, config.Acl.PolicyTtl, time);

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
+using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -60,8 +61,23 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
 
     private static ValueTask Answer(HttpExchange exchange, ResolvedToken caller, Func<HttpExchange, Authorizer, ValueTask> handler)
     {
-        if (caller.Error is not { } unresolved) return handler(exchange, caller.Authorizer);
-        exchange.Error(unresolved);
-        return default;
+        if (caller.Error is { } unresolved)
+        {
+            exchange.Error(unresolved);
+            return default;
+        }
+
+        return exchange.Options.ApiVersion.ExplainsDenialsInBody && !HttpMethods.IsGet(exchange.Method)
+            ? WriteAsync(exchange, caller, handler) : handler(exchange, caller.Authorizer);
+    }
+
+    /// <summary>Runs a write and records its permission checks, because the write cannot be rerun to explain a denial.</summary>
+    private static async ValueTask WriteAsync(
+        HttpExchange exchange, ResolvedToken caller, Func<HttpExchange, Authorizer, ValueTask> handler)
+    {
+        var denial = new Denial();
+        await handler(exchange, caller.Authorizer.Telling(denial));
+        if (denial.IsRecorded && exchange.ErrorText is { } error && RpcErrors.IsPermissionDenied(error))
+            exchange.Error(denial.TextFor(caller));
     }
 }

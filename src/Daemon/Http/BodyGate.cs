@@ -40,7 +40,7 @@ internal sealed class BodyGate(ITokenResolver tokens, params AccessResource[] re
         if ((exchange.Datacenter() is { Length: > 0 } asked && asked != local) || NamesOtherDatacenter(body.Span, local)) return null;
         ResolvedToken caller = await tokens.ResolveAsync(exchange.Token());
         // Other errors, such as unreachable servers, say nothing about the token.
-        if (caller.Error is { } error) return error == AccessErrors.NotFound ? error : null;
+        if (caller.Error is { } error) return caller.IsUnknown ? error : null;
         return Array.Exists(resources, caller.Authorizer.MayWriteAny) ? null : AccessErrors.PermissionDenied;
     }
 

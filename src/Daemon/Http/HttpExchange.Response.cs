@@ -112,7 +112,7 @@ internal sealed partial class HttpExchange
     /// <summary>Responds with an RPC error and the given status code.</summary>
     public void Error(int status, string error)
     {
-        (string text, string? explanation) = Denial.Split(error);
+        (string text, string? explanation) = _options.ApiVersion.ExplainsDenialsInBody ? (error, null) : Denial.Split(error);
         Text(status, text);
         if (explanation is not null) Headers[Denial.Header] = HeaderText.Clean(explanation);
         ErrorText = error;

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Json;
 /// </summary>
 [JsonReaders(
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
-    typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AclQuestion),
+    typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AclQuestion), typeof(AclTemplateVariables),
     typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission),
     typeof(AutoConfigResponse), typeof(ManualVirtualIpsRequest))]
 internal static partial class RecordInput
@@ -38,6 +38,13 @@ internal static partial class RecordInput
         if (failover.Targets?.Any(static target => target.Peer.Length > 0) == true)
             fields.Fail("Targets names a peer, and there are no cluster peers", "Targets");
         return failover;
+    }
+
+    /// <summary>Decodes a binding rule. Empty variables are dropped, so that they do not raise the rule's state level.</summary>
+    public static AclBindingRule AclBindingRule(JsonFields fields)
+    {
+        AclBindingRule rule = AclBindingRuleFields(fields);
+        return rule.BindVars is { Name.Length: 0 } ? rule with { BindVars = null } : rule;
     }
 
     /// <summary>Decodes a token. A zero expiration time means that the token never expires.</summary>

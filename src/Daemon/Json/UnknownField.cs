@@ -15,7 +15,6 @@ internal static class UnknownField
         string? reason = field.Name.ToLowerInvariant() switch
         {
             "peer" or "peername" or "sourcepeer" or "samenessgroup" => Unsupported.Peering,
-            "templatedpolicies" or "bindvars" => Unsupported.TemplatedPolicies,
             "osservice" => Unsupported.OsService,
             _ => null,
         };

@@ -82,6 +82,24 @@ internal sealed class ApiVersion
     /// <summary>Whether a prepared query's failover <c>Targets</c> are stored as given, and not appended to its datacenters.</summary>
     public bool KeepsFailoverTargets => _is121;
 
+    /// <summary>Whether an ACL denial names the missing permission in the response body instead of a header.</summary>
+    public bool ExplainsDenialsInBody => _is121;
+
+    /// <summary>Whether the error for an unknown token says so if ACLs have not been bootstrapped.</summary>
+    public bool ReportsMissingAclBootstrap => _is121;
+
+    /// <summary>Whether reading or deleting a missing ACL object yields a 404 with a message.</summary>
+    public bool ReportsMissingAclObjects => _is121;
+
+    /// <summary>Whether the token list rejects <c>servicename</c> together with another filter.</summary>
+    public bool AllowsOneTokenFilter => _is121;
+
+    /// <summary>Whether the leader creates <c>builtin/global-read-only</c> before a token or role links to it.</summary>
+    public bool CreatesReadOnlyPolicy => _is121;
+
+    /// <summary>Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</summary>
+    public bool RestrictsByMeshRead => _is121;
+
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
 

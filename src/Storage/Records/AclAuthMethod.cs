@@ -34,10 +34,14 @@ public sealed record AclAuthMethod
     public ulong ModifyIndex { get; init; }
 }
 
-/// <summary>The roles or identities that a login gets when it matches a selector. Immutable.</summary>
+/// <summary>The role, identity or policy that a login gets when it matches a selector. Immutable.</summary>
 [ConsulStruct("ACLBindingRule")]
-public sealed record AclBindingRule
+public sealed record AclBindingRule : ILeveled
 {
+    public const string PolicyType = "policy";
+
+    public const string TemplatedPolicyType = "templated-policy";
+
     [Field("ID")]
     public string Id { get; init; } = "";
 
@@ -48,13 +52,20 @@ public sealed record AclBindingRule
 
     public string Selector { get; init; } = "";
 
-    /// <summary><c>service</c>, <c>node</c> or <c>role</c>.</summary>
+    /// <summary><c>service</c>, <c>node</c>, <c>role</c>, <c>policy</c> or <c>templated-policy</c>.</summary>
     public string BindType { get; init; } = "";
 
     /// <summary>A template that can interpolate attributes of the login.</summary>
     public string BindName { get; init; } = "";
 
+    /// <summary>The variables of a templated policy, which can interpolate attributes of the login.</summary>
+    [Field(OmitEmpty = true, Level = 1, Feature = AclTemplatedPolicy.Feature)]
+    public AclTemplateVariables? BindVars { get; init; }
+
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    public StateFeature? RequiredFeature =>
+        BindType is PolicyType or TemplatedPolicyType ? new StateFeature(1, $"binding rules of the type {BindType}") : null;
 }

@@ -19,6 +19,7 @@ public static class AclHash
         foreach (AclLink link in token.Policies ?? []) Add(texts, link.Id);
         foreach (AclLink link in token.Roles ?? []) Add(texts, link.Id);
         Add(texts, token.ServiceIdentities, token.NodeIdentities);
+        Add(texts, token.TemplatedPolicies);
         return Blake2b.Hash(texts.WrittenSpan);
     }
 
@@ -41,6 +42,7 @@ public static class AclHash
         Add(texts, role.Description);
         foreach (AclLink link in role.Policies ?? []) Add(texts, link.Id);
         Add(texts, role.ServiceIdentities, role.NodeIdentities);
+        Add(texts, role.TemplatedPolicies);
         return Blake2b.Hash(texts.WrittenSpan);
     }
 
@@ -66,6 +68,16 @@ public static class AclHash
         {
             Add(texts, node.NodeName);
             Add(texts, node.Datacenter);
+        }
+    }
+
+    /// <summary>Separates the values, so that different lists never have the same hash.</summary>
+    private static void Add(ArrayBufferWriter<byte> texts, IReadOnlyList<AclTemplatedPolicy>? policies)
+    {
+        foreach (AclTemplatedPolicy policy in policies ?? [])
+        {
+            Add(texts, $"\n{policy.TemplateId}\0{policy.TemplateName}\0{policy.Variable}");
+            foreach (string datacenter in policy.Datacenters ?? []) Add(texts, "\0" + datacenter);
         }
     }
 

@@ -2,12 +2,15 @@ namespace Consul.Fast.Storage.Records;
 
 /// <summary>A named set of ACL rules. Immutable.</summary>
 [ConsulStruct("ACLPolicy")]
-public sealed record AclPolicy
+public sealed record AclPolicy : ILeveled
 {
     /// <summary>
     /// The ID of the global-management policy, which allows everything. It always exists, and only its name and description can be changed.
     /// </summary>
     public const string GlobalManagementId = "00000000-0000-0000-0000-000000000001";
+
+    /// <summary>The ID of the built-in policy that allows all reads. Only its name and description can be changed.</summary>
+    public const string GlobalReadOnlyId = "00000000-0000-0000-0000-000000000002";
 
     /// <summary>
     /// The rules of the global-management policy. Servers reject any other rules for it, so this text must match theirs byte for byte.
@@ -65,6 +68,10 @@ public sealed record AclPolicy
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    /// <summary>The read-only policy is exempt: its operator rule grants the same as any mesh or peering rule that it has.</summary>
+    public StateFeature? RequiredFeature => Id != GlobalReadOnlyId && MeshRuleScanner.Restricts(Rules)
+        ? new StateFeature(1, "mesh and peering rules that grant less than write") : null;
 }
 
 /// <summary>A named set of policies and identities. Immutable.</summary>
@@ -87,6 +94,9 @@ public sealed record AclRole
 
     [Field(OmitEmpty = true)]
     public IReadOnlyList<AclNodeIdentity>? NodeIdentities { get; init; }
+
+    [Field(OmitEmpty = true, Level = 1, Feature = AclTemplatedPolicy.Feature)]
+    public IReadOnlyList<AclTemplatedPolicy>? TemplatedPolicies { get; init; }
 
     public byte[]? Hash { get; init; }
 

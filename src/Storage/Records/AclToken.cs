@@ -35,6 +35,9 @@ public sealed record AclToken
     [Field(OmitEmpty = true)]
     public IReadOnlyList<AclNodeIdentity>? NodeIdentities { get; init; }
 
+    [Field(OmitEmpty = true, Level = 1, Feature = AclTemplatedPolicy.Feature)]
+    public IReadOnlyList<AclTemplatedPolicy>? TemplatedPolicies { get; init; }
+
     /// <summary><see cref="Management"/> or <see cref="Client"/> for legacy and legacy-compatible tokens; otherwise empty.</summary>
     [Field(NotInJson = true)]
     public string Type { get; init; } = "";
@@ -71,8 +74,14 @@ public sealed record AclToken
     public bool HasExpired(GoTime now) => Expires && ExpirationTime!.Value.IsBefore(now);
 
     /// <summary>Whether the token uses features that legacy tokens cannot express.</summary>
-    public bool IsCurrent => Policies is { Count: > 0 } || Roles is { Count: > 0 } || ServiceIdentities is { Count: > 0 }
-        || NodeIdentities is { Count: > 0 } || Type.Length == 0 || Expires || ExpirationTtlNs != 0 || AuthMethod.Length > 0;
+    public bool IsCurrent => HasLinks || Type.Length == 0 || Expires || ExpirationTtlNs != 0 || AuthMethod.Length > 0;
+
+    /// <summary>Whether the token has policies, roles, identities or templated policies. If not, its legacy rules apply.</summary>
+    public bool HasLinks => Policies is { Count: > 0 } || Roles is { Count: > 0 } || HasSyntheticPolicies;
+
+    /// <summary>Whether the token has identities or templated policies.</summary>
+    public bool HasSyntheticPolicies =>
+        ServiceIdentities is { Count: > 0 } || NodeIdentities is { Count: > 0 } || TemplatedPolicies is { Count: > 0 };
 }
 
 /// <summary>A policy or role that a token or role refers to.</summary>

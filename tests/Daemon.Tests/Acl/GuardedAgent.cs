@@ -12,6 +12,7 @@ using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -40,7 +41,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
     /// <summary>The secret ID of a management token.</summary>
     public string Manager { get; private set; } = "";
 
-    public static async Task<GuardedAgent> StartAsync(AclConfig? acl = null)
+    public static async Task<GuardedAgent> StartAsync(AclConfig? acl = null, ApiVersion? version = null)
     {
         acl ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         TestServer server = await TestServer.StartAsync(name: Node, access: acl);
@@ -50,7 +51,8 @@ internal sealed class GuardedAgent : IAsyncDisposable
             RpcResult<IReadOnlyList<ServerCondition>>.Ok([new ServerCondition { Node = Node }])));
         AgentApi api = await AgentApi.StartAsync(config => config with { Node = config.Node with { Name = Node }, Acl = acl });
         var agent = new GuardedAgent(server, api);
-        agent._http = await HttpTestServer.StartAsync(agent.Map, new HttpOptions { Node = new() { Name = Node, Datacenter = "dc1" } });
+        var options = new HttpOptions { Node = new() { Name = Node, Datacenter = "dc1" }, ApiVersion = version ?? ApiVersion.V110 };
+        agent._http = await HttpTestServer.StartAsync(agent.Map, options);
         agent.Manager = await agent.SecretAsync(AclPolicy.GlobalManagementRules);
         return agent;
     }

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
@@ -43,6 +44,41 @@ public sealed class MeshRuleTests
     {
         Assert.False(Rights.Of("mesh = \"write\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
         Assert.False(Rights.Of("operator = \"write\" mesh = \"deny\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
+    }
+
+    [Theory]
+    [InlineData(AclPolicy.GlobalManagementRules)]
+    [InlineData("""mesh = "write" peering = "write" operator = "read" """)]
+    [InlineData("""service "mesh" { policy = "read" } key = { peering = { policy = "deny" } }""")]
+    [InlineData("""{"service": {"mesh": {"policy": "deny"}}}""")]
+    [InlineData("""key "a\\b" { policy = "deny" } # mesh = "deny" """)]
+    [InlineData("""mesh = "bogus" """)]
+    public void Rules_that_do_not_restrict_need_no_state_level(string text) => Assert.Null(new AclPolicy { Rules = text }.RequiredFeature);
+
+    [Fact]
+    public void The_state_level_covers_every_restriction_that_the_parser_finds()
+    {
+        string[] keys = ["mesh", "MESH", "\"mesh\"", "\"\\u006desh\"", "peering", "\"Peering\"", "x", "\"#\"", "\"\\\"\""];
+        string[] values =
+        [
+            "\"read\"", "\"DENY\"", "\"write\"", "\"d\\u0065ny\"", "\"${\"}\"", "\"/*\"", "\"a\\\\\"", "<<E\n\"\nE\n", "1", "1e+5", "true", "[]", "{}",
+        ];
+        string[] gaps = ["", "", " ", "\n", "\r", "/* \" */", "/*/ */", "# \"\n", "// \r\"\n"];
+        var random = new Random(36);
+        int restricting = 0;
+        for (int i = 0; i < 20_000; i++)
+        {
+            bool isJson = i % 4 == 0;
+            string Pick(string[] from) => from[random.Next(from.Length)] + (isJson ? "" : gaps[random.Next(gaps.Length)]);
+            IEnumerable<string> items = Enumerable.Range(0, random.Next(1, 4)).Select(_ => Pick(keys) + Pick([isJson ? ":" : "="]) + Pick(values));
+            string text = isJson ? "{" + string.Join(',', items) + "}" : string.Concat(items);
+            if (!AccessRules.TryParse(text, out AccessRules rules, out _)) continue;
+            if (rules is { Mesh: AccessLevel.None or AccessLevel.Write, Peering: AccessLevel.None or AccessLevel.Write }) continue;
+            restricting++;
+            Assert.True(new AclPolicy { Rules = text }.RequiredFeature is { Level: 1 }, text);
+        }
+
+        Assert.InRange(restricting, 1000, 20_000);
     }
 
     private static string LevelOf(Authorizer rights, AccessResource resource) =>

@@ -27,6 +27,7 @@ using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Datacenters;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Daemon.Tests.Pools;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
@@ -54,7 +55,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     private readonly TestAcl? _acl;
     private HttpTestServer _http = null!;
 
-    private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place)
+    private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place,
+        ApiVersion version)
     {
         Acl = acl?.Place ?? place ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
         Datacenter = datacenter;
@@ -64,7 +66,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Snapshots = new MemorySnapshotStore(TimeProvider.System);
         Raft = new FakeConsensus(Store, Snapshots);
         if (acl is not null) access ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
-        Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new() };
+        Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new(), ApiVersion = version };
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels);
@@ -213,7 +215,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     {
         var server = new TestServer(
             options ?? new ServerConfig { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
-            place);
+            place, http?.ApiVersion ?? ApiVersion.V110);
         http ??= new HttpOptions();
         server._http = await HttpTestServer.StartAsync(server.Map, http with { Node = http.Node with { Name = "n1", Datacenter = datacenter } });
         if (isEmpty) return server;

@@ -48,16 +48,16 @@ public sealed class NewerRecordTests : IDisposable
                 w.WriteKey("SecretID"u8);
                 w.WriteString("s");
                 w.WriteKey("TemplatedPolicies"u8);
-                w.WriteArrayHeader(1);
+                w.WriteArrayHeader(2);
                 Texts(w, ("TemplateID", "1"), ("TemplateName", "builtin/dns"));
+                Texts(w, ("TemplateID", "2"), ("TemplateName", "builtin/later"));
             }
         ),
             (31, static w => Texts(w, ("Key", "server-management-token"), ("Value", "secret"))));
         Assert.Equal(
             [
                 "skipped config entry bound-api-gateway/x{0}: kind not supported",
-                "token 11111111-0000-0000-0000-000000000001: templated policy builtin/dns not supported, its permissions are missing",
-                "tokens: dropped unsupported fields: TemplatedPolicies",
+                "token 11111111-0000-0000-0000-000000000001: templated policy builtin/later not supported, its permissions are missing",
             ],
             warnings);
         Assert.Equal([CommandType.AclTokenSet], StateStreamText.Of(_bed.Snapshot()).Select(static r => r.Type).Where(static t => t is not

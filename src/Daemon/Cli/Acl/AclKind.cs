@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>The differences between the token, policy and role commands.</summary>
+/// <summary>The differences between the token, policy, role and templated policy commands.</summary>
 /// <param name="Word">The noun used in messages and help.</param>
 /// <param name="Path">The API path of a single object, to which a slash and the ID are appended.</param>
 /// <param name="ListPath">The API path that lists all objects.</param>
@@ -34,6 +34,15 @@ internal sealed record AclKind(string Word, string Path, string ListPath, string
         ListShape = ApiShape.Role,
         Describe = static (text, element) => text.Role(element),
         DescribeAll = static (text, list) => text.Roles(list),
+    };
+
+    public static readonly AclKind Template = new(
+        "templated-policy", "/v1/acl/templated-policy", "/v1/acl/templated-policies", "TemplateName", ("", ""))
+    {
+        Shape = ApiShape.Unchanged,
+        ListShape = ApiShape.Unchanged,
+        Describe = static (text, element) => text.Template(element),
+        DescribeAll = static (text, map) => text.Templates(map),
     };
 
     /// <summary>The capitalized noun, for the start of a sentence.</summary>

@@ -81,6 +81,25 @@ internal sealed class AclText(bool meta)
         return _text.ToString();
     }
 
+    public string Template(JsonElement element)
+    {
+        string name = element.Text("TemplateName");
+        bool hasVariable = element.Text("Schema").Length > 0;
+        Line("Name:            ", name);
+        Line("Description:     ", element.Text("Description"));
+        _text.Append(hasVariable ? "Input variables:\n\tName: String - Required\n" : "Input variables: None\n");
+        string example = ShellText.Command($"consul-fast acl token create -templated-policy {name}");
+        Line("Example usage:\n\t", hasVariable ? example + " -var name:api" : example);
+        if (meta) AddRules("Raw Template:", element.Text("Template"), "");
+        return _text.ToString().TrimEnd();
+    }
+
+    public string Templates(JsonElement map)
+    {
+        foreach (string name in map.Members().Select(static member => member.Name).Order(StringComparer.Ordinal)) Line("", name);
+        return _text.ToString().TrimEnd();
+    }
+
     private string Token(JsonElement element, bool isListed)
     {
         AclToken token = Read(element, RecordInput.AclToken);
@@ -96,8 +115,51 @@ internal sealed class AclText(bool meta)
         AddLinks("Policies", token.Policies, "");
         AddLinks("Roles", token.Roles, "");
         AddIdentities(token.ServiceIdentities, token.NodeIdentities, "");
+        AddTemplatedPolicies(token.TemplatedPolicies, "");
         if (token.Rules.Length > 0) _text.Append("Rules:\n").Append(token.Rules).Append('\n');
+        if (element.Text("ResolvedByAgent").Length > 0) AddExpansion(element);
         return _text.ToString();
+    }
+
+    private void AddExpansion(JsonElement token)
+    {
+        _text.Append("Expanded Roles:\n");
+        foreach (AclRole role in token.Items("ExpandedRoles").Select(static element => Read(element, RecordInput.AclRole)))
+        {
+            Line("   ", role.Name + ":");
+            AddRole(role, "      ");
+        }
+
+        _text.Append("Expanded Policies:\n");
+        foreach (AclPolicy policy in token.Items("ExpandedPolicies").Select(static element => Read(element, RecordInput.AclPolicy)))
+        {
+            // The name of a synthetic policy encodes all of its rules.
+            Line("   ", policy.CreateIndex == 0 ? "(synthetic):" : policy.Name + ":");
+            AddPolicy(policy, "      ");
+            AddRules("Rules:", policy.Rules, "      ");
+        }
+
+        Line("Resolved By:      ", token.Text("ResolvedByAgent"));
+        Line("Default Policy:   ", token.Text("AgentACLDefaultPolicy"));
+        Line("Down Policy:      ", token.Text("AgentACLDownPolicy"));
+    }
+
+    private void AddRules(string title, string rules, string indent)
+    {
+        Line(indent, title);
+        foreach (string line in rules.Trim().Split('\n'))
+            Line(indent + "   ", line.TrimEnd().Replace("\t", "  ", StringComparison.Ordinal));
+    }
+
+    private void AddTemplatedPolicies(IReadOnlyList<AclTemplatedPolicy>? policies, string indent)
+    {
+        if (policies is { Count: > 0 }) Line(indent, "Templated Policies:");
+        foreach (AclTemplatedPolicy policy in policies ?? [])
+        {
+            Line(indent + "   ", policy.TemplateName);
+            if (policy.Variable.Length > 0) Line(indent + "      Name: ", policy.Variable);
+            Line(indent + "      Datacenters: ", policy.Datacenters is { Count: > 0 } some ? string.Join(", ", some) : "all");
+        }
     }
 
     private void AddPolicy(AclPolicy policy, string indent)
@@ -113,6 +175,7 @@ internal sealed class AclText(bool meta)
         AddMeta(indent, 14, role.Hash, role.CreateIndex, role.ModifyIndex);
         AddLinks("Policies", role.Policies, indent);
         AddIdentities(role.ServiceIdentities, role.NodeIdentities, indent);
+        AddTemplatedPolicies(role.TemplatedPolicies, indent);
     }
 
     private void AddMeta(string indent, int width, byte[]? hash, ulong created, ulong modified)

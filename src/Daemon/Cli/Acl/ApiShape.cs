@@ -16,12 +16,14 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
     private static readonly (string, string?)[] s_tokenHead =
     [
         ("CreateIndex", Number), ("ModifyIndex", Number), ("AccessorID", Text), ("SecretID", Text), ("Description", Text),
-        ("Policies", null), ("Roles", null), ("ServiceIdentities", null), ("NodeIdentities", null), ("Local", "false"),
-        ("AuthMethod", null),
+        ("Policies", null), ("Roles", null), ("ServiceIdentities", null), ("NodeIdentities", null), ("TemplatedPolicies", null),
+        ("Local", "false"), ("AuthMethod", null),
     ];
 
     public static readonly ApiShape Token = new(
     [
+        ("ExpandedPolicies", null), ("ExpandedRoles", null), ("AgentACLDefaultPolicy", null), ("AgentACLDownPolicy", null),
+        ("ResolvedByAgent", null),
         .. s_tokenHead, ("ExpirationTTL", null), ("ExpirationTime", null), ("CreateTime", "\"0001-01-01T00:00:00Z\""), ("Hash", null),
         ("Rules", null),
     ]);
@@ -39,7 +41,10 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
 
     public static readonly ApiShape Role = new(
         ("ID", Text), ("Name", Text), ("Description", Text), ("Policies", null), ("ServiceIdentities", null), ("NodeIdentities", null),
-        ("Hash", Null), ("CreateIndex", Number), ("ModifyIndex", Number));
+        ("TemplatedPolicies", null), ("Hash", Null), ("CreateIndex", Number), ("ModifyIndex", Number));
+
+    /// <summary>Prints the fields of the HTTP API.</summary>
+    public static readonly ApiShape Unchanged = new();
 
     /// <summary>Formats an object or an array of objects.</summary>
     public string Print(JsonElement value) => CliJson.Text(writer =>
@@ -57,6 +62,12 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
 
     private void Write(Utf8JsonWriter writer, JsonElement value)
     {
+        if (fields.Length == 0)
+        {
+            value.WriteTo(writer);
+            return;
+        }
+
         writer.WriteStartObject();
         foreach ((string name, string? missing) in fields)
         {

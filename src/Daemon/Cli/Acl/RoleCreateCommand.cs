@@ -10,6 +10,7 @@ internal sealed class RoleCreateCommand : AclCommand
     private readonly Flag<string> _name;
     private readonly Flag<string> _description;
     private readonly AclLinkFlags _links;
+    private readonly TemplatedPolicyFlags _templated;
 
     public RoleCreateCommand()
         : base(AclKind.Role, "create")
@@ -17,6 +18,7 @@ internal sealed class RoleCreateCommand : AclCommand
         _name = Flags.String("name", "The new role's name. This flag is required.");
         _description = Flags.String("description", "A description of the role");
         _links = new AclLinkFlags(Flags, Kind);
+        _templated = TemplatedPolicyFlags.ForCreate(Flags);
         AddOutputFlags();
     }
 
@@ -36,7 +38,9 @@ internal sealed class RoleCreateCommand : AclCommand
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (_name.Value.Length == 0) return Task.FromResult(FailWithHelp(context, "Missing require '-name' flag"));
-        if (!_links.HasAny)
+        if (_templated.Apply(null, out IReadOnlyList<AclTemplatedPolicy>? templated) is { } invalid)
+            return Task.FromResult(context.Fail(invalid));
+        if (!_links.HasAny && templated is not { Count: > 0 })
         {
             return Task.FromResult(context.Fail(
                 "Cannot create a role without specifying -policy-name, -policy-id, -service-identity, or -node-identity at least once"));
@@ -56,6 +60,7 @@ internal sealed class RoleCreateCommand : AclCommand
                 Policies = policies,
                 ServiceIdentities = services,
                 NodeIdentities = nodes,
+                TemplatedPolicies = templated,
             };
             return Print(context, await client.PutAsync(Kind.Path, body: Body(role, RecordJson.Write)), "Failed to create new role: ");
         });

@@ -13,6 +13,7 @@ internal sealed class RoleUpdateCommand : AclCommand
     private readonly Flag<string> _description;
     private readonly Flag<bool> _noMerge;
     private readonly AclLinkFlags _links;
+    private readonly TemplatedPolicyFlags _templated;
 
     public RoleUpdateCommand()
         : base(AclKind.Role, "update")
@@ -22,6 +23,7 @@ internal sealed class RoleUpdateCommand : AclCommand
         _description = Flags.String("description", "A description of the role");
         _noMerge = Flags.Bool("no-merge", "Do not merge with the existing role. All fields except the ID are overwritten");
         _links = new AclLinkFlags(Flags, Kind);
+        _templated = TemplatedPolicyFlags.ForUpdate(Flags);
         AddOutputFlags();
     }
 
@@ -53,7 +55,9 @@ internal sealed class RoleUpdateCommand : AclCommand
             (IReadOnlyList<AclLink> policies, error) = await _links.PoliciesAsync(finder, role.Policies);
             IReadOnlyList<AclServiceIdentity> services = role.ServiceIdentities ?? [];
             IReadOnlyList<AclNodeIdentity> nodes = role.NodeIdentities ?? [];
-            error ??= _links.Services(services, out services) ?? _links.Nodes(nodes, out nodes);
+            IReadOnlyList<AclTemplatedPolicy>? templated = role.TemplatedPolicies;
+            error ??= _links.Services(services, out services) ?? _links.Nodes(nodes, out nodes)
+                ?? _templated.Apply(templated, out templated);
             if (error is not null) return context.Fail(error);
             role = role with
             {
@@ -62,6 +66,7 @@ internal sealed class RoleUpdateCommand : AclCommand
                 Policies = policies,
                 ServiceIdentities = services,
                 NodeIdentities = nodes,
+                TemplatedPolicies = templated,
             };
             Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(role, RecordJson.Write));
             return Print(context, changed, $"Error updating role \"{id}\": ");

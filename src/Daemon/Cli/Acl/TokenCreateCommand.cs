@@ -13,6 +13,7 @@ internal sealed class TokenCreateCommand : AclCommand
     private readonly Flag<bool> _local;
     private readonly Flag<long> _expiresTtl;
     private readonly AclLinkFlags _links;
+    private readonly TemplatedPolicyFlags _templated;
 
     public TokenCreateCommand()
         : base(AclKind.Token, "create")
@@ -23,6 +24,7 @@ internal sealed class TokenCreateCommand : AclCommand
         _local = Flags.Bool("local", "Create this as a datacenter local token");
         _expiresTtl = Flags.Duration("expires-ttl", "Duration of time this token should be valid for");
         _links = new AclLinkFlags(Flags, Kind);
+        _templated = TemplatedPolicyFlags.ForCreate(Flags);
         AddOutputFlags();
     }
 
@@ -43,7 +45,9 @@ internal sealed class TokenCreateCommand : AclCommand
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (!_links.HasAny)
+        if (_templated.Apply(null, out IReadOnlyList<AclTemplatedPolicy>? templated) is { } invalid)
+            return Task.FromResult(context.Fail(invalid));
+        if (!_links.HasAny && templated is not { Count: > 0 })
         {
             return Task.FromResult(context.Fail("Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, "
                 + "-service-identity, or -node-identity at least once"));
@@ -70,6 +74,7 @@ internal sealed class TokenCreateCommand : AclCommand
                 Roles = roles,
                 ServiceIdentities = services,
                 NodeIdentities = nodes,
+                TemplatedPolicies = templated,
             };
             return Print(context, await client.PutAsync(Kind.Path, body: Body(token, RecordJson.Write)), "Failed to create new token: ");
         });

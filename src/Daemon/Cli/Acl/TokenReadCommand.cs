@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
@@ -8,6 +9,7 @@ internal sealed class TokenReadCommand : AclCommand
     private readonly Flag<string> _id;
     private readonly Flag<string> _accessor;
     private readonly Flag<bool> _self;
+    private readonly Flag<bool> _expanded;
 
     public TokenReadCommand()
         : base(AclKind.Token, "read")
@@ -15,6 +17,7 @@ internal sealed class TokenReadCommand : AclCommand
         _id = Flags.String("id", "The Accessor ID of the token to read, or a unique ID prefix");
         _accessor = Flags.String("accessor-id", "Alias for -id");
         _self = Flags.Bool("self", "Read the token used for this request. Requires no additional permissions");
+        _expanded = Flags.Bool("expanded", "Also show the token's roles and the rules of all its policies. Requires acl:read");
         AddOutputFlags();
     }
 
@@ -32,13 +35,16 @@ internal sealed class TokenReadCommand : AclCommand
     {
         string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
         if (given.Length == 0 && !_self.Value) return Task.FromResult(context.Fail("Must specify the -id parameter"));
+        if (_self.Value && _expanded.Value) return Task.FromResult(context.Fail("Cannot combine -self and -expanded; use -id"));
         return WithClientAsync(context, async client =>
         {
             if (_self.Value) return Print(context, await client.GetAsync($"{Kind.Path}/self"), "Error reading token: ");
             (string id, string? error) = await new AclFinder(client).FindAsync(Kind, given);
-            return error is not null
-                ? context.Fail($"Error determining token ID: {error}")
-                : Print(context, await client.GetAsync($"{Kind.Path}/{id}"), $"Error reading token \"{id}\": ");
+            if (error is not null) return context.Fail($"Error determining token ID: {error}");
+            Reply reply = await client.GetAsync($"{Kind.Path}/{id}", new QueryText().AddIf(_expanded.Value, "expanded", "true"));
+            if (_expanded.Value && reply.TryRead(static root => root.Text("ResolvedByAgent"), out string? server, out _) && server == "")
+                return context.Fail("The agent or its servers do not support -expanded");
+            return Print(context, reply, $"Error reading token \"{id}\": ");
         });
     }
 }

@@ -7,7 +7,8 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 
 /// <summary>Collects the rules of a token's policies, roles and identities, as the servers do when they resolve the token.</summary>
 /// <param name="datacenter">The datacenter to evaluate in. Policies can be restricted to other datacenters.</param>
-internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
+/// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
+internal sealed class TokenRuleSources(ConsulClient client, string datacenter, bool readRestricts)
 {
     private readonly List<RuleSource> _found = [];
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
@@ -21,12 +22,13 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
     public async Task<string?> AddAsync(AclToken token)
     {
         AddIdentities(token.ServiceIdentities, token.NodeIdentities, "");
+        AddTemplatedPolicies(token.TemplatedPolicies, "");
         foreach (AclLink link in token.Policies ?? [])
             if (await AddPolicyAsync(link, "") is { } unread) return unread;
         foreach (AclLink link in token.Roles ?? [])
             if (await AddRoleAsync(link) is { } unread) return unread;
         if (_seen.Count > 0 || token.Rules.Length == 0) return null;
-        return Add("the token's own rules", token.Rules, AccessRules.OldSyntax);
+        return Add("the token's own rules", new AclPolicy { Rules = token.Rules, Syntax = AccessRules.OldSyntax });
     }
 
     private async Task<string?> AddRoleAsync(AclLink link)
@@ -37,6 +39,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
             return $"Error reading role \"{link.Id}\": {error}";
         string by = $", by role {role.Name}";
         AddIdentities(role.ServiceIdentities, role.NodeIdentities, by);
+        AddTemplatedPolicies(role.TemplatedPolicies, by);
         foreach (AclLink policy in role.Policies ?? [])
             if (await AddPolicyAsync(policy, by) is { } unread) return unread;
         return null;
@@ -49,7 +52,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
         if (!reply.TryRead(static root => AclText.Read(root, RecordInput.AclPolicy), out AclPolicy? policy, out string error))
             return $"Error reading policy \"{link.Id}\": {error}";
         string origin = $"policy {policy.Name} ({policy.Id}){by}";
-        if (IdentityRules.IsGoodIn(policy.Datacenters, datacenter)) return Add(origin, policy.Rules);
+        if (IdentityRules.IsGoodIn(policy.Datacenters, datacenter)) return Add(origin, policy);
         Ignored.Add($"{origin}: valid in {string.Join(", ", policy.Datacenters!)} only");
         return null;
     }
@@ -74,11 +77,23 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
         }
     }
 
-    private string? Add(string origin, string text, int syntax = AccessRules.CurrentSyntax)
+    private void AddTemplatedPolicies(IReadOnlyList<AclTemplatedPolicy>? policies, string by)
     {
-        if (!AccessRules.TryParse(text, syntax, out AccessRules rules, out string error))
+        foreach (AclTemplatedPolicy policy in policies ?? [])
+        {
+            string origin = $"templated policy {policy.TemplateName} {policy.Variable}".TrimEnd() + by;
+            if (!_seen.Add(origin)) continue;
+            if (TemplatedRules.Of(policy) is not { } rules) Ignored.Add($"{origin}: the template is unknown");
+            else if (IdentityRules.IsGoodIn(policy.Datacenters, datacenter)) _found.Add(new RuleSource(origin, rules));
+            else Ignored.Add($"{origin}: valid in {string.Join(", ", policy.Datacenters!)} only");
+        }
+    }
+
+    private string? Add(string origin, AclPolicy policy)
+    {
+        if (!AccessRules.TryParse(policy.Rules, policy.Syntax, out AccessRules rules, out string error))
             return $"The rules of {origin} cannot be read: {error}";
-        _found.Add(new RuleSource(origin, rules));
+        _found.Add(new RuleSource(origin, PolicyCompiler.AddImpliedRules(policy, rules, readRestricts)));
         return null;
     }
 }

@@ -17,6 +17,7 @@ internal sealed class TokenUpdateCommand : AclCommand
     private readonly Flag<bool> _mergeNodes;
     private readonly Flag<bool> _upgradeLegacy;
     private readonly AclLinkFlags _links;
+    private readonly TemplatedPolicyFlags _templated;
     private readonly AclLinkFlags _appended;
 
     public TokenUpdateCommand()
@@ -35,6 +36,7 @@ internal sealed class TokenUpdateCommand : AclCommand
                 + "Make sure that the policies grant the permissions that the token's users need.");
         _links = new AclLinkFlags(Flags, Kind);
         _appended = new AclLinkFlags(Flags, Kind, "append-");
+        _templated = TemplatedPolicyFlags.ForUpdate(Flags);
         AddOutputFlags();
     }
 
@@ -45,7 +47,9 @@ internal sealed class TokenUpdateCommand : AclCommand
 
           Updates a token and prints it. The specified policies, roles and identities
           replace the existing ones, unless the -merge-* or -append-* flags are used.
-          Changing only the description keeps all of them.
+          Changing only the description or the templated policies keeps all of them.
+          Templated policies change only by their own flags; an empty
+          -replace-templated-policy removes them.
 
               $ consul-fast acl token update -id abcd -description "replica"
               $ consul-fast acl token update -id abcd -append-policy-name "replication"
@@ -66,8 +70,11 @@ internal sealed class TokenUpdateCommand : AclCommand
             if (_upgradeLegacy.Value && token.Rules.Length == 0) return context.Fail("Can't use -upgrade-legacy on a non-legacy token");
             if (_upgradeLegacy.Value) token = token with { Rules = "" };
             if (_description.Value.Length > 0) token = token with { Description = _description.Value };
-            bool changesOnlyDescription = _description.Value.Length > 0 && !_links.HasAny && !_appended.HasAny;
-            (token, string? fault) = changesOnlyDescription ? (token, null) : await LinkAsync(finder, token);
+            if (_templated.Apply(token.TemplatedPolicies, out IReadOnlyList<AclTemplatedPolicy>? templated) is { } invalid)
+                return context.Fail(invalid);
+            token = token with { TemplatedPolicies = templated };
+            bool keepsLinks = (_description.Value.Length > 0 || _templated.HasAny) && !_links.HasAny && !_appended.HasAny;
+            (token, string? fault) = keepsLinks ? (token, null) : await LinkAsync(finder, token);
             if (fault is not null) return context.Fail(fault);
             Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(token, RecordJson.Write));
             return Print(context, changed, $"Failed to update token {id}: ");

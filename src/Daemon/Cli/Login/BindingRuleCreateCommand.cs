@@ -23,14 +23,15 @@ internal sealed class BindingRuleCreateCommand : BindingRuleCommand
     protected override string Usage => """
         Usage: consul-fast acl binding-rule create -method NAME -bind-name NAME [options]
 
-          Creates a binding rule, which grants a role or identity to the users of an
-          auth method who match a selector.
+          Creates a binding rule, which grants a role, policy or identity to the users
+          of an auth method who match a selector.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (_method.Value.Length == 0) return FailWithHelp(context, "Missing required '-method' flag");
         if (_rule.Missing is { } missing) return FailWithHelp(context, missing);
+        if (_rule.Invalid is { } invalid) return context.Fail(invalid);
         if (RefusesFormat(context)) return ExitCode.Error;
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

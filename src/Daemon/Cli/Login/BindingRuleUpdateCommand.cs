@@ -35,6 +35,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleCommand
     {
         if (_id.Value.Length == 0) return context.Fail("Cannot update a binding rule without specifying the -id parameter");
         if (_noMerge.Value && _rule.Missing is { } missing) return FailWithHelp(context, missing);
+        if (_rule.Invalid is { } invalid) return context.Fail(invalid);
         if (RefusesFormat(context)) return ExitCode.Error;
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
@@ -20,6 +21,7 @@ internal sealed class LoginCommand : ClientCommand
     private readonly Flag<string> _bearerFile;
     private readonly Flag<string> _sinkFile;
     private readonly Flag<SortedDictionary<string, string>> _meta;
+    private readonly Flag<bool> _awsBearer;
 
     public LoginCommand()
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
@@ -29,6 +31,7 @@ internal sealed class LoginCommand : ClientCommand
         _bearerFile = Flags.String("bearer-token-file", "File containing the identity provider's bearer token. Required.");
         _sinkFile = Flags.String("token-sink-file", "File to write the new token's secret ID to. Required.");
         _meta = Flags.Map("meta", "Metadata to add to the token's description, formatted as `key=value`. May be repeated.");
+        _awsBearer = Flags.Bool("aws-auto-bearer-token", "Rejected, because the auth method type aws-iam is not supported.");
     }
 
     public override string Name => "login";
@@ -45,6 +48,7 @@ internal sealed class LoginCommand : ClientCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length > 0) return context.Fail("Should have no non-flag arguments.");
+        if (_awsBearer.Value) return context.Fail("Error logging in: " + Unsupported.AwsIam);
         if (_method.Value.Length == 0) return context.Fail("Missing required '-method' flag");
         if (_sinkFile.Value.Length == 0) return context.Fail("Missing required '-token-sink-file' flag");
         if (_bearerFile.Value.Length == 0) return context.Fail("Missing required '-bearer-token-file' flag");

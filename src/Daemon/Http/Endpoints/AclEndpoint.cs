@@ -39,6 +39,9 @@ internal static class AclEndpoint
         ("/v1/acl/auth-method/", "GET,PUT,DELETE"),
         ("/v1/acl/rules/translate", "POST"),
         ("/v1/acl/rules/translate/", "GET"),
+        ("/v1/acl/templated-policies", "GET"),
+        ("/v1/acl/templated-policy/name/", "GET"),
+        ("/v1/acl/templated-policy/preview/", "POST"),
         ("/v1/acl/tokens", "GET"),
         ("/v1/acl/token", "PUT"),
         ("/v1/acl/token/self", "GET"),
@@ -54,6 +57,7 @@ internal static class AclEndpoint
         new AclPolicyEndpoint(services).Map(routes);
         new AclRoleEndpoint(services).Map(routes);
         new AclRulesEndpoint(services, tokens).Map(routes);
+        new TemplatedPolicyEndpoint(tokens).Map(routes);
         new AuthMethodEndpoint(services).Map(routes);
         new BindingRuleEndpoint(services).Map(routes);
         new LoginEndpoint(services).Map(routes);

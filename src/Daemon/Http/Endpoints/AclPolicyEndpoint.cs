@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -10,13 +9,12 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/acl/policy</c> and <c>/v1/acl/policies</c>.</summary>
 internal sealed class AclPolicyEndpoint(RpcServices services)
-    : AclObjectEndpoint(services, "/v1/acl/policy", "/v1/acl/policies", "policy ID")
+    : AclObjectEndpoint(services, "/v1/acl/policy", "/v1/acl/policies", "policy")
 {
-    /// <summary>A missing policy yields "ACL not found", whereas other missing ACL objects yield a 404.</summary>
     private readonly ReadRoute<PolicyGetRequest, AclPolicy?> _read = ReadRoute.Create(
         services.Fetch(AclPolicyMethods.Read), ReadStyle.Acl,
         render: static (response, _, policy) =>
-            policy is null ? response.ErrorAsync(AccessErrors.NotFound) : response.JsonAsync(policy, RecordJson.Write));
+            policy is null ? RespondMissingAsync(response, "policy") : response.JsonAsync(policy, RecordJson.Write));
 
     public override void Map(RouteTable routes)
     {
@@ -58,6 +56,6 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
     {
         if (exchange.RejectsNamespace()) return;
         var request = new PolicyDeleteRequest { Datacenter = exchange.Options.Datacenter, PolicyId = id, Token = exchange.Token() };
-        exchange.RespondTrue(await Services.CallAsync(AclPolicyMethods.Delete, request));
+        RespondDeleted(exchange, await Services.CallAsync(AclPolicyMethods.Delete, request));
     }
 }

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/acl/role</c> and <c>/v1/acl/roles</c>.</summary>
-internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(services, "/v1/acl/role", "/v1/acl/roles", "role ID")
+internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(services, "/v1/acl/role", "/v1/acl/roles", "role")
 {
     public override void Map(RouteTable routes)
     {
@@ -28,7 +28,7 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
     {
         if (exchange.RejectsNamespace()) return;
         (bool isRead, AclRole role) = await exchange.DecodeAsync("Role decoding failed", "structs.ACLRole", RecordInput.AclRole);
-        if (!isRead) return;
+        if (!isRead || RejectsTemplatedPolicies(exchange, role.TemplatedPolicies)) return;
         if (role.Id.Length > 0 && role.Id != id)
         {
             exchange.BadRequest("Role ID in URL and payload do not match");
@@ -48,6 +48,6 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
     {
         if (exchange.RejectsNamespace()) return;
         var request = new RoleDeleteRequest { Datacenter = exchange.Options.Datacenter, RoleId = id, Token = exchange.Token() };
-        exchange.RespondTrue(await Services.CallAsync(AclRoleMethods.Delete, request));
+        RespondDeleted(exchange, await Services.CallAsync(AclRoleMethods.Delete, request));
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -11,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/acl/token</c>, <c>/v1/acl/tokens</c> and <c>/v1/acl/bootstrap</c>.</summary>
 internal sealed class AclTokenEndpoint(RpcServices services)
-    : AclObjectEndpoint(services, "/v1/acl/token", "/v1/acl/tokens", "token ID")
+    : AclObjectEndpoint(services, "/v1/acl/token", "/v1/acl/tokens", "token")
 {
     private const string Clone = "/clone";
     private const string DecodeFault = "Token decoding failed";
@@ -21,9 +22,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         JsonLists.Writer<TokenStub>(RecordJson.Write);
 
     private readonly ReadRoute<TokenGetRequest, TokenResponse> _read = ReadRoute.Create(
-        services.Fetch(AclTokenMethods.Read), ReadStyle.Acl,
-        render: static (response, _, found) =>
-            found.Token is { } token ? response.JsonAsync(token, RecordJson.Write) : response.ErrorAsync(AccessErrors.NotFound));
+        services.Fetch(AclTokenMethods.Read), ReadStyle.Acl, render: RenderAsync);
 
     public override void Map(RouteTable routes)
     {
@@ -37,8 +36,33 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     protected override HttpHandler CreateListHandler() =>
         ReadRoute.Create(Services.Fetch(AclTokenMethods.List), ReadStyle.Acl, parse: ParseList, render: RenderListAsync).HandleAsync;
 
-    protected override HttpHandler CreateReadHandler() => exchange =>
-        _read.HandleAsync(exchange, new TokenGetRequest { TokenId = exchange.Argument, TokenIdType = TokenGetRequest.Accessor });
+    protected override HttpHandler CreateReadHandler() => exchange => _read.HandleAsync(exchange, new TokenGetRequest
+    {
+        TokenId = exchange.Argument,
+        TokenIdType = TokenGetRequest.Accessor,
+        Expanded = exchange.Query.Get("expanded") is { } text && FlagParsers.TryParseBool(text, out bool isExpanded) && isExpanded,
+    });
+
+    private static ValueTask RenderAsync(ReadResponse response, TokenGetRequest request, TokenResponse found)
+    {
+        if (found.Token is not { } token)
+        {
+            return request.TokenIdType == TokenGetRequest.Accessor
+                ? RespondMissingAsync(response, "token") : response.ErrorAsync(AccessErrors.NotFound);
+        }
+
+        if (found.ResolvedByAgent.Length == 0) return response.JsonAsync(token, RecordJson.Write);
+        var expanded = new ExpandedToken
+        {
+            Token = token,
+            ExpandedPolicies = found.ExpandedPolicies ?? [],
+            ExpandedRoles = found.ExpandedRoles ?? [],
+            AgentAclDefaultPolicy = found.AgentAclDefaultPolicy,
+            AgentAclDownPolicy = found.AgentAclDownPolicy,
+            ResolvedByAgent = found.ResolvedByAgent,
+        };
+        return response.JsonAsync(expanded, RecordJson.Write);
+    }
 
     private static bool ParseList(HttpExchange exchange, TokenListRequest request)
     {
@@ -47,13 +71,17 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         request.Policy = exchange.Query.Get("policy") ?? "";
         request.Role = exchange.Query.Get("role") ?? "";
         request.AuthMethod = exchange.Query.Get("authmethod") ?? "";
-        return true;
+        request.ServiceName = exchange.Query.Get("servicename") ?? "";
+        int filters = request.CountLinkFilters() + (request.ServiceName.Length > 0 ? 1 : 0);
+        if (filters <= 1 || !exchange.Options.ApiVersion.AllowsOneTokenFilter) return true;
+        exchange.Error("can only filter by one of policy, role, serviceName, or methodName at a time");
+        return false;
     }
 
     private static ValueTask RenderListAsync(ReadResponse response, TokenListRequest request, IReadOnlyList<TokenStub> tokens)
     {
-        if (response.Query.Get("servicename") is { Length: > 0 } service)
-            tokens = [.. tokens.Where(token => token.ServiceIdentities?.Any(each => each.ServiceName == service) == true)];
+        // Older servers ignore the service filter.
+        if (request.ServiceName.Length > 0) tokens = [.. tokens.Where(token => token.RepresentsService(request.ServiceName))];
         return response.JsonListAsync(tokens, s_writeList);
     }
 
@@ -96,7 +124,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
 
         if (exchange.RejectsNamespace()) return;
         (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
-        if (!isRead) return;
+        if (!isRead || RejectsTemplatedPolicies(exchange, token.TemplatedPolicies)) return;
         if (id is not null && token.AccessorId.Length > 0 && token.AccessorId != id)
         {
             exchange.BadRequest("Token Accessor ID in URL and payload do not match");
@@ -120,7 +148,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     {
         if (exchange.RejectsNamespace()) return;
         var request = new TokenDeleteRequest { Datacenter = exchange.Options.Datacenter, TokenId = id, Token = exchange.Token() };
-        exchange.RespondTrue(await Services.CallAsync(AclTokenMethods.Delete, request));
+        RespondDeleted(exchange, await Services.CallAsync(AclTokenMethods.Delete, request));
     }
 
     private static TokenSetRequest Request(HttpExchange exchange, AclToken token, bool create) => new()

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/acl/auth-method</c> and <c>/v1/acl/auth-methods</c>.</summary>
 internal sealed class AuthMethodEndpoint(RpcServices services)
-    : AclObjectEndpoint(services, "/v1/acl/auth-method", "/v1/acl/auth-methods", "auth method name")
+    : AclObjectEndpoint(services, "/v1/acl/auth-method", "/v1/acl/auth-methods", "auth method", "name")
 {
     protected override HttpHandler CreateListHandler() =>
         ListHandler(LoginCalls.ListMethods, static _ => new AuthMethodListRequest(), RecordJson.Write);
@@ -48,6 +48,6 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             AuthMethodName = id,
             Token = exchange.Token(),
         };
-        exchange.RespondTrue(await Services.CallAsync(LoginCalls.DeleteMethod, request));
+        RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteMethod, request));
     }
 }

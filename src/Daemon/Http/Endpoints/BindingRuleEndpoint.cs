@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/acl/binding-rule</c> and <c>/v1/acl/binding-rules</c>.</summary>
 internal sealed class BindingRuleEndpoint(RpcServices services)
-    : AclObjectEndpoint(services, "/v1/acl/binding-rule", "/v1/acl/binding-rules", "binding rule ID")
+    : AclObjectEndpoint(services, "/v1/acl/binding-rule", "/v1/acl/binding-rules", "binding rule")
 {
     protected override HttpHandler CreateListHandler() => ListHandler(
         LoginCalls.ListRules, static query => new BindingRuleListRequest { AuthMethod = query.Get("authmethod") ?? "" }, RecordJson.Write);
@@ -47,6 +47,6 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             BindingRuleId = id,
             Token = exchange.Token(),
         };
-        exchange.RespondTrue(await Services.CallAsync(LoginCalls.DeleteRule, request));
+        RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteRule, request));
     }
 }

@@ -12,7 +12,8 @@ internal static class RulesWarnings
     public static async ValueTask AddAsync(HttpExchange exchange, string rules, int syntax)
     {
         await ConnectionThread.LeaveAsync();
-        if (RulesReview.Of(rules, syntax, isStored: true).Warnings is { Count: > 0 } warnings)
+        bool readRestricts = exchange.Options.ApiVersion.RestrictsByMeshRead;
+        if (RulesReview.Of(rules, syntax, isStored: true, readRestricts).Warnings is { Count: > 0 } warnings)
             exchange.Headers[RulesReview.Header] = warnings.Select(HeaderText.Clean).ToArray();
     }
 }

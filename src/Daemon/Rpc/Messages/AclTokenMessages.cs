@@ -29,6 +29,10 @@ public sealed class TokenGetRequest : QueryRequest
 
     [Field("TokenIDType")]
     public string TokenIdType { get; set; } = "";
+
+    /// <summary>Whether to return the token's policies and roles too. Applies only to a read by accessor ID.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool Expanded { get; set; }
 }
 
 [ConsulStruct("ACLTokenResponse", IsReply = true)]
@@ -42,6 +46,23 @@ public sealed record TokenResponse
 
     /// <summary>The datacenter that served the read.</summary>
     public string SourceDatacenter { get; init; } = "";
+
+    /// <summary>This and the following fields are set only for an expanded read.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<AclPolicy>? ExpandedPolicies { get; init; }
+
+    [Field(OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<AclRole>? ExpandedRoles { get; init; }
+
+    [Field("AgentACLDefaultPolicy", OmitEmptyInMsgPack = true)]
+    public string AgentAclDefaultPolicy { get; init; } = "";
+
+    [Field("AgentACLDownPolicy", OmitEmptyInMsgPack = true)]
+    public string AgentAclDownPolicy { get; init; } = "";
+
+    /// <summary>The server's node name. Empty if the server does not support expanded reads.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string ResolvedByAgent { get; init; } = "";
 }
 
 /// <summary>A token to create, change or clone.</summary>
@@ -89,6 +110,13 @@ public sealed class TokenListRequest : QueryRequest
 
     /// <summary>The auth method name to filter by.</summary>
     public string AuthMethod { get; set; } = "";
+
+    /// <summary>The service to filter by, which older servers ignore.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string ServiceName { get; set; } = "";
+
+    /// <summary>Returns the number of filters that all servers support.</summary>
+    public int CountLinkFilters() => (Policy.Length > 0 ? 1 : 0) + (Role.Length > 0 ? 1 : 0) + (AuthMethod.Length > 0 ? 1 : 0);
 }
 
 /// <summary>A token list entry, which omits the rules.</summary>
@@ -114,6 +142,9 @@ public sealed record TokenStub
 
     [Field(OmitEmpty = true)]
     public IReadOnlyList<AclNodeIdentity>? NodeIdentities { get; init; }
+
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<AclTemplatedPolicy>? TemplatedPolicies { get; init; }
 
     public bool Local { get; init; }
 
@@ -144,6 +175,7 @@ public sealed record TokenStub
         Roles = token.Roles,
         ServiceIdentities = token.ServiceIdentities,
         NodeIdentities = token.NodeIdentities,
+        TemplatedPolicies = token.TemplatedPolicies,
         Local = token.Local,
         AuthMethod = token.AuthMethod,
         ExpirationTime = token.ExpirationTime,
@@ -153,6 +185,10 @@ public sealed record TokenStub
         ModifyIndex = token.ModifyIndex,
         Legacy = token.Rules.Length > 0,
     };
+
+    /// <summary>Returns whether the token has the service's identity, or the equivalent templated policy.</summary>
+    public bool RepresentsService(string service) => ServiceIdentities?.Any(identity => identity.ServiceName == service) == true
+        || TemplatedPolicies?.Any(policy => policy.TemplateName == AclTemplate.Service && policy.Variable == service) == true;
 }
 
 /// <summary>Reads several tokens by accessor ID. Used for token replication.</summary>

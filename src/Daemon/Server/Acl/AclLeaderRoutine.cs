@@ -35,6 +35,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     {
         AclLog.Initializing(logger);
         if (await StorePolicyAsync() is { } noPolicy) return "failed to create global-management policy: " + noPolicy;
+        if (acl.Server.Config.ApiVersion.CreatesReadOnlyPolicy && await ReadOnlyPolicy.EnsureAsync(acl) is { } failed) return failed;
         // The master token bootstraps ACLs, so it comes second: if leadership is lost in between, the next leader completes the work.
         if (await new InitialTokens(acl, logger).StoreAsync(config) is { } noTokens) return "failed to create initial tokens: " + noTokens;
         if (config.Tokens.Master is { Length: > 0 } master && await StoreMasterAsync(master) is { } noMaster)

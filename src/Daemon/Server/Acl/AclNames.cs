@@ -7,7 +7,11 @@ internal static class AclNames
     private const int RoleNameMax = 256;
     private const int IdentityNameMax = 256;
 
-    public static bool IsPolicyName(string name) => IsName(name, PolicyNameMax);
+    /// <summary>A policy name may contain one slash, but must not start with it.</summary>
+    public static bool IsPolicyName(string name) => name.IndexOf('/') is > 0 and var slash
+        ? IsName(name.Remove(slash, 1), PolicyNameMax - 1) : IsName(name, PolicyNameMax);
+
+    public static bool IsAuthMethodName(string name) => IsName(name, PolicyNameMax);
 
     public static bool IsRoleName(string name) => IsName(name, RoleNameMax);
 

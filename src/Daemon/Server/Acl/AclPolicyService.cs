@@ -14,6 +14,8 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// <summary>Serves the policy RPCs, for operators and for replication. Thread safe.</summary>
 internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 {
+    private const string ReservedPrefix = "builtin/";
+
     private readonly NamedAclObjects<AclPolicy> _policies = new(
         acl,
         "policy",
@@ -31,10 +33,11 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 
     private async ValueTask<RpcResult<AclPolicy>> SetAsync(AclPolicy policy)
     {
-        string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name)) ?? CheckBuiltIn(policy);
+        string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name))
+            ?? CheckReservedName(policy) ?? CheckBuiltIn(policy) ?? CheckReadOnly(policy);
         if (fault is not null) return RpcResult<AclPolicy>.Fail(fault);
         bool isStored = policy.Id.Length > 0 && _policies.Find(policy.Id)?.Rules == policy.Rules;
-        var review = RulesReview.Of(policy.Rules, policy.Syntax, isStored);
+        var review = RulesReview.Of(policy.Rules, policy.Syntax, isStored, acl.Server.Config.ApiVersion.RestrictsByMeshRead);
         if (review.Error is { } error) return RpcResult<AclPolicy>.Fail(error);
         foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };
@@ -51,10 +54,27 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
             ? null : "Changing the Rules for the builtin global-management policy is not permitted";
     }
 
+    private string? CheckReadOnly(AclPolicy policy)
+    {
+        if (policy.Id != AclPolicy.GlobalReadOnlyId) return null;
+        if (policy.Datacenters is { Count: > 0 }) return $"Changing the Datacenters of the {ReadOnlyPolicy.Name} policy is not permitted";
+        return policy.Rules == _policies.Find(policy.Id)?.Rules
+            ? null : $"Changing the Rules for the {ReadOnlyPolicy.Name} policy is not permitted";
+    }
+
+    private static string? CheckReservedName(AclPolicy policy)
+    {
+        if (policy is { Id: AclPolicy.GlobalReadOnlyId, Name: ReadOnlyPolicy.Name }) return null;
+        return policy.Name.StartsWith(ReservedPrefix, StringComparison.OrdinalIgnoreCase)
+            ? $"Invalid Policy: invalid Name. The prefix '{ReservedPrefix}' is reserved" : null;
+    }
+
     private async ValueTask<RpcResult<string>> DeleteAsync(string id)
     {
         if (id == AclPolicy.GlobalManagementId)
             return RpcResult<string>.Fail("Delete operation not permitted on the builtin global-management policy");
+        if (id == AclPolicy.GlobalReadOnlyId && _policies.Find(id) is not null)
+            return RpcResult<string>.Fail($"Delete operation not permitted on the {ReadOnlyPolicy.Name} policy");
         RpcResult<AclPolicy?> deleted = await _policies.DeleteAsync(id, new AclPolicyDeleteRequest([id]), AclCommandCodec.Encode);
         return deleted.Error is { } error ? RpcResult<string>.Fail(error) : deleted.Value?.Name ?? "";
     }

@@ -30,6 +30,7 @@ internal sealed class AclRoleService(AclContext acl)
     {
         if (_roles.Check(role.Id, role.Name, AclNames.IsRoleName(role.Name)) is { } fault) return RpcResult<AclRole>.Fail(fault);
         if (role.Id.Length == 0) role = role with { Id = _roles.NewId() };
+        if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, role.Policies) is { } error) return RpcResult<AclRole>.Fail(error);
         if (Link(acl.State, ref role) is { } noLink) return RpcResult<AclRole>.Fail(noLink);
         role = role with { Hash = AclHash.Of(role), CreateIndex = 0, ModifyIndex = 0 };
         return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), AclCommandCodec.Encode);
@@ -42,7 +43,14 @@ internal sealed class AclRoleService(AclContext acl)
         if (links.Services(role.ServiceIdentities, isLocal: false, out IReadOnlyList<AclServiceIdentity>? services) is { } noService)
             return noService;
         if (links.Nodes(role.NodeIdentities, out IReadOnlyList<AclNodeIdentity>? nodes) is { } noNode) return noNode;
-        role = role with { Policies = policies, ServiceIdentities = services, NodeIdentities = nodes };
+        if (TemplatedPolicyRules.CheckAll(role.TemplatedPolicies) is { } invalid) return invalid;
+        role = role with
+        {
+            Policies = policies,
+            ServiceIdentities = services,
+            NodeIdentities = nodes,
+            TemplatedPolicies = TemplatedPolicyRules.Normalize(role.TemplatedPolicies),
+        };
         return null;
     }
 

@@ -33,9 +33,9 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         request,
         (Acl: acl, Request: request),
         static (ClusterState state, (AclContext Acl, TokenGetRequest Request) a, WatchSet? watches) =>
-            Find(state, a.Acl.Now, a.Request, watches));
+            Find(state, a.Acl, a.Request, watches));
 
-    private static QueryOutcome<TokenResponse> Find(ClusterState state, GoTime now, TokenGetRequest request, WatchSet? watches)
+    private static QueryOutcome<TokenResponse> Find(ClusterState state, AclContext acl, TokenGetRequest request, WatchSet? watches)
     {
         bool isAccessor = request.TokenIdType == TokenGetRequest.Accessor;
         if (isAccessor && UuidText.Check(request.TokenId) is { } malformed)
@@ -43,9 +43,11 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         QueryResult<AclToken?> found = isAccessor
             ? state.AclTokenByAccessor(request.TokenId, watches)
             : state.AclTokenBySecret(request.TokenId, watches);
-        AclToken? token = found.Value is { } stored && !stored.HasExpired(now) ? stored : null;
+        AclToken? token = found.Value is { } stored && !stored.HasExpired(acl.Now) ? stored : null;
         var response = new TokenResponse { Token = token, SourceDatacenter = request.Datacenter };
-        return new(found.Index, response, NotFound: token is null);
+        if (token is null || !isAccessor || !request.Expanded) return new(found.Index, response, NotFound: token is null);
+        ulong index = Math.Max(found.Index, Math.Max(state.AclPolicyIndex, state.AclRoleIndex));
+        return new(index, TokenExpansion.Expand(response, acl.Server, state, watches));
     }
 
     private async ValueTask<RpcResult<AclToken>> CloneAsync(TokenSetRequest request)
@@ -65,6 +67,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
             Roles = source.Roles,
             ServiceIdentities = source.ServiceIdentities,
             NodeIdentities = source.NodeIdentities,
+            TemplatedPolicies = source.TemplatedPolicies,
             Local = source.Local,
             ExpirationTime = source.ExpirationTime,
         };
@@ -97,7 +100,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
     private static QueryOutcome<IReadOnlyList<TokenStub>> List(
         ClusterState state, GoTime now, TokenListRequest request, WatchSet? watches)
     {
-        int filters = (request.Policy.Length > 0 ? 1 : 0) + (request.Role.Length > 0 ? 1 : 0) + (request.AuthMethod.Length > 0 ? 1 : 0);
+        int filters = request.CountLinkFilters();
         if (filters > 1)
             return QueryOutcome<IReadOnlyList<TokenStub>>.Fail("can only filter by one of policy, role, or methodName at a time");
         QueryResult<IReadOnlyList<AclToken>> found = state.AclTokens(watches);
@@ -107,6 +110,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
             if (!token.HasExpired(now) && IsAskedFor(token, request)) stubs.Add(TokenStub.Of(token));
         }
 
+        if (request.ServiceName.Length > 0) stubs.RemoveAll(stub => !stub.RepresentsService(request.ServiceName));
         return new(found.Index, stubs);
     }
 

@@ -28,7 +28,7 @@ internal sealed class LeaderFallbackResolver(
     public ValueTask<ResolvedToken> ResolveAsync(string secret)
     {
         ResolvedToken found = stored.Resolve(secret);
-        return ReferenceEquals(found, ResolvedToken.NotFound) && isBehind() ? new(AskAsync(secret)) : new(found);
+        return found.IsUnknown && isBehind() ? new(AskAsync(secret)) : new(found);
     }
 
     private async Task<ResolvedToken> AskAsync(string secret)

@@ -46,6 +46,8 @@ internal sealed class LegacyPolicyService(AclContext acl)
                 .Select(static policy => Parse(policy.Rules, policy.Syntax)),
             .. IdentityRules.Of(token.ServiceIdentities, token.NodeIdentities, here),
             .. roles.SelectMany(role => IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, here)),
+            .. TemplatedRules.Of(token.TemplatedPolicies, here),
+            .. roles.SelectMany(role => TemplatedRules.Of(role.TemplatedPolicies, here)),
         ];
         return all.Length > 0 || token.Rules.Length == 0 ? all : [Parse(token.Rules, AccessRules.OldSyntax)];
     }

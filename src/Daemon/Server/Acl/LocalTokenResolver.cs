@@ -23,7 +23,12 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     private const int KeptMax = 10_240;
 
     private readonly PolicyCompiler _rights = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy));
+        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+        config.ApiVersion.RestrictsByMeshRead);
+
+    /// <summary>Only the primary datacenter knows whether ACLs have been bootstrapped.</summary>
+    private readonly bool _reportsBootstrap = config.ApiVersion.ReportsMissingAclBootstrap
+        && (config.Node.PrimaryDatacenter.Length == 0 || config.Node.PrimaryDatacenter == config.Node.Datacenter);
 
     private volatile Known _known = new(default);
 
@@ -58,7 +63,8 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         if (state.AclTokenBySecret(secret, watches: null).Value is not { } token)
         {
             // In a new cluster, the leader may not have created the anonymous token yet.
-            return secret == Anonymous ? new ResolvedToken { Authorizer = _rights.Fallback } : ResolvedToken.NotFound;
+            if (secret == Anonymous) return new ResolvedToken { Authorizer = _rights.Fallback };
+            return _reportsBootstrap && state.AclBootstrapIndex == 0 ? ResolvedToken.NotBootstrapped : ResolvedToken.NotFound;
         }
 
         var roles = new List<AclRole>();

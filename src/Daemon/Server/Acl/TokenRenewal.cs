@@ -47,10 +47,9 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
     private AclToken Renew(AclToken old)
     {
         bool isAnonymous = old.SecretId == AclToken.AnonymousSecret;
-        bool hasLinks = old.Policies is { Count: > 0 } || old.Roles is { Count: > 0 }
-            || old.ServiceIdentities is { Count: > 0 } || old.NodeIdentities is { Count: > 0 };
         AclToken token = old with { AccessorId = isAnonymous ? AclToken.AnonymousId : acl.NewTokenId() };
-        if (!hasLinks && old.Type == AclToken.Management) token = token with { Policies = [new AclLink(AclPolicy.GlobalManagementId)] };
+        if (!old.HasLinks && old.Type == AclToken.Management)
+            token = token with { Policies = [new AclLink(AclPolicy.GlobalManagementId)] };
         return token with { Hash = AclHash.Of(token) };
     }
 }

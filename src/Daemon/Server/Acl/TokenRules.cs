@@ -103,6 +103,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
         if (links.Services(token.ServiceIdentities, token.Local, out IReadOnlyList<AclServiceIdentity>? services) is { } noService)
             return noService;
         if (links.Nodes(token.NodeIdentities, out IReadOnlyList<AclNodeIdentity>? nodes) is { } noNode) return noNode;
+        if (TemplatedPolicyRules.CheckAll(token.TemplatedPolicies) is { } invalid) return invalid;
         if (token.Rules.Length > 0) return "Rules cannot be specified for this token";
         if (token.Type.Length > 0) return "Type cannot be specified for this token";
         token = token with
@@ -111,6 +112,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
             Roles = roles,
             ServiceIdentities = services,
             NodeIdentities = nodes,
+            TemplatedPolicies = TemplatedPolicyRules.Normalize(token.TemplatedPolicies),
             CreateIndex = 0,
             ModifyIndex = 0,
         };

@@ -9,7 +9,7 @@ internal sealed class TokenWriter(AclContext acl)
     /// <param name="token">The token from the request.</param>
     /// <param name="isNew">Whether to create the token even if it already has an accessor ID.</param>
     /// <param name="isLogin">
-    /// Whether the token is created by a login. Its roles may then be missing, but a token without any privileges is rejected.
+    /// Whether the token is created by a login. Its links may then be missing, but a token without any privileges is rejected.
     /// </param>
     /// <returns>The stored token.</returns>
     public async ValueTask<RpcResult<AclToken>> WriteAsync(AclToken token, bool isNew, bool isLogin = false)
@@ -17,6 +17,7 @@ internal sealed class TokenWriter(AclContext acl)
         if (!acl.Place.KeepsTokens) return RpcResult<AclToken>.Fail("Cannot upsert tokens within this datacenter");
         if (!acl.Place.IsPrimary && !token.Local)
             return RpcResult<AclToken>.Fail("Cannot upsert global tokens within this datacenter");
+        if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, token.Policies) is { } error) return RpcResult<AclToken>.Fail(error);
         if (new TokenRules(acl.State, acl.NewTokenId, acl.Now).Complete(ref token, isNew, isLogin) is { } fault)
             return RpcResult<AclToken>.Fail(fault);
         return await StoreAsync(token, isLogin);

@@ -61,7 +61,8 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
     private static string? CheckName(string name)
     {
         if (name.Length == 0) return Invalid + "no Name is set";
-        return AclNames.IsPolicyName(name) ? null : Invalid + "invalid Name. Only alphanumeric characters, '-' and '_' are allowed";
+        return AclNames.IsAuthMethodName(name)
+            ? null : Invalid + "invalid Name. Only alphanumeric characters, '-' and '_' are allowed";
     }
 
     private string? Check(AclAuthMethod method)

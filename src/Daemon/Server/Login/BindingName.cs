@@ -61,8 +61,21 @@ internal static class BindingName
     {
         Service or Node => AclNames.IsIdentityName(name),
         Role => AclNames.IsRoleName(name),
+        AclBindingRule.PolicyType => AclNames.IsPolicyName(name),
+        AclBindingRule.TemplatedPolicyType => AclTemplate.Find(name) is not null,
         _ => false,
     };
+
+    /// <summary>Interpolates the variables of a rule's templated policy. On failure, returns null and sets the error message.</summary>
+    /// <param name="template">The rule's computed bind name.</param>
+    public static AclTemplatedPolicy? ComputeTemplatedPolicy(
+        AclBindingRule rule, string template, SortedMap<string> variables, out string error)
+    {
+        if (Compute(rule.BindVars?.Name ?? "", variables, out error) is not { } variable) return null;
+        var policy = AclTemplatedPolicy.Create(template, variable);
+        error = TemplatedPolicyRules.Check(policy) ?? "";
+        return error.Length == 0 ? policy : null;
+    }
 
     private static int SkipBlanks(string text, int at)
     {

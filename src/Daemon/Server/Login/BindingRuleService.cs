@@ -56,6 +56,7 @@ internal sealed class BindingRuleService(AclContext acl)
             else if (rule.AuthMethod != stored.AuthMethod) return "the AuthMethod field of an Binding Rule is immutable";
         }
 
+        if (rule.BindVars is { Name.Length: 0 }) rule = rule with { BindVars = null };
         if (rule.AuthMethod.Length == 0) return Invalid + "no AuthMethod is set";
         return acl.State.AclAuthMethod(rule.AuthMethod, null).Value is { } method
             ? Check(rule, method) : $"cannot find auth method with name {GoText.Quote(rule.AuthMethod)}";
@@ -69,10 +70,19 @@ internal sealed class BindingRuleService(AclContext acl)
             return "invalid Binding Rule: Selector is invalid: " + error;
         if (rule.BindType.Length == 0) return Invalid + "no BindType is set";
         if (rule.BindName.Length == 0) return Invalid + "no BindName is set";
-        if (rule.BindType is not (BindingName.Service or BindingName.Node or BindingName.Role))
+        bool isTemplated = rule.BindType == AclBindingRule.TemplatedPolicyType;
+        if (!isTemplated && rule.BindType is not (BindingName.Service or BindingName.Node or BindingName.Role or AclBindingRule.PolicyType))
             return $"{Invalid}unknown BindType {GoText.Quote(rule.BindType)}";
+        if (!isTemplated && rule.BindVars is not null)
+            return $"{Invalid}BindVars requires the BindType {AclBindingRule.TemplatedPolicyType}";
         SortedMap<string> samples = SortedMap<string>.Create(terms.Variables.Select(static name => KeyValuePair.Create(name, "fake")));
         if (BindingName.Compute(rule.BindName, samples, out error) is not { } name) return $"{Invalid}invalid BindName: {error}";
+        if (isTemplated)
+        {
+            return BindingName.ComputeTemplatedPolicy(rule, name, samples, out error) is null
+                ? $"{Invalid}invalid BindName or BindVars: {error}" : null;
+        }
+
         return BindingName.IsValid(rule.BindType, name) ? null : Invalid + "invalid BindName";
     }
 }

@@ -5,45 +5,65 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>The roles and identities granted to a login by all matching binding rules of its auth method.</summary>
-/// <remarks>Empty lists are represented as null.</remarks>
-internal sealed record LoginBindings(
-    IReadOnlyList<AclLink>? Roles, IReadOnlyList<AclServiceIdentity>? Services, IReadOnlyList<AclNodeIdentity>? Nodes)
+/// <summary>The roles, policies and identities granted to a login by all matching binding rules of its auth method.</summary>
+internal sealed class LoginBindings
 {
-    public bool AreNone => Roles is null && Services is null && Nodes is null;
+    public List<AclLink> Roles { get; } = [];
+
+    public List<AclLink> Policies { get; } = [];
+
+    public List<AclServiceIdentity> Services { get; } = [];
+
+    public List<AclNodeIdentity> Nodes { get; } = [];
+
+    public List<AclTemplatedPolicy> TemplatedPolicies { get; } = [];
+
+    public bool AreNone => Roles.Count + Policies.Count + Services.Count + Nodes.Count + TemplatedPolicies.Count == 0;
 
     /// <param name="datacenter">The datacenter for node identities.</param>
     /// <returns>The bindings, or null with the error message set.</returns>
     public static LoginBindings? Of(ClusterState state, AclAuthMethod method, LoginIdentity identity, string datacenter, out string error)
     {
-        var roles = new List<AclLink>();
-        var services = new List<AclServiceIdentity>();
-        var nodes = new List<AclNodeIdentity>();
+        var bindings = new LoginBindings();
         if (LoginMethods.TermsOf(method, out error) is not { } terms) return null;
         foreach (AclBindingRule rule in state.AclBindingRules(method.Name, null).Value)
         {
-            bool isSelected = Selects(rule.Selector, terms, identity, out error);
+            if (Selects(rule.Selector, terms, identity, out error)) error = bindings.Add(state, rule, identity, datacenter) ?? "";
             if (error.Length > 0) return null;
-            if (!isSelected) continue;
-            if (BindingName.Compute(rule.BindName, identity.Variables, out error) is not { } name)
-            {
-                error = $"cannot compute {GoText.Quote(rule.BindType)} bind name for bind target: {error}";
-                return null;
-            }
-
-            if (!BindingName.IsValid(rule.BindType, name))
-            {
-                error = $"computed {GoText.Quote(rule.BindType)} bind name for bind target is invalid: {GoText.Quote(name)}";
-                return null;
-            }
-
-            if (rule.BindType == BindingName.Service) services.Add(new AclServiceIdentity(name));
-            else if (rule.BindType == BindingName.Node) nodes.Add(new AclNodeIdentity(name, datacenter));
-            else if (state.AclRoleByName(name, null).Value is { } role) roles.Add(new AclLink(role.Id));
         }
 
-        return new LoginBindings(
-            roles.Count > 0 ? roles : null, services.Count > 0 ? services : null, nodes.Count > 0 ? nodes : null);
+        return bindings;
+    }
+
+    /// <summary>Adds what a rule binds. A missing role or policy binds nothing. Returns an error message, or null.</summary>
+    private string? Add(ClusterState state, AclBindingRule rule, LoginIdentity identity, string datacenter)
+    {
+        if (BindingName.Compute(rule.BindName, identity.Variables, out string error) is not { } name)
+            return $"cannot compute {GoText.Quote(rule.BindType)} bind name for bind target: {error}";
+        if (!BindingName.IsValid(rule.BindType, name))
+            return $"computed {GoText.Quote(rule.BindType)} bind name for bind target is invalid: {GoText.Quote(name)}";
+        switch (rule.BindType)
+        {
+            case BindingName.Service:
+                Services.Add(new AclServiceIdentity(name));
+                break;
+            case BindingName.Node:
+                Nodes.Add(new AclNodeIdentity(name, datacenter));
+                break;
+            case BindingName.Role when state.AclRoleByName(name, null).Value is { } role:
+                Roles.Add(new AclLink(role.Id));
+                break;
+            case AclBindingRule.PolicyType when state.AclPolicyByName(name, null).Value is { } policy:
+                Policies.Add(new AclLink(policy.Id));
+                break;
+            case AclBindingRule.TemplatedPolicyType:
+                if (BindingName.ComputeTemplatedPolicy(rule, name, identity.Variables, out error) is not { } templated)
+                    return $"cannot compute the templated policy for bind target: {error}";
+                TemplatedPolicies.Add(templated);
+                break;
+        }
+
+        return null;
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Daemon.Server.Login.Kubernetes;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login;
@@ -19,8 +20,12 @@ internal sealed class LoginMethods(TimeProvider time)
     private readonly Dictionary<string, Prepared> _prepared = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Returns an error message if the type is not supported, otherwise null.</summary>
-    public static string? CheckType(string type) => type is JwtType or KubernetesType
-        ? null : $"Invalid Auth Method: Type should be one of: [{JwtType} {KubernetesType}]";
+    public static string? CheckType(string type) => type switch
+    {
+        JwtType or KubernetesType => null,
+        "aws-iam" => "Invalid Auth Method: " + Unsupported.AwsIam,
+        _ => $"Invalid Auth Method: Type should be one of: [{JwtType} {KubernetesType}]",
+    };
 
     /// <summary>
     /// Returns the fields available to a method's binding rules. If its settings are invalid, returns null and sets the error message.

@@ -49,13 +49,15 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
             Description = "token created via login" + Describe(login.Meta),
             Local = !isGlobal,
             AuthMethod = method.Name,
+            Policies = bindings.Policies,
             Roles = bindings.Roles,
-            ServiceIdentities = bindings.Services,
-            NodeIdentities = bindings.Nodes,
+            ServiceIdentities = bindings.Services.Count > 0 ? bindings.Services : null,
+            NodeIdentities = bindings.Nodes.Count > 0 ? bindings.Nodes : null,
+            TemplatedPolicies = bindings.TemplatedPolicies,
             ExpirationTtlNs = method.MaxTokenTtlNs,
         };
         RpcResult<AclToken> written = await writer.WriteAsync(token, isNew: true, isLogin: true);
-        // The token has no privileges if its roles were deleted concurrently.
+        // The token has no privileges if its roles and policies were deleted concurrently.
         return IsUnprivileged(written.Error ?? "")
             ? RpcResult<AclToken>.Fail(AccessErrors.PermissionDenied) : written;
     }

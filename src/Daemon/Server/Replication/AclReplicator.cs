@@ -15,6 +15,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
     private const int DeletionsMax = 4096;
     private const int FetchedMax = 1024;
     private const int BatchBytes = 256 << 10;
+    private const int SkippedNamedMax = 10;
 
     /// <summary>The delay between batches, so that replication does not starve other writes.</summary>
     private static readonly TimeSpan s_betweenBatches = TimeSpan.FromMilliseconds(10);
@@ -75,18 +76,36 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         return changed;
     }
 
+    /// <summary>Stores the objects, except those that a server in this datacenter is too old for.</summary>
     private async ValueTask<ReplicationError?> StoreAsync(List<T> changed, CancellationToken leading)
     {
         IEnumerable<IReadOnlyList<T>> batches = Batches(changed);
         if (kind.Aside(acl, changed) is { Count: > 0 } aside) batches = batches.Prepend(aside);
+        var skipped = new List<string>();
         foreach (IReadOnlyList<T> batch in batches)
         {
             if (leading.IsCancellationRequested) return null;
-            if (await kind.StoreAsync(acl, batch) is { } error)
+            if (await StoreBatchAsync(batch, skipped) is { } error)
                 return new ReplicationError($"failed to update local ACL {kind.Plural}: {error}");
             await PauseAsync(leading);
         }
 
+        if (skipped.Count == 0) return null;
+        string summary = $"skipped {skipped.Count} of the ACL {kind.Plural}, because a server in this datacenter must be upgraded first";
+        return new ReplicationError($"{summary}: {string.Join("; ", skipped.Take(SkippedNamedMax))}", summary) { IsPartialSuccess = true };
+    }
+
+    /// <summary>Stores a batch. If its state level is too high, splits it until the objects that need that level are isolated.</summary>
+    /// <param name="skipped">Receives the ID and the error of each object that was left out.</param>
+    /// <returns>Any other error, or null.</returns>
+    private async ValueTask<string?> StoreBatchAsync(IReadOnlyList<T> batch, List<string> skipped)
+    {
+        string? error = await kind.StoreAsync(acl, batch);
+        if (error is null || !RpcErrors.IsStateLevel(error)) return error;
+        int half = batch.Count / 2;
+        if (half > 0)
+            return await StoreBatchAsync([.. batch.Take(half)], skipped) ?? await StoreBatchAsync([.. batch.Skip(half)], skipped);
+        skipped.Add($"{kind.Singular} {kind.IdOf(batch[0])}: {error}");
         return null;
     }
 

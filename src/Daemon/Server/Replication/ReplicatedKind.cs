@@ -18,6 +18,9 @@ internal abstract class ReplicatedKind<TListed, T>
 
     public abstract ListedObject Describe(TListed listed);
 
+    /// <summary>Returns an object's ID for the log; never a secret.</summary>
+    public abstract string IdOf(T item);
+
     public abstract IEnumerable<ListedObject> Here(AclContext acl);
 
     /// <summary>Waits for the primary datacenter's next list.</summary>

@@ -30,6 +30,8 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
             AclPolicyMethods.BatchRead, new PolicyBatchGetRequest { PolicyIds = ids, AllowStale = true, Cancellation = cancellation });
     }
 
+    public override string IdOf(AclPolicy item) => item.Id;
+
     public override int SizeOf(AclPolicy item) =>
         64 + item.Id.Length + item.Name.Length + item.Description.Length + item.Rules.Length
         + (item.Datacenters?.Sum(static datacenter => datacenter.Length) ?? 0);
@@ -68,8 +70,10 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
         PrimaryReader primary, IReadOnlyList<AclRole> listed, CancellationToken cancellation) =>
         new(RpcResult<IReadOnlyList<AclRole>>.Ok(listed));
 
+    public override string IdOf(AclRole item) => item.Id;
+
     public override int SizeOf(AclRole item) => 60 + item.Id.Length + item.Name.Length + item.Description.Length
-        + AclSizes.Of(item.Policies) + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities);
+        + AclSizes.Of(item.Policies) + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Of(item.TemplatedPolicies);
 
     public override IReadOnlyList<AclRole> Aside(AclContext acl, IReadOnlyList<AclRole> changed) =>
     [
@@ -119,9 +123,11 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
             : RpcResult<IReadOnlyList<AclToken>>.Ok(fetched.Value.Tokens ?? []);
     }
 
+    public override string IdOf(AclToken item) => item.AccessorId;
+
     public override int SizeOf(AclToken item) => 41 + item.AccessorId.Length + item.SecretId.Length + item.Description.Length
         + item.Type.Length + item.Rules.Length + AclSizes.Of(item.Policies) + AclSizes.Of(item.Roles)
-        + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities);
+        + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Of(item.TemplatedPolicies);
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclToken> items) => acl.ApplyAsync(
         new AclTokenSetRequest { Tokens = items, AllowMissingLinks = true, FromReplication = true }, AclCommandCodec.Encode);
@@ -134,6 +140,9 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
 internal static class AclSizes
 {
     public static int Of(IReadOnlyList<AclLink>? links) => links?.Sum(static link => link.Id.Length + link.Name.Length) ?? 0;
+
+    public static int Of(IReadOnlyList<AclTemplatedPolicy>? policies) => policies?.Sum(static policy => policy.TemplateId.Length
+        + policy.TemplateName.Length + policy.Variable.Length + (policy.Datacenters?.Sum(static dc => dc.Length) ?? 0)) ?? 0;
 
     public static int Of(IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes) =>
         (services?.Sum(static service => service.ServiceName.Length + (service.Datacenters?.Sum(static dc => dc.Length) ?? 0)) ?? 0)

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <param name="Summary">The text for the replication status. Reading the status needs no token, so this text names no object.</param>
 internal sealed record ReplicationError(string Message, string Summary = "replication failed; check the leader's log")
 {
-    /// <summary>Whether the round replicated everything that the token can read, in which case the next round needs no backoff.</summary>
+    /// <summary>Whether the round replicated everything that it can read and store, so that the next round needs no backoff.</summary>
     public bool IsPartialSuccess { get; init; }
 
     /// <summary>Describes a failed request to the primary datacenter.</summary>

@@ -48,6 +48,8 @@ export async function loadScopes(dc, token, signal) {
     ...scopesIn(token.Rules ?? '', true),
     ...linked('ServiceIdentities').flatMap(({ ServiceName }) => [ServiceName, `${ServiceName}-sidecar-proxy`]).map(name => ({ resource: 'service', name, isPrefix: false })),
     ...linked('NodeIdentities').map(({ NodeName }) => ({ resource: 'node', name: NodeName, isPrefix: false })),
+    ...linked('TemplatedPolicies').filter(each => each.TemplateVariables?.Name).flatMap(({ TemplateName, TemplateVariables: { Name } }) =>
+      (TemplateName === 'builtin/service' ? [Name, `${Name}-sidecar-proxy`] : [Name]).map(name => ({ resource: TemplateName === 'builtin/node' ? 'node' : 'service', name, isPrefix: false }))),
   ];
   return { scopes: [...new Map(scopes.map(scope => [JSON.stringify(scope), scope])).values()], isComplete };
 }

@@ -7,7 +7,7 @@ import { picks } from '../parts/pick-list.js';
 import { diff } from '../parts/text-diff.js';
 import '../parts/code-text.js';
 
-const builtIn = '00000000-0000-0000-0000-000000000001';
+const isBuiltIn = id => /^00000000-0000-0000-0000-00000000000[12]$/.test(id);
 const links = (dc, kind, all) => (all ?? []).map((each, at) => [at > 0 && ', ', h('a', { href: link(dc, 'acls', kind, each.ID) }, each.Name || each.ID)]);
 const withPlaces = (name, places) => places?.length ? `${name} in ${places.join(', ')}` : name;
 
@@ -16,6 +16,7 @@ const linked = (dc, item) => [
   ['Roles', item.Roles?.length > 0 && links(dc, 'roles', item.Roles)],
   ['Service identities', (item.ServiceIdentities ?? []).map(each => withPlaces(each.ServiceName, each.Datacenters)).join(', ')],
   ['Node identities', (item.NodeIdentities ?? []).map(each => withPlaces(each.NodeName, [each.Datacenter])).join(', ')],
+  ['Templated policies', (item.TemplatedPolicies ?? []).map(each => withPlaces(`${each.TemplateName} ${each.TemplateVariables?.Name ?? ''}`.trim(), each.Datacenters)).join(', ')],
 ];
 
 /** Loads the names to choose from. ACLs may hide some of them from this token. */
@@ -55,8 +56,8 @@ export const forms = {
       grantFields(dc, item, names, set, true),
       isNew && h('label', {}, h('span', {}, 'Expires'), h('select', { value: item.ExpirationTTL ?? '', onchange: event => set({ ExpirationTTL: event.target.value }) }, [['', 'never'], ['1h', 'after an hour'], ['8h', 'after 8 hours'], ['24h', 'after a day']].map(([value, title]) => h('option', { value }, title)))),
       isNew && h('label', { class: 'choice' }, h('input', { type: 'checkbox', checked: item.Local, onchange: event => set({ Local: event.target.checked }) }), `Valid in ${dc} only`)],
-    body: ({ Description = '', Policies, Roles, ServiceIdentities, NodeIdentities, Local = false, ExpirationTTL }, before) =>
-      ({ Description, Policies: ids(Policies), Roles: ids(Roles), ServiceIdentities, NodeIdentities, Local, ...(before || !ExpirationTTL ? {} : { ExpirationTTL }) }),
+    body: ({ Description = '', Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies, Local = false, ExpirationTTL }, before) =>
+      ({ Description, Policies: ids(Policies), Roles: ids(Roles), ServiceIdentities, NodeIdentities, TemplatedPolicies, Local, ...(before || !ExpirationTTL ? {} : { ExpirationTTL }) }),
   },
   policies: {
     view: (dc, item) => [
@@ -65,12 +66,12 @@ export const forms = {
     edit: (dc, item, names, set, isNew, before) => [
       field('Name', item.Name, Name => set({ Name }), { required: true }),
       field('Description', item.Description, Description => set({ Description })),
-      item.ID !== builtIn && [
+      !isBuiltIn(item.ID) && [
         field('Datacenters', item.typedPlaces ?? (item.Datacenters ?? []).join(', '), text => set({ typedPlaces: text, Datacenters: text.split(/[\s,]+/).filter(Boolean) }), { placeholder: 'all' }),
         h('label', {}, h('span', {}, 'Rules'), h('textarea', { value: item.Rules ?? '', name: 'Rules', spellcheck: 'false', placeholder: 'key_prefix "config/" {\n  policy = "read"\n}', oninput: event => set({ Rules: event.target.value }) })),
         before && before.Rules !== item.Rules && [h('h3', {}, 'Changes to save'), diff(before.Rules, item.Rules)]]],
     // An update of the built-in policy is rejected if it has a Datacenters field at all.
-    body: ({ ID, Name, Description = '', Rules = '', Datacenters }) => ({ Name, Description, Rules, ...(ID === builtIn ? {} : { Datacenters: Datacenters ?? [] }) }),
+    body: ({ ID, Name, Description = '', Rules = '', Datacenters }) => ({ Name, Description, Rules, ...(isBuiltIn(ID) ? {} : { Datacenters: Datacenters ?? [] }) }),
   },
   roles: {
     view: (dc, item) => facts([['Description', item.Description], ...linked(dc, item), ['ID', item.ID]]),
@@ -78,6 +79,6 @@ export const forms = {
       field('Name', item.Name, Name => set({ Name }), { required: true }),
       field('Description', item.Description, Description => set({ Description })),
       grantFields(dc, item, names, set, false)],
-    body: ({ Name, Description = '', Policies, ServiceIdentities, NodeIdentities }) => ({ Name, Description, Policies: ids(Policies), ServiceIdentities, NodeIdentities }),
+    body: ({ Name, Description = '', Policies, ServiceIdentities, NodeIdentities, TemplatedPolicies }) => ({ Name, Description, Policies: ids(Policies), ServiceIdentities, NodeIdentities, TemplatedPolicies }),
   },
 };

@@ -62,7 +62,8 @@ export async function show(host, context) {
 /** Returns the names of the policies, roles and identities that a token or role grants. */
 const grants = item => [
   ...(item.Policies ?? []).map(each => each.Name || each.ID), ...(item.Roles ?? []).map(each => `role ${each.Name || each.ID}`),
-  ...(item.ServiceIdentities ?? []).map(each => `service ${each.ServiceName}`), ...(item.NodeIdentities ?? []).map(each => `node ${each.NodeName}`)];
+  ...(item.ServiceIdentities ?? []).map(each => `service ${each.ServiceName}`), ...(item.NodeIdentities ?? []).map(each => `node ${each.NodeName}`),
+  ...(item.TemplatedPolicies ?? []).map(each => `${each.TemplateName} ${each.TemplateVariables?.Name ?? ''}`.trim())];
 
 const cells = ([name, ...others]) => [h('span', { class: 'name' }, name), others.map(value => h('span', { class: 'cell' }, value || '–'))];
 const tables = {

@@ -33,8 +33,7 @@ internal static class AclTokenWriter
         if (token.AuthMethod.Length > 0 && !options.FromReplication && AclLoginWriter.FindMethod(edit, token.AuthMethod) is null)
             return $"No such auth method with Name: {token.AuthMethod}";
         if (AclLinks.Check("Token", token.ServiceIdentities, token.NodeIdentities) is { } nameless) return nameless;
-        bool allowsNothing = policies.Found + roles.Found == 0
-            && token.ServiceIdentities is null or { Count: 0 } && token.NodeIdentities is null or { Count: 0 };
+        bool allowsNothing = policies.Found + roles.Found == 0 && !token.HasSyntheticPolicies;
         if (options.ProhibitUnprivileged && allowsNothing) return "Token has no privileges";
         if (stored is { AccessorId.Length: > 0 } && stored.AccessorId != token.AccessorId)
             return "The ACL Token AccessorID field is immutable";

@@ -4,6 +4,7 @@ using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
@@ -111,6 +112,7 @@ internal sealed class NewerRecords
         for (int left = policies.ReadArrayHeader(); left > 0 && !policies.Failed; left--)
         {
             string template = TextOf(ref policies, "TemplateName"u8);
+            if (AclTemplate.Find(template) is not null) continue;
             Skip($"{(isToken ? "token" : "role")} {owner}: templated policy {template} not supported, its permissions are missing");
         }
     }
