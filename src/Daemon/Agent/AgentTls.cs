@@ -8,20 +8,21 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// An agent's TLS contexts: one for the server RPC port, outgoing RPCs and checks, and one for the HTTPS API, which may use different
-/// certificates. Both are reloaded atomically. Thread safe.
+/// An agent's TLS contexts: one for the server RPC port, outgoing RPCs and checks, and one each for HTTPS and gRPC, which may use
+/// different certificates. All are reloaded atomically. Thread safe.
 /// </summary>
-internal sealed class AgentTls
+internal sealed partial class AgentTls
 {
     private readonly Lock _gate = new();
 
     private AutoConfigCertificates? _given;
     private bool _verifiesNames;
 
-    private AgentTls(TlsContext cluster, TlsContext https)
+    private AgentTls(TlsContext cluster, TlsContext https, TlsContext? grpc)
     {
         Cluster = cluster;
         Https = https;
+        Grpc = grpc;
     }
 
     /// <summary>The context for server-to-server traffic and this agent's outgoing connections.</summary>
@@ -29,20 +30,23 @@ internal sealed class AgentTls
 
     public TlsContext Https { get; }
 
+    /// <summary>The context for <c>ports.grpc_tls</c>; null if the port stays closed.</summary>
+    public TlsContext? Grpc { get; }
+
     /// <exception cref="ConfigException">The files or settings cannot be used; the message has the cause.</exception>
     public static AgentTls Load(AgentConfig config, ILogger logger)
     {
         TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error) ?? throw new ConfigException(error!);
         // Without an HTTPS port, the settings are validated but not logged.
         ILogger httpsLogger = config.HasHttpsPort ? logger : NullLogger.Instance;
-        return new AgentTls(
-            cluster, TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error) ?? throw new ConfigException(error!));
+        TlsContext https = TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error) ?? throw new ConfigException(error!);
+        return new AgentTls(cluster, https, LoadGrpc(config, logger));
     }
 
     /// <summary>Reloads the settings and the files. On failure, keeps the old configuration and returns the error.</summary>
     public string? Reload(AgentConfig config)
     {
-        lock (_gate) return Reload(ClusterSettings(config), HttpsSettings(config));
+        lock (_gate) return Reload(ClusterSettings(config), HttpsSettings(config), GrpcSettings(config));
     }
 
     /// <summary>Switches to certificates issued by the cluster. On failure, keeps the old configuration and returns the error.</summary>
@@ -74,12 +78,14 @@ internal sealed class AgentTls
     public bool HaveFilesChanged(out string fingerprint)
     {
         bool changed = Cluster.HaveFilesChanged(out string cluster) | Https.HaveFilesChanged(out string https);
-        fingerprint = cluster + https;
+        string grpc = "";
+        changed |= Grpc is not null && Grpc.HaveFilesChanged(out grpc);
+        fingerprint = cluster + https + grpc;
         return changed;
     }
 
     /// <summary>Requires the lock.</summary>
-    private string? Reload(TlsSettings cluster, TlsSettings https)
+    private string? Reload(TlsSettings cluster, TlsSettings https, TlsSettings? grpc = null)
     {
         if (_given is not null)
         {
@@ -93,8 +99,27 @@ internal sealed class AgentTls
             if (_given.Certificate.Length > 0 && https.CertFile.Length == 0) https = https with { Given = _given };
         }
 
-        return TlsContext.TryReload([(Cluster, cluster), (Https, https)], out string? error) ? null : error;
+        List<(TlsContext, TlsSettings)> changes = [(Cluster, cluster), (Https, https)];
+        if (Grpc is not null) changes.Add((Grpc, grpc ?? Grpc.Settings));
+        return TlsContext.TryReload(changes, out string? error) ? null : error;
     }
+
+    /// <summary>Unusable settings only keep the port closed. Nothing is logged for a default port without a certificate.</summary>
+    private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger)
+    {
+        TlsSettings settings = GrpcSettings(config);
+        if (!config.Server.Enabled || config.Ports.GrpcTls <= 0 || (config.Ports.GrpcTlsIsDefault && settings.CertFile.Length == 0))
+            return null;
+        if (TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) is { HasCertificate: true } context) return context;
+        LogGrpcClosed(logger, error ?? "no certificate; set cert_file and key_file in tls.grpc, and restart the agent");
+        return null;
+    }
+
+    [LoggerMessage(5487, LogLevel.Warning, "ports.grpc_tls stays closed: {Error}")]
+    private static partial void LogGrpcClosed(ILogger logger, string error);
+
+    private static TlsSettings GrpcSettings(AgentConfig config) =>
+        FilesOf(config.Tls.OwnGrpc ?? config.Tls) with { VerifyIncomingHttps = config.Tls.VerifyIncomingGrpc };
 
     private static TlsSettings ClusterSettings(AgentConfig config) => FilesOf(config.Tls) with
     {

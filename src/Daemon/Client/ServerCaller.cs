@@ -51,7 +51,8 @@ internal sealed class ServerCaller(
             servers.NotifyFailed(server);
             if (timedOut) return RpcResult<TReply>.Fail(RpcDeadline.Error);
             bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
-            bool canRetry = lostLeader || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
+            bool canRetry = lostLeader || RpcErrors.IsRetryElsewhere(error)
+                || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
             if (cancellation.IsCancellationRequested || !canRetry) return RpcResult<TReply>.Fail(error);
             if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             bool isUnreachable = response.Outcome == RpcOutcome.NotSent && ++unreached >= servers.Count;

@@ -133,7 +133,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
         string restoreChecksum = _server is null ? "" : await _server.PrepareRestoreAsync(cancellation);
-        await _pools.StartAsync(_server?.Listen() ?? 0, restoreChecksum);
+        await _pools.StartAsync(_server?.Listen() ?? 0, restoreChecksum, _server?.ListenGrpc(_tls.Grpc));
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
         if (_server is not null) await _server.StartAsync();
         _client?.Start();

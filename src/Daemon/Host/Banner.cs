@@ -23,7 +23,7 @@ internal static class Banner
         AppendLine(text, "Server", $"{Text(config.Server.Enabled)} (Bootstrap: {Text(config.Server.Bootstrap)})");
         AppendLine(text, "Client Addr",
             $"[{client}] (HTTP: {config.Ports.Http}, HTTPS: {Served("ports.https", config.Ports.Https)}, "
-            + $"gRPC: {Served("ports.grpc", config.Ports.Grpc)}, DNS: {Served("ports.dns", config.Ports.Dns)})");
+            + $"gRPC: {(config.Server.Enabled ? config.Ports.Grpc : -1)}, DNS: {Served("ports.dns", config.Ports.Dns)})");
         AppendLine(text, "Cluster Addr", $"{config.Addresses.AdvertiseLan} (LAN: {config.Ports.SerfLan}, WAN: {config.Ports.SerfWan})");
         bool incoming = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingRpc;
         AppendLine(text, "Encrypt",

@@ -63,20 +63,7 @@ internal static class CommandList
         new MigrateCheckCommand(),
         new MigrateStatusCommand(),
         new MonitorCommand(),
-        Group("operator", "Provides cluster-level tools for Consul operators", "Tools for cluster operators."),
-        Group("operator autopilot", "Provides tools for modifying Autopilot configuration",
-            "Tools for Autopilot, which manages the servers of a cluster."),
-        new OperatorAutopilotGetConfigCommand(),
-        new OperatorAutopilotSetConfigCommand(),
-        new OperatorAutopilotStateCommand(),
-        Group("operator raft", "Provides tools for the Raft subsystem", "Tools for the state of Consul's Raft subsystem."),
-        new OperatorRaftListPeersCommand(),
-        new OperatorRaftRecoverCommand(),
-        new OperatorRaftRemovePeerCommand(),
-        new OperatorRaftTransferLeaderCommand(),
-        new OperatorTopCommand(),
-        Group("operator usage", "Provides counts of the catalog's contents", "Counts of the catalog's contents."),
-        new OperatorUsageInstancesCommand(),
+        .. Operator(),
         new ReloadCommand(),
         new RttCommand(),
         Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),
@@ -99,6 +86,24 @@ internal static class CommandList
         new ValidateCommand(),
         new VersionCommand(),
         new WatchCommand(),
+    ];
+
+    private static IReadOnlyList<ICommand> Operator() =>
+    [
+        Group("operator", "Provides cluster-level tools for Consul operators", "Tools for cluster operators."),
+        Group("operator autopilot", "Provides tools for modifying Autopilot configuration",
+            "Tools for Autopilot, which manages the servers of a cluster."),
+        new OperatorAutopilotGetConfigCommand(),
+        new OperatorAutopilotSetConfigCommand(),
+        new OperatorAutopilotStateCommand(),
+        Group("operator raft", "Provides tools for the Raft subsystem", "Tools for the state of Consul's Raft subsystem."),
+        new OperatorRaftListPeersCommand(),
+        new OperatorRaftRecoverCommand(),
+        new OperatorRaftRemovePeerCommand(),
+        new OperatorRaftTransferLeaderCommand(),
+        new OperatorTopCommand(),
+        Group("operator usage", "Provides counts of the catalog's contents", "Counts of the catalog's contents."),
+        new OperatorUsageInstancesCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Records() =>

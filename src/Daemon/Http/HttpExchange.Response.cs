@@ -96,13 +96,17 @@ internal sealed partial class HttpExchange
         {
             Text(StatusCodes.Status400BadRequest, error);
         }
+        else if (RpcErrors.IsRetryLater(error))
+        {
+            Text(StatusCodes.Status503ServiceUnavailable, error);
+        }
         else if (RpcErrors.IsRateLimited(error))
         {
             Empty(StatusCodes.Status429TooManyRequests);
         }
         else
         {
-            bool limited = error == "Rate limit reached, try again later";
+            bool limited = error == "Rate limit reached, try again later" || RpcErrors.IsRetryElsewhere(error);
             Text(limited ? StatusCodes.Status429TooManyRequests : StatusCodes.Status500InternalServerError, error);
         }
 

@@ -75,22 +75,23 @@ internal sealed class GossipPools : IAsyncDisposable
     /// </summary>
     /// <param name="rpcPort">The server's actual RPC port, which the OS may have assigned; 0 on a client.</param>
     /// <param name="restoreChecksum">See <see cref="ServerTags.RestoreChecksum"/>.</param>
+    /// <param name="portTags">The tags of the server's optional ports that are open.</param>
     /// <exception cref="IOException">An address is in use, or a Serf snapshot is unusable. The message is shown to the user.</exception>
-    public async Task StartAsync(int rpcPort, string restoreChecksum = "")
+    public async Task StartAsync(int rpcPort, string restoreChecksum = "", IReadOnlyList<KeyValuePair<string, string>>? portTags = null)
     {
         int wanPort = 0;
         string cluster = Cluster.Id;
         if (_wan is not null)
         {
             Member self = LocalMember.CreateWan(_config, LocalMember.Create(_config, rpcPort));
-            self = self with { Tags = WithCluster(self.Tags, cluster) };
+            self = self with { Tags = WithCluster([.. self.Tags, .. portTags ?? []], cluster) };
             GossipNodeOptions wan = PoolOptions.Wan(_config, self) with { KeyringChanged = _wanKeys?.Changed };
             wanPort = await StartAsync(_wan, wan, _wanLogger, "WAN Serf");
             WanEvents.Start(_wan.Events);
         }
 
         Member local = LocalMember.Create(_config, rpcPort, wanPort);
-        local = local with { Tags = WithTag(local.Tags, ServerTags.RestoreTag, restoreChecksum) };
+        local = local with { Tags = WithTag([.. local.Tags, .. portTags ?? []], ServerTags.RestoreTag, restoreChecksum) };
         GossipNodeOptions lan = PoolOptions.Lan(_config, local with { Tags = WithCluster(local.Tags, cluster) }, _border);
         lan = lan with { KeyringChanged = _lanKeys?.Changed };
         await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf");

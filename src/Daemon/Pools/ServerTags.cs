@@ -12,6 +12,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds the cluster ID. Consul servers do not set it.</summary>
     public const string ClusterTag = "cluster";
 
+    /// <summary>The tags of the public gRPC ports, which are absent while a port is closed.</summary>
+    public const string GrpcPortTag = "grpc_port", GrpcTlsPortTag = "grpc_tls_port";
+
     /// <summary>The tag that holds the highest state level that the server can apply. Consul servers do not set it.</summary>
     public const string LevelTag = "cf_level";
 

@@ -31,6 +31,12 @@ internal sealed class ServerLookup(string datacenter)
     /// <summary>Returns the RPC address of the server with this Raft ID, or null if the pool does not know the server.</summary>
     public string? AddressOf(string id) => _known.AddressById.GetValueOrDefault(id);
 
+    /// <summary>Returns whether the pool has marked a server as failed.</summary>
+    public bool HasFailed(ServerTags server)
+    {
+        lock (_gate) return _byName.TryGetValue(server.Name, out Entry? entry) && entry.Failed;
+    }
+
     /// <summary>Rebuilds the index from the pool's members.</summary>
     public void Refresh(IMembership pool)
     {

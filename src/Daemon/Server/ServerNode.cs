@@ -11,12 +11,12 @@ using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Server.Services;
-using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -54,6 +54,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly ServerRoutes _routes;
     private readonly GrpcServer _grpc;
     private readonly RpcPort _port;
+    private readonly GrpcPorts _grpcPorts;
     private readonly ServerGauges _gauges;
     private readonly DiskGauges _diskGauges;
     private readonly LastSeenFile _lastSeen;
@@ -100,9 +101,7 @@ internal sealed class ServerNode : IAsyncDisposable
         ServerRoutes routed = routes.Set(new ServerRoutes(
             config, server, rpc.Gate, network.Servers, rpc.Others, methods, new GuardedSnapshots(snapshots, server.Tokens), network.Pool,
             network.Dialer, server.Logger));
-        var grpc = new GrpcServer(
-            config, server.Store, rpc.Gate.AwaitStaleAsync, network.Datacenters, network.Tcp, server.Tokens, timers, metrics,
-            loggers.CreateLogger("agent.server.rpc"));
+        GrpcServer grpc = CreateGrpcServer(rpc, routed);
         AutoConfigService? autoConfig =
             config.AutoConfig.Authorizes ? new(config, routed.Leader, acl.Context, mesh.Signing, lan, tls) : null;
 
@@ -110,6 +109,7 @@ internal sealed class ServerNode : IAsyncDisposable
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
         _port = new RpcPort(
             config, methods.OnWire(routed.Others, Watch), routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
+        _grpcPorts = new GrpcPorts(config, grpc, timers, loggers.CreateLogger("agent.server.grpc"));
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _lastSeen = new LastSeenFile(config, time, server.Logger);
@@ -153,7 +153,9 @@ internal sealed class ServerNode : IAsyncDisposable
 
     /// <summary>Returns the state version if this server may currently serve reads from it; otherwise 0.</summary>
     /// <param name="allowStale">Whether a stale read is acceptable.</param>
-    public ulong VersionToRead(bool allowStale) => _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
+    /// <remarks>With request limits, the result is 0, because a cached DNS response would bypass them.</remarks>
+    public ulong VersionToRead(bool allowStale) =>
+        !_routes.Requests.IsEnabled && _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
 
     /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it. Call before <see cref="Listen"/>.</summary>
     /// <returns>The checksum to announce in the LAN pool; empty if there is nothing to restore.</returns>
@@ -167,6 +169,9 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public int Listen() => _port.Start();
+
+    /// <inheritdoc cref="GrpcPorts.Start"/>
+    public IReadOnlyList<KeyValuePair<string, string>> ListenGrpc(TlsContext? tls) => _grpcPorts.Start(tls);
 
     /// <summary>Starts participating in the cluster. Call after <see cref="Listen"/>, once the gossip pools have started.</summary>
     public async Task StartAsync()
@@ -230,6 +235,7 @@ internal sealed class ServerNode : IAsyncDisposable
         _mesh.Bootstrap.Entries = config.BootstrapEntries;
         _routes.Reload(config);
         _port.Reload(config);
+        _grpcPorts.Reload(config);
         _schedule.Reload(config);
     }
 
@@ -264,6 +270,7 @@ internal sealed class ServerNode : IAsyncDisposable
         await _routes.DisposeAsync();
         await Network.Datacenters.DisposeAsync();
         await _port.DisposeAsync();
+        await _grpcPorts.DisposeAsync();
         _grpc.Dispose();
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
@@ -311,6 +318,18 @@ internal sealed class ServerNode : IAsyncDisposable
             request => rpc.Others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), agent.Loggers);
         new UsageService(server, rpc.Queries, rpc.Others, server.Logger).AddTo(methods);
         return (keyrings, coordinates);
+    }
+
+    private static GrpcServer CreateGrpcServer(RpcContext rpc, ServerRoutes routes)
+    {
+        (ServerContext server, ServerNetwork network) = (rpc.Server, rpc.Server.Network);
+        var grpc = new GrpcServer(
+            server.Config, server.Store, rpc.Gate.AwaitStaleAsync, network.Datacenters, network.Tcp, server.Tokens, server.Agent.Timers,
+            server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
+        new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens, routes.Requests).AddTo(grpc.Internal);
+        new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Public);
+        new DiscoveryGrpcService(server, network.Servers, routes.Requests).AddTo(grpc.Public);
+        return grpc;
     }
 
     /// <summary>Registers the diagnostic and recovery RPCs, which work without a leader.</summary>

@@ -21,7 +21,7 @@ public sealed partial class Http2Connection
     /// </summary>
     internal const int BlockMax = 4 * HeaderDecoder.ListMax;
 
-    /// <summary>Maximum length of a request's path, the only header that a stream retains.</summary>
+    /// <summary>Maximum length of a request's path.</summary>
     internal const int PathMax = 16 * 1024;
 
     private const int SettingSize = 6;
@@ -150,10 +150,23 @@ public sealed partial class Http2Connection
             return null;
         }
 
-        Http2Stream? stream = path is null ? null : Add(new Http2Stream(this, id, path));
+        Http2Stream? stream = path is null ? null : Add(new Http2Stream(this, id, path) { Headers = RetainedHeaders(fields) });
         if (stream is null) QueueReset(id, path is null ? Http2Error.Protocol : Http2Error.RefusedStream);
         else if (isOver) TakeEnd(stream);
         return null;
+    }
+
+    private List<HeaderField>? RetainedHeaders(List<HeaderField> fields)
+    {
+        List<HeaderField>? retained = null;
+        foreach (HeaderField field in fields)
+        {
+            if (_service.RetainsHeader(field.Name) && !Contains(retained, field.Name)) (retained ??= []).Add(field);
+        }
+
+        return retained;
+
+        static bool Contains(List<HeaderField>? known, string name) => known?.Exists(field => field.Name == name) == true;
     }
 
     private Http2Fault? TakeData(in Http2FrameHeader header, ReadOnlySpan<byte> payload)

@@ -70,7 +70,7 @@ public sealed partial class Http2Connection
         lock (_gate)
         {
             if (stream.IsClosed) return;
-            ReadOnlySpan<byte> head = stream.HasHead ? default : _service.ResponseHead.Span;
+            ReadOnlySpan<byte> head = stream.HasHead ? default : HeadOf(stream);
             QueueLastHeaders(stream.Id, stream.IsRequestOver, head.IsEmpty ? trailers : [.. head, .. trailers]);
             Remove(stream);
         }
@@ -170,11 +170,14 @@ public sealed partial class Http2Connection
         QueueFrame(Http2FrameType.Reset, Http2Flags.None, id, payload);
     }
 
+    private ReadOnlySpan<byte> HeadOf(Http2Stream stream) =>
+        (stream.ResponseHead.IsEmpty ? _service.ResponseHead : stream.ResponseHead).Span;
+
     private void QueueHead(Http2Stream stream)
     {
         if (stream.HasHead) return;
         stream.HasHead = true;
-        QueueHeaders(stream.Id, Http2Flags.None, _service.ResponseHead.Span);
+        QueueHeaders(stream.Id, Http2Flags.None, HeadOf(stream));
     }
 
     /// <summary>Queues the header block that ends a response. The caller must hold the lock.</summary>

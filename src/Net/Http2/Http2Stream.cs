@@ -22,6 +22,12 @@ public sealed class Http2Stream : IValueTaskSource<bool>
 
     public string Path { get; }
 
+    /// <summary>Response headers that replace the service's own; empty for those. Must be set before the first write.</summary>
+    public ReadOnlyMemory<byte> ResponseHead { get; set; }
+
+    /// <summary>The request headers that the service retains, each name once; null if there are none.</summary>
+    internal List<HeaderField>? Headers { get; init; }
+
     /// <summary>The request body received before the response started.</summary>
     public ReadOnlyMemory<byte> Body => _body.AsMemory(0, _bodyLength);
 
@@ -53,6 +59,9 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     internal bool IsReady { get; set; }
 
     internal CancellationTokenSource? GoneSource { get; set; }
+
+    /// <summary>Returns the first value of a retained request header, or an empty string.</summary>
+    public string FindHeader(string name) => Headers?.Find(field => field.Name == name).Value ?? "";
 
     /// <summary>
     /// Sends part of the response. The memory must not change until the task completes, once the data has been framed. A stream whose peer

@@ -6,6 +6,9 @@ public interface IHttp2Service
     /// <summary>The headers of every response, from <see cref="HeaderEncoder.Answer"/>.</summary>
     ReadOnlyMemory<byte> ResponseHead { get; }
 
+    /// <summary>Returns whether streams keep a request header for <see cref="Http2Stream.FindHeader"/>.</summary>
+    bool RetainsHeader(string name) => false;
+
     /// <summary>Returns whether enough of the request body has arrived to respond. Later data is discarded.</summary>
     bool IsEnough(ReadOnlySpan<byte> body);
 

@@ -32,6 +32,12 @@ public static class RpcErrors
 
     public const string ResubmitForRechunking = "please resubmit call for rechunking";
     public const string RateLimited = "RPC rate limit exceeded";
+
+    /// <summary>A server's request limit rejected an RPC that another server may accept.</summary>
+    public const string RetryElsewhere = "rate limit exceeded, try again later or against a different server";
+
+    /// <summary>The leader's request limit rejected a write.</summary>
+    public const string RetryLater = "rate limit exceeded for operation that can only be performed by the leader, try again later";
     public const string InsecureBetweenDatacenters = "insecure dialing prohibited between datacenters";
     public const string LeadFailed = "rpc error: lead thread didn't get connection";
     public const string PoolShutdown = "rpc error: shutdown";
@@ -75,6 +81,7 @@ public static class RpcErrors
     {
         ArgumentNullException.ThrowIfNull(error);
         return IsNoLeader(error)
+            || IsRetryLater(error)
             || error.Contains(ResubmitForRechunking, StringComparison.Ordinal)
             || (isRead && IsEofLike(error));
     }
@@ -105,6 +112,10 @@ public static class RpcErrors
 
     /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
     public static bool IsStateLevel(string error) => error.Contains(NeedNewerServers, StringComparison.Ordinal);
+
+    public static bool IsRetryElsewhere(string error) => error.EndsWith(RetryElsewhere, StringComparison.Ordinal);
+
+    public static bool IsRetryLater(string error) => error.EndsWith(RetryLater, StringComparison.Ordinal);
 
     public static bool IsPoolShutdown(string error) => error.EndsWith(PoolShutdown, StringComparison.Ordinal);
 

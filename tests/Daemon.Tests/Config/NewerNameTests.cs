@@ -72,7 +72,7 @@ public sealed class NewerNameTests
             tls { defaults { verify_outgoing = true } internal_rpc { verify_incoming = true } grpc { use_auto_cert = false } }
             """;
         LoadedConfig loaded = ConfigSetup.Server(Chart);
-        Assert.Equal(["peering", "ports.grpc_tls"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
+        Assert.Equal(["peering"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
         Assert.Equal(loaded.NotYetEffective, loaded.Config.WithoutEffect);
         Assert.True(loaded.Config.Node.AutoReload);
     }
@@ -87,12 +87,13 @@ public sealed class NewerNameTests
     public void Values_are_validated_even_when_they_have_no_effect(string hcl, string expected) =>
         Assert.Contains(expected, ConfigSetup.Refusal(hcl), StringComparison.Ordinal);
 
-    /// <summary>Config files for newer versions set ports that this agent does not listen on yet.</summary>
+    /// <summary>Config files for newer versions set ports that only servers listen on.</summary>
     [Fact]
     public void Port_of_an_unimplemented_feature_is_reported()
     {
-        Assert.Equal(["ports.grpc_tls"], ConfigSetup.Server("ports { grpc_tls = 8503 }").NotYetEffective);
-        Assert.Empty(ConfigSetup.Server("ports { grpc_tls = -1 }").NotYetEffective);
+        Assert.Equal(["ports.grpc_tls"], ConfigSetup.Client("ports { grpc_tls = 8503 }").NotYetEffective);
+        Assert.Empty(ConfigSetup.Client("ports { grpc_tls = -1 }").NotYetEffective);
+        Assert.Empty(ConfigSetup.Server("ports { grpc_tls = 8503 }").NotYetEffective);
     }
 
     [Fact]

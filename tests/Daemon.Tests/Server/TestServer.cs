@@ -92,13 +92,14 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         var remoteArchives = new DatacenterSnapshots(Datacenters, archives);
         if (acl is not null) AclContext = acl.AddTo(Local, this, Queries, Commands, OtherDatacenters);
         _acl = acl;
+        Requests = new RequestLimiter(() => Gate.IsLeader, Metrics, Time);
         Services = Routed(new RpcLimiter(OwnLimit, Metrics));
         PortServices = Routed(limiter: null);
         Delivery = new DeliveryAuthorizer(Tokens, Datacenter, deniesWhenDown: false, TimeProvider.System);
         _cache = Caches.Of(Services, authorizer: Delivery);
 
         RpcServices Routed(RpcLimiter? limiter) =>
-            new(new RoutedMethods(Local, leader, OtherDatacenters, Acl, limiter),
+            new(new RoutedMethods(Local, leader, OtherDatacenters, Acl, limiter, Requests),
                 new RoutedSnapshots(route, archives, new GuardedSnapshots(_snapshots, Tokens), remoteArchives, limiter));
     }
 
@@ -154,6 +155,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     /// <summary>Rate limits the RPCs made by the HTTP API.</summary>
     public RateLimiter OwnLimit { get; } = new(-1, 0);
+
+    public RequestLimiter Requests { get; }
 
     public MetricsRegistry Metrics { get; } = new(new TelemetryConfig(), "host");
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server.Acl;
-using Consul.Fast.Daemon.Server.Subscriptions;
+using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Config;
 using Consul.Fast.Daemon.Tests.Datacenters;

@@ -161,6 +161,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         await AssertClosedAsync(wrong);
         await using SubscriptionPort off = await SubscriptionPort.OpenAsync(_server.Store, "rpc { enable_streaming = false }");
         await using NetworkStream refused = await off.ConnectAsync(8);
+        await refused.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\x06\x04\0\0\0\0\0\0\x02\0\0\0\0"u8.ToArray());
         await AssertClosedAsync(refused);
     }
 

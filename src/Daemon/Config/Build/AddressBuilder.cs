@@ -67,6 +67,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
             Http = Listeners("addresses.http", client, ports.Http),
             Https = Listeners("addresses.https", client, ports.Https),
             Grpc = Listeners("addresses.grpc", client, ports.Grpc),
+            GrpcTls = ports.GrpcTls > 0 ? Listeners("addresses.grpc_tls", client, ports.GrpcTls) : [],
             Dns = Dns(client, ports.Dns),
             Tagged = Tagged(lan, wan),
         };

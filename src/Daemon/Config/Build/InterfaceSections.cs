@@ -78,11 +78,22 @@ internal static class InterfaceSections
             RpcClientTimeout = LaterSettings.ReadDuration(reader, "limits.rpc_client_timeout") ?? version.DefaultRpcClientTimeout,
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
+            Requests = RequestLimitsOf(reader),
             KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
             TxnMaxRequestLength = reader.Long("limits.txn_max_req_len"),
             CacheEntryFetchRate = rate,
             CacheEntryFetchMaxBurst = burst,
         };
+    }
+
+    private static RequestLimits? RequestLimitsOf(ConfigReader reader)
+    {
+        const string Block = "limits.request_limits";
+        string mode = reader.Text($"{Block}.mode");
+        // Earlier releases accepted this misspelling and limited nothing.
+        if (mode == "enforce") reader.Warnings.Add($"{Block}.mode: \"enforce\" only counts requests; use \"enforcing\" to reject them");
+        return mode is "" or "disabled"
+            ? null : new RequestLimits(mode == "enforcing", reader.Float($"{Block}.read_rate"), reader.Float($"{Block}.write_rate"));
     }
 
     public static TelemetryConfig Telemetry(ConfigReader reader, ApiVersion version)

@@ -37,7 +37,7 @@ internal static class LaterSettings
         }
 
         string mode = reader.Text("limits.request_limits.mode");
-        if (mode is not ("" or "disabled" or "permissive" or "enforce"))
+        if (mode is not ("" or "disabled" or "permissive" or "enforcing" or "enforce"))
             throw new ConfigException($"limits.request_limits.mode: invalid mode: \"{mode}\"");
         if (reader.Text("raft_logstore.backend") is not ("" or "boltdb" or "wal"))
             throw new ConfigException("raft_logstore.backend must be one of 'boltdb' or 'wal'");

@@ -12,14 +12,20 @@ internal static class MissingParts
     /// <summary>Key prefixes, each with a test for whether the feature they belong to is enabled.</summary>
     private static readonly (string[] Keys, Func<ConfigReader, bool> IsOn)[] Switches =
     [
-        (["addresses.grpc", "tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
+        (["tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
         (["ports.proxy_", "primary_gateways"], static reader => reader.Flag("connect.enabled")),
-        (["limits.request_limits"], static reader => reader.Text("limits.request_limits.mode") is not ("" or "disabled")),
     ];
 
     /// <param name="reader">A reader that ignores defaults, because only an explicit setting requests a feature.</param>
-    public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader) =>
-        KeysByEffect.Find(merged, KeyEffect.NotYet, key => Asks(key, reader));
+    public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader, bool isServer) =>
+        [.. KeysByEffect.Find(merged, KeyEffect.NotYet, key => Asks(key, reader)), .. isServer ? [] : FindServerKeys(reader)];
+
+    /// <summary>Finds the settings that only a server implements. On a client, the gRPC ports would serve Envoy.</summary>
+    private static IEnumerable<string> FindServerKeys(ConfigReader reader)
+    {
+        if (reader.Int("ports.grpc") > 0) yield return "ports.grpc";
+        if (reader.Int("ports.grpc_tls") > 0) yield return "ports.grpc_tls";
+    }
 
     private static bool Asks(ConfigKey key, ConfigReader reader)
     {
@@ -35,7 +41,6 @@ internal static class MissingParts
     /// <summary>Returns whether the value requests something other than this agent's behavior without the feature.</summary>
     private static bool Differs(ConfigKey key, ConfigReader reader) => key.Path switch
     {
-        "ports.grpc" or "ports.grpc_tls" => reader.Int(key.Path) > 0,
         // True matches this agent's behavior.
         "telemetry.retry_failed_connection" => !reader.Flag(key.Path),
         // Both protocol versions are supported.

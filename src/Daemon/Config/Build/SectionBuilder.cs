@@ -167,12 +167,13 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             VerifyIncoming = reader.Flag("verify_incoming"),
             VerifyIncomingRpc = reader.Flag("verify_incoming_rpc"),
             VerifyIncomingHttps = reader.Flag("verify_incoming_https"),
+            VerifyIncomingGrpc = reader.Flag("tls.grpc.verify_incoming"),
             VerifyOutgoing = reader.Flag("verify_outgoing") || hostname,
             VerifyServerHostname = hostname,
         };
         if (shared is { MinVersion: "tls13", CipherSuites.Count: > 0 })
             reader.Warnings.Add("tls_cipher_suites: TLS 1.3 suites are not configurable, and tls_min_version allows no other version");
-        return shared with { OwnHttps = OwnHttps(shared) };
+        return shared with { OwnHttps = Overlay("tls.https", shared), OwnGrpc = Overlay("tls.grpc", shared) };
     }
 
     public AutoEncryptConfig AutoEncrypt() => new()
@@ -217,25 +218,24 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         _ => name,
     };
 
-    /// <summary>Overlays the <c>tls.https</c> block on the shared TLS settings. Returns null if there is no such block.</summary>
-    private TlsConfig? OwnHttps(TlsConfig shared)
+    /// <summary>Overlays a listener's block on the shared TLS settings. Returns null if there is no such block.</summary>
+    private TlsConfig? Overlay(string path, TlsConfig shared)
     {
-        const string Block = "tls.https";
-        if (reader.Object(Block) is not { } block || block.Pairs.All(static pair => pair.Value is null)) return null;
+        if (reader.Object(path) is not { } block || block.Pairs.All(static pair => pair.Value is null)) return null;
         string[] files = [.. ((string[])["ca_file", "ca_path", "cert_file", "key_file"])
-            .Where(name => reader.Text($"{Block}.{name}").Length > 0)];
+            .Where(name => reader.Text($"{path}.{name}").Length > 0)];
         // Setting either ca_file or ca_path overrides both shared values.
         bool ownAuthorities = files.Any(static name => name.StartsWith("ca_", StringComparison.Ordinal));
         return shared with
         {
-            CaFile = ownAuthorities ? reader.Text($"{Block}.ca_file") : shared.CaFile,
-            CaPath = ownAuthorities ? reader.Text($"{Block}.ca_path") : shared.CaPath,
-            CertFile = reader.Text(reader.Choose($"{Block}.cert_file", "cert_file")),
-            KeyFile = reader.Text(reader.Choose($"{Block}.key_file", "key_file")),
-            MinVersion = reader.Has($"{Block}.tls_min_version") ? MinVersion(reader.Text($"{Block}.tls_min_version")) : shared.MinVersion,
-            CipherSuites = reader.Has($"{Block}.tls_cipher_suites")
-                ? CipherSuiteNames.Read(reader, $"{Block}.tls_cipher_suites") : shared.CipherSuites,
-            VerifyOutgoing = reader.Has($"{Block}.verify_outgoing") ? reader.Flag($"{Block}.verify_outgoing") : shared.VerifyOutgoing,
+            CaFile = ownAuthorities ? reader.Text($"{path}.ca_file") : shared.CaFile,
+            CaPath = ownAuthorities ? reader.Text($"{path}.ca_path") : shared.CaPath,
+            CertFile = reader.Text(reader.Choose($"{path}.cert_file", "cert_file")),
+            KeyFile = reader.Text(reader.Choose($"{path}.key_file", "key_file")),
+            MinVersion = reader.Has($"{path}.tls_min_version") ? MinVersion(reader.Text($"{path}.tls_min_version")) : shared.MinVersion,
+            CipherSuites = reader.Has($"{path}.tls_cipher_suites")
+                ? CipherSuiteNames.Read(reader, $"{path}.tls_cipher_suites") : shared.CipherSuites,
+            VerifyOutgoing = block["verify_outgoing"] is bool verifies ? verifies : shared.VerifyOutgoing,
             OwnFiles = files,
         };
     }

@@ -45,6 +45,8 @@ internal sealed record AddressConfig
 
     public IReadOnlyList<ListenAddress> Grpc { get; init; } = [];
 
+    public IReadOnlyList<ListenAddress> GrpcTls { get; init; } = [];
+
     /// <summary>The DNS listeners; each serves both UDP and TCP.</summary>
     public IReadOnlyList<IPEndPoint> Dns { get; init; } = [new IPEndPoint(s_client, s_ports.Dns)];
 

@@ -22,6 +22,9 @@ internal sealed record LimitConfig
 
     public int RpcMaxBurst { get; init; } = KeyDefaults.Int("limits.rpc_max_burst");
 
+    /// <summary>Null if a server does not limit its requests.</summary>
+    public RequestLimits? Requests { get; init; }
+
     /// <summary>Maximum size of a KV value in bytes.</summary>
     public long KvMaxValueSize { get; init; } = KeyDefaults.Int("limits.kv_max_value_size");
 

@@ -37,6 +37,12 @@ internal sealed record TlsConfig
     /// <summary>Separate settings for the HTTPS listener; null if it uses the shared settings.</summary>
     public TlsConfig? OwnHttps { get; init; }
 
+    /// <summary>Separate settings for the gRPC listener; null if it uses the shared settings.</summary>
+    public TlsConfig? OwnGrpc { get; init; }
+
+    /// <summary>Whether the gRPC listener requires client certificates. <c>VerifyIncoming</c> does not apply to it.</summary>
+    public bool VerifyIncomingGrpc { get; init; }
+
     /// <summary>The file settings that <see cref="OwnHttps"/> overrides, such as <c>cert_file</c>.</summary>
     public IReadOnlyList<string> OwnFiles { get; init; } = [];
 

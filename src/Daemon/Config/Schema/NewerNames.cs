@@ -12,8 +12,13 @@ internal static class NewerNames
         .Where(static key => key.Replaces is not null)
         .Select(static key => (SchemaNode.Root.PathTo(key.Path), key.Replaces!.Select(SchemaNode.Root.PathTo).ToArray()))];
 
+    private static readonly SchemaNode[] s_defaultVerifies = SchemaNode.Root.PathTo("tls.defaults.verify_incoming");
+    private static readonly SchemaNode[] s_grpcVerifies = SchemaNode.Root.PathTo("tls.grpc.verify_incoming");
+
     public static void Translate(ConfigObject source)
     {
+        // The gRPC listener has no older key that the default could move to.
+        if (source.At(s_grpcVerifies) is null && source.At(s_defaultVerifies) is { } verifies) source.SetAt(s_grpcVerifies, verifies);
         foreach ((SchemaNode[] newer, SchemaNode[][] older) in Names)
         {
             if (source.At(newer) is not { } value) continue;

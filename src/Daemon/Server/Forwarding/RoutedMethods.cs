@@ -7,22 +7,27 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="others">Forwards RPCs to other datacenters.</param>
 /// <param name="acl">Determines which datacenter stores an ACL object.</param>
 /// <param name="limiter">Rate limits this agent's own RPCs. Null when routing RPCs from other agents.</param>
+/// <param name="requests">Rate limits all RPCs that this server receives.</param>
 internal sealed class RoutedMethods(
-    MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter) : IMethodBinder
+    MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
+    : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        new Routed<TRequest, TReply>(method, local.Bind(method), leader, others, acl, limiter).CallAsync;
+        new Routed<TRequest, TReply>(method, local.Bind(method), leader, others, acl, limiter, requests).CallAsync;
 
     /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
     private sealed class Routed<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer, LeaderCaller leader,
-        DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter)
+        DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
     {
+        private readonly RequestClass _class = RequestLimiter.Classify(method);
+
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {
             if (leader.Route.FenceReason is { } fenced && !method.IsServedWhileFenced) return Fail(fenced);
             if (method.Check?.Invoke(request) is { } fault) return Fail(fault);
             if (limiter is not null && !limiter.TryStart()) return Fail(RpcErrors.RateLimited);
+            if (requests.Admit(_class, method.Name) is { } exceeded) return Fail(exceeded);
             if (method.Place is { } place)
             {
                 RpcResult<TRequest> placed = place(request, acl);

@@ -36,15 +36,19 @@ internal sealed class ServerRoutes : IAsyncDisposable
         var remoteArchives = new DatacenterSnapshots(others.Routes, archives, others.IsLocalToken);
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, server.Time), server.Metrics);
         _timings = new RpcTimings(server);
+        RequestLimiter requests = Requests = new RequestLimiter(() => gate.IsLeader, server.Metrics, server.Time);
+        requests.Reload(config.Limits.Requests);
         Own = Services(_limiter);
         Others = Services(limiter: null);
 
         RpcServices Services(RpcLimiter? limiter) =>
-            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter)),
+            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests)),
                 new RoutedSnapshots(route, archives, snapshots, remoteArchives, limiter));
     }
 
     public LeaderCaller Leader { get; }
+
+    public RequestLimiter Requests { get; }
 
     /// <summary>The services for this agent's own RPCs.</summary>
     public RpcServices Own { get; }
@@ -60,6 +64,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
     {
         _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
         _timings.Reload(config.Telemetry);
+        Requests.Reload(config.Limits.Requests);
     }
 
     /// <summary>Fails the RPCs that are waiting for a leader.</summary>

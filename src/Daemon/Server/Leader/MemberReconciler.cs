@@ -216,6 +216,7 @@ internal sealed class MemberReconciler(
             new("serf_protocol_min", member.Protocol.Min.ToString(CultureInfo.InvariantCulture)),
             new("serf_protocol_max", member.Protocol.Max.ToString(CultureInfo.InvariantCulture)),
             new("version", server.Build),
+            .. member.Tags.Where(static tag => tag.Key is ServerTags.GrpcPortTag or ServerTags.GrpcTlsPortTag),
         ]),
     };
 

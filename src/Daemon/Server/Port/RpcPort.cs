@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Enrollment;
-using Consul.Fast.Daemon.Server.Subscriptions;
+using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;

@@ -14,6 +14,6 @@ internal static partial class SubscriptionLog
     [LoggerMessage(5476, LogLevel.Warning, "closed a gRPC connection after an HTTP/2 protocol error: conn=from={Peer} error={Fault}")]
     public static partial void BadPeer(ILogger logger, EndPoint peer, string fault);
 
-    [LoggerMessage(5475, LogLevel.Error, "a subscription failed")]
+    [LoggerMessage(5475, LogLevel.Error, "a gRPC call failed")]
     public static partial void Failed(ILogger logger, Exception fault);
 }

@@ -10,11 +10,14 @@ internal enum GrpcCode
     Canceled = 1,
     Unknown = 2,
     InvalidArgument = 3,
+    PermissionDenied = 7,
     ResourceExhausted = 8,
+    FailedPrecondition = 9,
     Aborted = 10,
     Unimplemented = 12,
     Internal = 13,
     Unavailable = 14,
+    Unauthenticated = 16,
 }
 
 /// <summary>The final status of a gRPC call, sent as two HTTP/2 trailers.</summary>
@@ -22,6 +25,8 @@ internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
 {
     public const string CodeTrailer = "grpc-status";
     public const string MessageTrailer = "grpc-message";
+
+    public static GrpcStatus Ok { get; } = new(GrpcCode.Ok, "");
 
     /// <summary>
     /// Percent-encodes a status message for its trailer. Escapes the percent sign and every byte that is not printable ASCII.

@@ -60,6 +60,7 @@ internal static class KnownMetrics
         new(Counter, "client.rpc.error.catalog_register", "Catalog registration requests that failed"),
         new(Counter, "client.rpc.error.catalog_service_nodes", "Service instance requests that failed"),
         new(Counter, "client.rpc.error.catalog_services", "Service list requests that failed"),
+        new(Counter, "rpc.rate_limit.exceeded", "Requests over this server's request limits"),
         new(Counter, "client.rpc.exceeded", "RPCs rejected by this agent's rate limit"),
         new(Counter, "client.rpc.failed", "Failed RPCs, by server"),
         new(Counter, "consul.cache.bypass", "Requests that bypassed the agent cache because they had no cache key"),

@@ -1,0 +1,114 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Server.Subscriptions;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.Http2;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Protobuf;
+using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Grpc;
+
+/// <summary>
+/// The gRPC methods of one port, by path. A method receives one request message, writes any number of replies to its stream, and returns
+/// the final status. Must be fully populated before use; thread safe after that.
+/// </summary>
+internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger logger) : IHttp2Service
+{
+    public const string TokenHeader = "x-consul-token";
+    public const string MinIndexHeader = "min-query-index";
+    public const string MaxWaitHeader = "max-query-time";
+
+    /// <summary>The size limit of a request, which holds only a few names and a token.</summary>
+    private const int RequestBytesMax = 64 * 1024;
+
+    /// <summary>The maximum length of the status message in the trailers.</summary>
+    private const int MessageMax = 4096;
+
+    private readonly Dictionary<string, Func<Http2Stream, ReadOnlyMemory<byte>, ValueTask<GrpcStatus>>> _methods = [];
+
+    public static HeaderField ContentType { get; } = new("content-type", "application/grpc");
+
+    public static GrpcStatus Undecodable { get; } = new(GrpcCode.Internal, "grpc: failed to unmarshal the received message unexpected EOF");
+
+    public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.Answer(ContentType);
+
+    /// <summary>Sends one reply. A caller that has disconnected does not receive it.</summary>
+    public static async ValueTask<GrpcStatus> ReplyAsync<T>(Http2Stream stream, T reply, ProtobufParts.PartWriter<T> write)
+    {
+        await stream.WriteAsync(GrpcFrame.Encode(new ProtobufWriter(), reply, write));
+        return GrpcStatus.Ok;
+    }
+
+    /// <summary>Registers a method that receives its request message encoded.</summary>
+    public GrpcRouter Add(string path, Func<Http2Stream, ReadOnlyMemory<byte>, ValueTask<GrpcStatus>> handler)
+    {
+        _methods.Add(path, handler);
+        return this;
+    }
+
+    public GrpcRouter Add<T>(string path, ProtobufParts.PartReader<T> read, Func<Http2Stream, T, ValueTask<GrpcStatus>> handler) =>
+        Add(path, (stream, message) =>
+        {
+            var reader = new ProtobufReader(message.Span);
+            T request = read(ref reader);
+            return reader.Failed ? new(Undecodable) : handler(stream, request);
+        });
+
+    public bool RetainsHeader(string name) => name is TokenHeader or MinIndexHeader or MaxWaitHeader;
+
+    public bool IsEnough(ReadOnlySpan<byte> body) => GrpcFrame.Look(body, RequestBytesMax, out _) != GrpcFrameStatus.Incomplete;
+
+    public async Task AnswerAsync(Http2Stream stream)
+    {
+        metrics.IncrCounter("grpc.server.request.count");
+        streams.Opened();
+        GrpcStatus status;
+        try
+        {
+            status = await DispatchAsync(stream);
+        }
+        catch (Exception exception) when (CloseReason.IsLoss(exception))
+        {
+            status = new GrpcStatus(GrpcCode.Unavailable, exception.Message);
+        }
+        catch (Exception exception)
+        {
+            SubscriptionLog.Failed(logger, exception);
+            status = new GrpcStatus(GrpcCode.Internal, exception.Message);
+        }
+
+        // Escape and truncate the message, because it may echo the caller's input.
+        string message = GrpcStatus.Escape(status.Message);
+        if (message.Length > MessageMax) message = message[..MessageMax];
+        stream.End(HeaderEncoder.Encode(
+            new HeaderField(GrpcStatus.CodeTrailer, ((int)status.Code).ToString(CultureInfo.InvariantCulture)),
+            new HeaderField(GrpcStatus.MessageTrailer, message)));
+        streams.Closed();
+    }
+
+    private ValueTask<GrpcStatus> DispatchAsync(Http2Stream stream)
+    {
+        if (!_methods.TryGetValue(stream.Path, out var handler)) return Fail(GrpcCode.Unimplemented, DescribeUnknown(stream.Path));
+        return GrpcFrame.Look(stream.Body.Span, RequestBytesMax, out uint length) switch
+        {
+            GrpcFrameStatus.Message => handler(stream, stream.Body.Slice(GrpcFrame.HeaderBytes, (int)length)),
+            GrpcFrameStatus.Compressed => Fail(GrpcCode.Internal, "grpc: compressed flag set with identity or empty encoding"),
+            GrpcFrameStatus.TooLong =>
+                Fail(GrpcCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {RequestBytesMax})"),
+            _ => Fail(GrpcCode.Internal, "unexpected EOF"),
+        };
+    }
+
+    private string DescribeUnknown(string path)
+    {
+        int end = path.LastIndexOf('/');
+        if (end <= 0) return $"malformed method name: \"{path}\"";
+        (string service, string method) = (path[1..end], path[(end + 1)..]);
+        return _methods.Keys.Any(known => known.StartsWith($"/{service}/", StringComparison.Ordinal))
+            ? $"unknown method {method} for service {service}" : $"unknown service {service}";
+    }
+
+    private static ValueTask<GrpcStatus> Fail(GrpcCode code, string message) => new(new GrpcStatus(code, message));
+}

@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Net.Transport;
+
+/// <summary>Serves a port that carries one protocol and no mode byte, in plaintext or inside TLS. Thread safe.</summary>
+/// <param name="handler">Owns a connection until its task completes.</param>
+/// <param name="createHandshake">Null for plaintext.</param>
+/// <param name="handshakeTimeout">Zero for no timeout.</param>
+public sealed class SingleProtocolServer(
+    Func<TcpConnection, Task> handler, Func<TlsHandshake>? createHandshake, TimeSpan handshakeTimeout, TimerWheel timers, ILogger logger)
+    : ITcpServer
+{
+    private readonly ConcurrentDictionary<Arrival, bool> _open = new();
+    private volatile CloseReason? _over;
+
+    public async Task ServeAsync(Socket socket)
+    {
+        var arrival = new Arrival(socket, timers);
+        _open.TryAdd(arrival, true);
+        if (_over is { } over) arrival.Abort(over);
+        try
+        {
+            if (await ConnectAsync(arrival) is not { } connection) return;
+            arrival.Attach(connection);
+            await handler(connection);
+        }
+        catch (Exception exception) when (CloseReason.IsLoss(exception))
+        {
+            arrival.Note(CloseReason.FromException(exception));
+            TransportLog.Ended(logger, arrival.Remote, arrival.Reason!);
+        }
+        catch (Exception exception)
+        {
+            TransportLog.HandlerFailed(logger, arrival.Remote, exception);
+        }
+        finally
+        {
+            _open.TryRemove(arrival, out _);
+            await arrival.DisposeAsync();
+        }
+    }
+
+    public void AbortAll(CloseReason reason)
+    {
+        _over = reason;
+        foreach (Arrival arrival in _open.Keys) arrival.Abort(reason);
+    }
+
+    /// <returns>Null if the TLS handshake fails.</returns>
+    private async ValueTask<TcpConnection?> ConnectAsync(Arrival arrival)
+    {
+        Socket socket = arrival.Socket;
+        if (createHandshake is null)
+            return new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, PinnedBlockPool.Large);
+        arrival.StartDeadline(handshakeTimeout);
+        TlsOutcome outcome = await createHandshake().RunAsync(new SocketStream(socket), CancellationToken.None);
+        arrival.EndDeadline();
+        if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Facts, PinnedBlockPool.Large);
+        arrival.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
+        TransportLog.HandshakeFailed(logger, arrival.Remote, arrival.Reason!);
+        return null;
+    }
+}
