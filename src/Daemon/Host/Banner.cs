@@ -1,7 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Host;
@@ -22,8 +21,8 @@ internal static class Banner
         AppendLine(text, "Datacenter", $"'{config.Node.Datacenter}' (Segment: '{(config.Server.Enabled ? "<all>" : "")}')");
         AppendLine(text, "Server", $"{Text(config.Server.Enabled)} (Bootstrap: {Text(config.Server.Bootstrap)})");
         AppendLine(text, "Client Addr",
-            $"[{client}] (HTTP: {config.Ports.Http}, HTTPS: {Served("ports.https", config.Ports.Https)}, "
-            + $"gRPC: {(config.Server.Enabled ? config.Ports.Grpc : -1)}, DNS: {Served("ports.dns", config.Ports.Dns)})");
+            $"[{client}] (HTTP: {config.Ports.Http}, HTTPS: {config.Ports.Https}, "
+            + $"gRPC: {(config.Server.Enabled ? config.Ports.Grpc : -1)}, DNS: {config.Ports.Dns})");
         AppendLine(text, "Cluster Addr", $"{config.Addresses.AdvertiseLan} (LAN: {config.Ports.SerfLan}, WAN: {config.Ports.SerfWan})");
         bool incoming = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingRpc;
         AppendLine(text, "Encrypt",
@@ -31,9 +30,6 @@ internal static class Banner
             + $"TLS-Incoming: {Text(incoming)}, Auto-Encrypt-TLS: {Text(config.AutoEncrypt.Tls || config.AutoEncrypt.AllowTls)}");
         return text.Append("\n==> Log data will now stream in as it occurs:\n\n").ToString();
     }
-
-    /// <summary>Returns the port, or -1 if its listener is not implemented.</summary>
-    private static int Served(string key, int port) => SchemaNode.Root.PathTo(key)[^1].Key.Effect == KeyEffect.Effective ? port : -1;
 
     private static void AppendLine(StringBuilder text, string label, string value) =>
         text.Append(label.PadLeft(LabelWidth)).Append(": ").Append(value).Append('\n');

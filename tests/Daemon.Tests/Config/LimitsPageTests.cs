@@ -89,7 +89,7 @@ public sealed partial class LimitsPageTests
     [InlineData("RPC request", "RpcServerSettings.MaxRequestBytes")]
     [InlineData("msgpack nesting", "MsgPackReader.MaxDepth")]
     [InlineData("RPC replies", "RpcServerSettings.HeldReplyBytesMax")]
-    [InlineData("subscription request", "GrpcCalls.RequestBytesMax")]
+    [InlineData("gRPC request", "GrpcRouter.RequestBytesMax")]
     [InlineData("Raft entry", "Chunking.EntryMax")]
     [InlineData("Raft command", "Chunking.CommandMax")]
     [InlineData("entries per AppendEntries", "RaftWire.EntriesMax")]

@@ -91,10 +91,20 @@ public sealed class NewerNameTests
     [Fact]
     public void Port_of_an_unimplemented_feature_is_reported()
     {
-        Assert.Equal(["ports.grpc_tls"], ConfigSetup.Client("ports { grpc_tls = 8503 }").NotYetEffective);
-        Assert.Empty(ConfigSetup.Client("ports { grpc_tls = -1 }").NotYetEffective);
+        Assert.Equal(["ports.grpc_tls"], Client("-grpc-tls-port=8503").NotYetEffective);
+        Assert.Empty(Client("-grpc-tls-port=-1").NotYetEffective);
         Assert.Empty(ConfigSetup.Server("ports { grpc_tls = 8503 }").NotYetEffective);
+
+        static LoadedConfig Client(string flag) => new ConfigSetup().Load([.. ConfigSetup.ServerFlags[1..], flag]);
     }
+
+    [Theory]
+    [InlineData("tls { defaults { verify_incoming = true } }", true)]
+    [InlineData("tls { defaults { verify_incoming = true } grpc { verify_incoming = false } }", false)]
+    [InlineData("tls { grpc { verify_incoming = true } }", true)]
+    [InlineData("verify_incoming = true", false)]
+    public void Grpc_verifies_clients_only_by_the_tls_blocks(string hcl, bool expected) =>
+        Assert.Equal(expected, ConfigSetup.Server(hcl).Config.Tls.VerifyIncomingGrpc);
 
     [Fact]
     public void Https_inherits_unset_tls_settings()

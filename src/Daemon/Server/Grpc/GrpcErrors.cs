@@ -16,5 +16,5 @@ internal static class GrpcErrors
         _ when RpcErrors.IsRetryLater(error) || RetryRule.IsServerSpecific(error) => GrpcCode.Unavailable,
         _ when RpcErrors.IsPermissionDenied(error) => GrpcCode.PermissionDenied,
         _ => otherwise,
-    }, Denial.Split(error).Item1);
+    }, Denial.Split(error).Error);
 }
