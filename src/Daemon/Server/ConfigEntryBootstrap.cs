@@ -2,13 +2,14 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
 /// Writes the bootstrap config entries from the agent configuration when this server gains leadership. Existing entries are never modified.
 /// </summary>
-internal sealed class ConfigEntryBootstrap(IServerContext server, CommandProposer commands) : ILeaderRoutine
+internal sealed class ConfigEntryBootstrap(IServerContext server, CommandProposer commands, ILogger logger) : ILeaderRoutine
 {
     private volatile IReadOnlyList<IConfigEntry> _entries = [];
 
@@ -49,6 +50,11 @@ internal sealed class ConfigEntryBootstrap(IServerContext server, CommandPropose
         // Use check-and-set, so that the entry is only written if it still does not exist.
         var request = new ConfigEntryRequest { Datacenter = server.Datacenter, Op = ConfigEntryRequest.UpsertCas, Entry = entry };
         ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
-        return ProposalError.Of(result) is { } error ? $"Failed to apply configuration entry {name}: {error}" : null;
+        if (ProposalError.Of(result) is not { } error) return null;
+        if (!RpcErrors.IsStateLevel(error)) return $"Failed to apply configuration entry {name}: {error}";
+
+        // Giving up leadership would not help, and the cluster needs a leader to replace its old servers.
+        ConfigEntryLog.Doubtful(logger, $"Skipped bootstrap configuration entry {name} until the next leader election: {error}");
+        return null;
     }
 }

@@ -1,16 +1,30 @@
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Storage.ConfigEntries;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
 public sealed class ConfigEntryBootstrapTests
 {
     [Fact]
+    public async Task An_entry_that_an_old_server_cannot_store_does_not_cost_the_leadership()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        server.FindLevelTags = static _ => null;
+        var bootstrap = new ConfigEntryBootstrap(server, server.Commands, NullLogger.Instance)
+        {
+            Entries = [new TcpRouteConfigEntry { Name = "route" }, new ServiceConfigEntry { Name = "web" }],
+        };
+        Assert.Null(await bootstrap.StartAsync(default));
+        Assert.Equal("web", Assert.Single(server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value).Name);
+    }
+
+    [Fact]
     public async Task Bootstrap_entries_are_written_once()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"grpc"}""");
-        var bootstrap = new ConfigEntryBootstrap(server, server.Commands)
+        var bootstrap = new ConfigEntryBootstrap(server, server.Commands, NullLogger.Instance)
         {
             Entries = [new ServiceConfigEntry { Name = "web", Protocol = "http" }, new ServiceConfigEntry { Name = "own" }],
         };

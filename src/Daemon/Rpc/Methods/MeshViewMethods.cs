@@ -49,8 +49,24 @@ internal static class MeshViewMethods
     };
 
     /// <summary>Lists the services that intentions allow a service to connect to. Transparent proxies need this list.</summary>
-    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
-        "Internal.IntentionUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams =
+        AllowedUpstreams("Internal.IntentionUpstreams");
+
+    /// <summary>Like <see cref="IntentionUpstreams"/>, for the destinations that <c>service-defaults</c> entries define.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreamsDestination =
+        AllowedUpstreams("Internal.IntentionUpstreamsDestination");
+
+    /// <summary>Lists the services imported from cluster peers. There are none, so the reply has only the query metadata.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, bool> PeeredUpstreams = new(
+        "Internal.PeeredUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Metadata)
+    {
+        Access = new("service:write") { Allows = static (rights, _) => rights.MayWriteAny(AccessResource.Service) },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    private static ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> AllowedUpstreams(string name) => new(
+        name, MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
     {

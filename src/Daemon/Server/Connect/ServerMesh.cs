@@ -32,7 +32,7 @@ internal sealed record ServerMesh(
             server.Logger);
         var replication = new ConfigEntryReplication(
             server, rpc.Commands, rpc.Others, token, failures, server.CreateLogger("agent.server.replication.config_entry"));
-        var bootstrap = new ConfigEntryBootstrap(server, rpc.Commands) { Entries = config.BootstrapEntries };
+        var bootstrap = new ConfigEntryBootstrap(server, rpc.Commands, server.Logger) { Entries = config.BootstrapEntries };
         return new ServerMesh(authority, signing, bootstrap, [migration, replication, bootstrap]);
     }
 

@@ -20,7 +20,9 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
         .Serve(MeshViewMethods.GatewayServiceDump, GatewayServiceDumpAsync)
         .Serve(MeshViewMethods.GatewayIntentions, GatewayIntentionsAsync)
         .Serve(MeshViewMethods.ServiceTopology, TopologyAsync)
-        .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync);
+        .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync)
+        .Serve(MeshViewMethods.IntentionUpstreamsDestination, DestinationsAsync)
+        .Serve(MeshViewMethods.PeeredUpstreams, PeeredUpstreamsAsync);
 
     private ValueTask<RpcResult<IReadOnlyList<GatewayService>>> GatewayServicesAsync(ServiceSpecificRequest request) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<GatewayService>>(GatewayMissing) : queries.RunAsync(
@@ -113,6 +115,22 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                     found.Index, [.. found.Value.Select(static other => new ServiceName(other.Key))],
                     IsSame: static (before, after) => before.SequenceEqual(after));
             });
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> DestinationsAsync(ServiceSpecificRequest request, ResolvedToken caller) =>
+        request.ServiceName.Length == 0 ? Fail<IReadOnlyList<ServiceName>>(ServiceMissing) : queries.RunAsync(
+            request,
+            (request.ServiceName, AllowsByDefault: server.AllowsConnectionsByDefault(caller.Authorizer)),
+            static (state, a, watches) =>
+            {
+                QueryResult<IReadOnlyList<string>> found = state.PossibleDestinations(a.ServiceName, a.AllowsByDefault, watches);
+                return new QueryOutcome<IReadOnlyList<ServiceName>>(
+                    found.Index, [.. found.Value.Select(static name => new ServiceName(name))],
+                    IsSame: static (before, after) => before.SequenceEqual(after));
+            });
+
+    /// <summary>The list never changes, so a blocking query waits until its timeout.</summary>
+    private ValueTask<RpcResult<bool>> PeeredUpstreamsAsync(DcSpecificRequest request) =>
+        queries.RunAsync(request, 0, static (_, _, _) => new QueryOutcome<bool>(1, true));
 
     private static ValueTask<RpcResult<T>> Fail<T>(string error) => new(RpcResult<T>.Fail(error));
 }

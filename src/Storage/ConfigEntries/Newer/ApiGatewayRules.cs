@@ -46,16 +46,9 @@ internal static class ApiGatewayRules
         if (listener.Port is < 1 or > ushort.MaxValue) return $"Port must be between 1 and 65535, not {listener.Port}";
         if (listener.Hostname.AsSpan(listener.Hostname.StartsWith("*.", StringComparison.Ordinal) ? 2 : 0).Contains('*'))
             return $"Hostname {GoText.Quote(listener.Hostname)} may have a wildcard only as its first label";
-        return NewerEntryRules.FirstError("TLS.Certificates", listener.Tls.Certificates, CheckCertificate) ?? CheckVersions(listener.Tls);
-    }
-
-    private static string? CheckVersions(ApiGatewayTls tls)
-    {
-        string[] versions = ["", "TLS_AUTO", "TLSv1_0", "TLSv1_1", "TLSv1_2", "TLSv1_3"];
-        (int min, int max) = (Array.IndexOf(versions, tls.MinVersion), Array.IndexOf(versions, tls.MaxVersion));
-        if (min < 0 || max < 0) return $"TLS.{(min < 0 ? "Min" : "Max")}Version must be one of {string.Join(", ", versions[1..])}";
-        if (max > 1 && max < min) return "TLS.MaxVersion must be at least TLS.MinVersion";
-        return tls is { MinVersion: "TLSv1_3", CipherSuites.Count: > 0 } ? "TLS.CipherSuites cannot be configured for TLS 1.3" : null;
+        ApiGatewayTls tls = listener.Tls;
+        return NewerEntryRules.FirstError("TLS.Certificates", tls.Certificates, CheckCertificate)
+            ?? MeshRules.CheckTls("TLS", tls.MinVersion, tls.MaxVersion, tls.CipherSuites is { Count: > 0 } ciphers ? ciphers : null);
     }
 
     private static string? CheckCertificate(ResourceReference reference) => reference switch

@@ -23,13 +23,31 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<KeyValuePair<string, IntentionDecision>>> PossibleCalls(
         string service, bool isCaller, bool defaultAllow, WatchSet? watches)
     {
+        WatchRow(watches, "", IndexNames.Services);
+        var allowed = SelectAllowed(service, isCaller, defaultAllow, NamesInMesh(withIngress: !isCaller), watches);
+        return new(Math.Max(allowed.Index, IndexOf(IndexNames.Services)), allowed.Value);
+    }
+
+    /// <summary>Returns the destinations outside the catalog that intentions allow a service to connect to.</summary>
+    /// <param name="defaultAllow">Whether connections that match no intention are allowed.</param>
+    public QueryResult<IReadOnlyList<string>> PossibleDestinations(string service, bool defaultAllow, WatchSet? watches)
+    {
+        QueryResult<IReadOnlyList<IConfigEntry>> defaults = ConfigEntries(ConfigEntryKinds.ServiceDefaults, watches);
+        IEnumerable<string> destinations =
+            defaults.Value.Where(static entry => entry is ServiceConfigEntry { Destination: not null }).Select(static entry => entry.Name);
+        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, destinations, watches);
+        return new(Math.Max(allowed.Index, defaults.Index), [.. allowed.Value.Select(static destination => destination.Key)]);
+    }
+
+    private QueryResult<IReadOnlyList<KeyValuePair<string, IntentionDecision>>> SelectAllowed(
+        string service, bool isCaller, bool defaultAllow, IEnumerable<string> candidates, WatchSet? watches)
+    {
         QueryResult<IReadOnlyList<Intention>> intentions = IntentionsFor(service, isCaller, watches);
         // A wildcard-to-wildcard intention overrides the default.
         if (intentions.Value is [.., { SourceName: ConfigEntryKinds.Wildcard, DestinationName: ConfigEntryKinds.Wildcard } all])
             defaultAllow = all.Action != SourceIntention.Deny;
-        WatchRow(watches, "", IndexNames.Services);
         var possible = new List<KeyValuePair<string, IntentionDecision>>();
-        foreach (string other in NamesInMesh(withIngress: !isCaller))
+        foreach (string other in candidates)
         {
             if (other == service) continue;
             Intention? found = IntentionDecision.Find(intentions.Value, isCaller ? null : other, isCaller ? other : null);
@@ -37,7 +55,7 @@ public sealed partial class ClusterState
             if (decision.Allowed) possible.Add(new(other, decision));
         }
 
-        return new(Math.Max(intentions.Index, IndexOf(IndexNames.Services)), possible);
+        return new(intentions.Index, possible);
     }
 
     /// <summary>
