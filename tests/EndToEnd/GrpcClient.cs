@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
