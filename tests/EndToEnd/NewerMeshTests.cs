@@ -14,7 +14,7 @@ public sealed class NewerMeshTests
         (await agent.Api.Put("/v1/config", """
             {"Kind":"service-defaults","Name":"web","MutualTLSMode":"strict","MaxInboundConnections":5,"LocalConnectTimeoutMs":5}
             """)).Expect(200);
-        (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"plain","Protocol":"http"}""")).Expect(200);
+        (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"ordinary","Protocol":"http"}""")).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"tcp-route","Name":"route"}""")).Expect(200);
         (await agent.Api.Put("/v1/agent/service/register", """
             {"Name":"api-proxy","Kind":"connect-proxy","Port":1,"Proxy":{"DestinationServiceName":"api","AccessLogs":{"Enabled":true}}}
@@ -25,7 +25,7 @@ public sealed class NewerMeshTests
         Assert.Contains("services: api-proxy on n1 has fields that are stored but have no effect", report, StringComparison.Ordinal);
         Assert.Contains("settings: config entry tcp-route/route is stored but has no effect", report, StringComparison.Ordinal);
         Assert.Contains("config entry tcp-route/route is stored but has no effect", agent.Output.Text, StringComparison.Ordinal);
-        Assert.DoesNotContain("plain", report, StringComparison.Ordinal);
+        Assert.DoesNotContain("ordinary", report, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -41,6 +41,29 @@ public sealed class NewerMeshTests
         Assert.Equal((1, "Config entry not deleted: service-defaults/web\n"), (stale.Exit, stale.Error));
         Assert.Equal(0, (await agent.Run("config", "delete", "-cas", $"-modify-index={index}", $"-filename={file}")).Exit);
         (await agent.Api.Get("/v1/config/service-defaults/web")).Expect(404);
+    }
+
+    [Theory]
+    [InlineData("1.10", false)]
+    [InlineData("1.21", true)]
+    public async Task Conflicting_mesh_behaviors_follow_the_API_version(string version, bool isNewer)
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = $$"""{"api_version":"{{version}}","connect":{"enabled":true},"ports":{"grpc_tls":-1} }""",
+        });
+        await Until.True(async () => (await agent.Api.Get("/v1/discovery-chain/web")).Status == 200, "the CA is configured");
+        (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""")).Expect(200);
+        (await agent.Api.Put("/v1/config", """{"Kind":"service-splitter","Name":"web","Splits":[{"Weight":100,"RequestHeaders":{}}]}""")).Expect(200);
+        Answer authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize", """
+            {"Target":"b","ClientCertURI":"spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/a"}
+            """u8.ToArray());
+        Assert.Equal(isNewer, authorized.Text.Contains("Default behavior configured by ACLs", StringComparison.Ordinal));
+        Assert.Equal(isNewer, await ContainsAsync("/v1/config/service-splitter/web", "RequestHeaders"));
+        Assert.Equal(isNewer, await ContainsAsync("/v1/discovery-chain/web", "splitter:web.default.default"));
+        Assert.Equal(isNewer, await ContainsAsync("/v1/connect/ca/configuration", "87600h"));
+
+        async Task<bool> ContainsAsync(string path, string part) => (await agent.Api.Get(path)).Expect(200).Text.Contains(part, StringComparison.Ordinal);
     }
 
     [Theory]

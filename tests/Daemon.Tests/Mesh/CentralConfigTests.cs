@@ -31,7 +31,7 @@ public sealed class CentralConfigTests : IAsyncLifetime
     {
         ServiceConfigResponse response = await ResolveAsync(new ServiceConfigRequest
         {
-            UpstreamServiceNames = new([new UpstreamName(new ServiceName("db"), "")]),
+            UpstreamServiceNames = new([new PeeredServiceName(new ServiceName("db"), "")]),
         });
         Assert.Equal(
             ["/db protocol", "east/db connect_timeout_ms"],

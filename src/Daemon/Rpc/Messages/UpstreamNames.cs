@@ -4,32 +4,25 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <param name="Peer">Empty for a local service.</param>
-[ConsulStruct("PeeredServiceName")]
-public sealed record UpstreamName(ServiceName ServiceName, string Peer)
-{
-    public static readonly UpstreamName None = new(ServiceName.None, "");
-}
-
 [ConsulStruct]
-public sealed record NamedUpstreamConfig(UpstreamName Upstream, FreeMap? Config);
+public sealed record NamedUpstreamConfig(PeeredServiceName Upstream, FreeMap? Config);
 
 /// <summary>A list of upstreams whose presence matters: a newer agent without upstreams sends nil, and still expects its format.</summary>
-public sealed class UpstreamNames(IReadOnlyList<UpstreamName> items)
+public sealed class UpstreamNames(IReadOnlyList<PeeredServiceName> items)
 {
     /// <summary>The request lacks the field.</summary>
     public static readonly UpstreamNames None = new([]);
 
-    public IReadOnlyList<UpstreamName> Items => items;
+    public IReadOnlyList<PeeredServiceName> Items => items;
 }
 
 public static class UpstreamNamesCodec
 {
     public static void Write(MsgPackWriter writer, UpstreamNames names) =>
-        MsgPackCollections.WriteList(writer, names.Items, UpstreamNameCodec.Write);
+        MsgPackCollections.WriteList(writer, names.Items, PeeredServiceNameCodec.Write);
 
     public static UpstreamNames Read(ref MsgPackReader reader) =>
-        new(MsgPackCollections.ReadList<UpstreamName>(ref reader, UpstreamNameCodec.Read) ?? []);
+        new(MsgPackCollections.ReadList<PeeredServiceName>(ref reader, PeeredServiceNameCodec.Read) ?? []);
 }
 
 /// <summary>The settings of a proxy's upstreams, in one of the two formats that Consul has used for the same key.</summary>

@@ -30,7 +30,7 @@ internal static class ServiceConfigResolver
 
     private static ServiceSettingsQuery CreateQuery(ServiceConfigRequest request, Format format)
     {
-        IReadOnlyList<UpstreamName> named = request.UpstreamServiceNames.Items;
+        IReadOnlyList<PeeredServiceName> named = request.UpstreamServiceNames.Items;
         IEnumerable<string> local = format switch
         {
             Format.Names => request.Upstreams!,
@@ -76,5 +76,5 @@ internal static class ServiceConfigResolver
     };
 
     private static NamedUpstreamConfig CreateConfig(string name, string peer, FreeMap config) =>
-        new(new UpstreamName(new ServiceName(name), peer), config);
+        new(new PeeredServiceName(new ServiceName(name), peer), config);
 }
