@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
@@ -24,6 +26,36 @@ internal static class MeshRuleScanner
         }
 
         return false;
+    }
+
+    /// <summary>Replaces the plainly written rules that <see cref="Restricts"/> detects with an operator rule that denies.</summary>
+    public static string ReplaceWithOperatorDeny(string rules)
+    {
+        var result = new StringBuilder();
+        ReadOnlySpan<char> rest = rules;
+        int copied = 0;
+        while (!(rest = SkipBlanksAndComments(rest)).IsEmpty)
+        {
+            int start = rules.Length - rest.Length;
+            ReadOnlySpan<char> key = TakeToken(ref rest), after = rest;
+            if (key.Contains('\\') || !MayEqual(key, "mesh", "peering")) continue;
+            ReadOnlySpan<char> assignment = TakeToken(ref after);
+            if (assignment is not ("=" or ":") || !MayEqual(TakeToken(ref after), "read", "deny")) continue;
+            result.Append(rules.AsSpan(copied..start)).Append(assignment is "=" ? "operator = \"deny\"" : "\"operator\":\"deny\"");
+            rest = after;
+            copied = rules.Length - rest.Length;
+        }
+
+        return result.Append(rules.AsSpan(copied)).ToString();
+    }
+
+    /// <summary>Removes the next token from the text. The token is empty at the end of the text.</summary>
+    private static ReadOnlySpan<char> TakeToken(scoped ref ReadOnlySpan<char> text)
+    {
+        text = SkipBlanksAndComments(text);
+        ReadOnlySpan<char> token = text.IsEmpty ? text : text[..MeasureToken(text)];
+        text = text[token.Length..];
+        return token;
     }
 
     private static bool Mentions(string rules, string word) => rules.Contains(word, StringComparison.OrdinalIgnoreCase);

@@ -196,6 +196,17 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Describing_fields_are_dropped_beside_old_servers()
+    {
+        await using TestServer source = await TestServer.StartAsync();
+        await source.PutAsync("/v1/catalog/register", """{"Node":"a","Address":"10.0.0.1","Locality":{"Region":"x"}}""");
+        byte[] archive = await source.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
+        _server.FindLevelTags = static _ => null;
+        Assert.Equal((200, "registrations: dropped unsupported fields: Locality\n"), Both(await _server.PutAsync("/v1/snapshot", archive)));
+        Assert.Equal((0, null), (_server.Levels.Level, _server.Store.Current.FindNode("a")!.Locality));
+    }
+
+    [Fact]
     public async Task Restore_never_lowers_the_level()
     {
         byte[] archive = await SaveAsync();

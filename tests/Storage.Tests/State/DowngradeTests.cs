@@ -14,6 +14,7 @@ namespace Consul.Fast.Storage.Tests.State;
 /// </summary>
 public sealed class DowngradeTests : IDisposable
 {
+    private const string Id = "11111111-0000-0000-0000-000000000001";
     private const string Jwt = """ "JWT":{"Providers":[{"Name":"okta"}]} """;
 
     private readonly StateTestBed _bed = new();
@@ -167,6 +168,74 @@ public sealed class DowngradeTests : IDisposable
         _level = 1;
         Assert.Empty(Restore(route));
         Assert.NotNull(_bed.State.ConfigEntry("tcp-route", "db", watches: null).Value);
+    }
+
+    [Theory]
+    [InlineData("operator = \"write\" # mesh = \"read\"\nmesh = \"read\"", "operator = \"write\" # mesh = \"read\"\noperator = \"deny\"\noperator = \"deny\"\n")]
+    [InlineData("""{"peering": "deny","operator":"write"} """, """{"operator":"deny","operator":"write","operator":"deny"}""")]
+    [InlineData("mesh = \"write\"", "mesh = \"write\"")]
+    public void Restricting_mesh_rule_becomes_an_operator_rule_that_denies(string rules, string expected)
+    {
+        IReadOnlyList<string> warnings = Restore(Record(
+            CommandType.AclPolicySet, $$"""{"ID":"{{Id}}","Name":"p","Rules":"{{JsonEncodedText.Encode(rules)}}"}"""));
+        Assert.Equal(expected, _bed.State.AclPolicy(Id, null).Value!.Rules);
+        Assert.Equal(rules == expected ? 0 : 1, warnings.Count);
+    }
+
+    [Fact]
+    public void Templated_policies_and_their_binding_rules_are_kept_only_at_level_1()
+    {
+        byte[][] records =
+        [
+            Record(CommandType.AclRoleSet, $$"""{"ID":"{{Id}}","Name":"r","TemplatedPolicies":[{"TemplateName":"builtin/dns"}]}"""),
+            Record(CommandType.AclBindingRuleSet, $$"""{"ID":"{{Id}}","AuthMethod":"m","BindType":"policy","BindName":"p"}"""),
+        ];
+        Assert.Equal(
+            [
+                "skipped 1 binding rules that need state level 1", "roles: dropped unsupported fields: TemplatedPolicies",
+                "role \"r\": lost the permissions of its templated policies (unsupported: TemplatedPolicies)",
+            ],
+            Restore(records));
+        _level = 1;
+        Assert.Empty(Restore(records));
+        Assert.Single(_bed.State.AclRole(Id, null).Value!.TemplatedPolicies!);
+    }
+
+    [Fact]
+    public void Session_check_that_is_no_longer_updated_is_critical()
+    {
+        Restore(Record(CommandType.Register, """
+            {"Node":"n","Check":{"Node":"n","CheckID":"c","Type":"session","Status":"passing","Definition":{"SessionName":"s"}}}
+            """));
+        Assert.Equal(CheckStatus.Critical, _bed.State.NodeCheck("n", "c")!.Status);
+    }
+
+    [Fact]
+    public void Localities_and_the_virtual_ip_switch_do_not_require_a_level()
+    {
+        foreach (byte[] record in (byte[][])[
+            Record(CommandType.Register, """{"Node":"a","Locality":{"Region":"x"}}"""),
+            Record(CommandType.SystemMetadata, """{"Key":"virtual-ips","Value":"true"}""")])
+        {
+            SnapshotLevel level = SnapshotLevel.Measure(new MemoryStream([0x80, .. record]));
+            Assert.Equal((1, 0), (level.Highest.Level, level.Required.Level));
+            Restore(record);
+        }
+    }
+
+    [Fact]
+    public void Virtual_ips_are_kept_only_for_local_services_at_level_1()
+    {
+        byte[][] records =
+        [
+            Record(CommandType.ServiceVirtualIp, """{"Service":{"ServiceName":{"Name":"a"},"Peer":""},"IP":"\u0000\u0000\u0000\u0001"}"""),
+            Record(CommandType.ServiceVirtualIp, """{"Service":{"ServiceName":{"Name":"a"},"Peer":"p"},"IP":"\u0000\u0000\u0000\u0002"}"""),
+        ];
+        const string Imported = "skipped 1 virtual IPs of services imported from peers";
+        Assert.Equal(["skipped 1 virtual IPs that need state level 1", Imported], Restore(records));
+        _level = 1;
+        Assert.Equal([Imported], Restore(records));
+        Assert.Single(StateStreamText.Of(_bed.Snapshot()), static record => record.Type == CommandType.ServiceVirtualIp);
     }
 
     [Fact]

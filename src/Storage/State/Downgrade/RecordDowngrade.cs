@@ -43,9 +43,9 @@ internal sealed class RecordDowngrade(int level)
         CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
         CommandType.SystemMetadata => ConvertMetadata(record),
         CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),
-        CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write),
-        CommandType.AclPolicySet => Convert(record, "policies", AclPolicyCodec.Read, AclPolicyCodec.Write),
-        CommandType.AclRoleSet => Convert(record, "roles", AclRoleCodec.Read, AclRoleCodec.Write),
+        CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write, Restrict),
+        CommandType.AclPolicySet => ConvertPolicy(record),
+        CommandType.AclRoleSet => Convert(record, "roles", AclRoleCodec.Read, AclRoleCodec.Write, Restrict),
         CommandType.AclBindingRuleSet => Convert(record, "binding rules", AclBindingRuleCodec.Read, AclBindingRuleCodec.Write),
         CommandType.AclAuthMethodSet => Convert(record, "auth methods", AclAuthMethodCodec.Read, AclAuthMethodCodec.Write),
         CommandType.Autopilot =>
@@ -56,7 +56,8 @@ internal sealed class RecordDowngrade(int level)
         CommandType.ConnectCaConfig => Convert(record, "CA configuration", CAConfigurationCodec.Read, CAConfigurationCodec.Write),
         CommandType.FederationState =>
             Convert(record, "federation states", FederationStateRequestCodec.Read, FederationStateRequestCodec.Write),
-        CommandType.ServiceVirtualIp => Convert(record, "virtual IPs", ServiceVirtualIpCodec.Read, ServiceVirtualIpCodec.Write),
+        CommandType.ServiceVirtualIp =>
+            Convert(record, "virtual IPs", ServiceVirtualIpCodec.Read, ServiceVirtualIpCodec.Write, (row, _) => SkipImported(row)),
         CommandType.FreeVirtualIp => Convert(record, "free virtual IPs", FreeVirtualIpCodec.Read, FreeVirtualIpCodec.Write),
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         _ => _newer.TrySkip(type, record) is null ? default : record,
@@ -66,7 +67,7 @@ internal sealed class RecordDowngrade(int level)
     private bool IsLowering => level < StateFeature.SupportedLevel;
 
     /// <param name="kind">The kind of record, in the plural.</param>
-    /// <param name="restrict">Rewrites a record that has unknown fields, or returns null to leave the record out.</param>
+    /// <param name="restrict">Rewrites a record that may lose fields, or returns null to leave the record out.</param>
     private ReadOnlySpan<byte> Convert<T>(
         ReadOnlySpan<byte> record, string kind, MsgPackCollections.ItemReader<T> read, MsgPackCollections.ItemWriter<T> write,
         Func<T, UnknownFields, T?>? restrict = null)
@@ -76,9 +77,9 @@ internal sealed class RecordDowngrade(int level)
         T value = read(ref reader);
         if (reader.Failed) return record;
         var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
+        if (unknown.Any) _report.AddFields(kind, unknown.AllNames);
+        if ((restrict is null ? value : restrict(value, unknown)) is not { } kept) return default;
         if (!unknown.Any && !IsLowering) return Keep(record, value);
-        _report.AddFields(kind, unknown.AllNames);
-        if ((restrict is null || !unknown.Any ? value : restrict(value, unknown)) is not { } kept) return default;
         ReadOnlySpan<byte> encoded = Encode(_scratch, kept, write);
         if (_scratch.Required.Level <= level) return Keep(encoded, kept);
         _newer.Skip($"skipped {{count}} {kind} that need state level {_scratch.Required.Level}");
@@ -97,7 +98,54 @@ internal sealed class RecordDowngrade(int level)
         var reader = new MsgPackReader(record);
         string key = SystemMetadataEntryCodec.Read(ref reader).Key.ToLowerInvariant();
         if (!reader.Failed && key is SystemMetadataEntry.StateLevel or SystemMetadataEntry.RestoreGrace) return default;
+        if (!reader.Failed && key is SystemMetadataEntry.VirtualIps or SystemMetadataEntry.GatewayVirtualIps)
+        {
+            // Consul sets these switches in every cluster. They can be dropped, because the leader sets them again at the first need.
+            if (IsLowering) return default;
+            Level = Level.Add(ServiceVirtualIp.Feature, required: default, isReplicated: false);
+        }
+
         return Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write);
+    }
+
+    private ReadOnlySpan<byte> ConvertPolicy(ReadOnlySpan<byte> record)
+    {
+        var reader = new MsgPackReader(record);
+        AclPolicy policy = AclPolicyCodec.Read(ref reader);
+        if (reader.Failed || policy.RequiredFeature is not { } feature || feature.Level <= level)
+            return Convert(record, "policies", AclPolicyCodec.Read, AclPolicyCodec.Write);
+        _report.AddChange($"policy {GoText.Quote(policy.Name)}", "now denies operator access", [feature.Name]);
+        return Encode(_scratch, PolicyDowngrade.DenyOperator(policy), AclPolicyCodec.Write);
+    }
+
+    private ServiceVirtualIp? SkipImported(ServiceVirtualIp row)
+    {
+        if (row.Service.Peer.Length == 0) return row;
+        _newer.Skip("skipped {count} virtual IPs of services imported from peers");
+        return null;
+    }
+
+    private AclToken Restrict(AclToken token, UnknownFields unknown)
+    {
+        if (!LosesTemplates($"token {token.AccessorId}", unknown)) return token;
+        token = token with { TemplatedPolicies = null };
+        return token with { Hash = AclHash.Of(token) };
+    }
+
+    private AclRole Restrict(AclRole role, UnknownFields unknown)
+    {
+        if (!LosesTemplates($"role {GoText.Quote(role.Name)}", unknown)) return role;
+        role = role with { TemplatedPolicies = null };
+        return role with { Hash = AclHash.Of(role) };
+    }
+
+    /// <summary>An unknown field inside a templated policy may narrow what it grants.</summary>
+    private bool LosesTemplates(string owner, UnknownFields unknown)
+    {
+        const string Field = "TemplatedPolicies";
+        string[] fields = [.. unknown.Names.Where(static name => name == Field), .. unknown[Field].AllNames];
+        if (fields.Length > 0) _report.AddChange(owner, "lost the permissions of its templated policies", fields);
+        return fields.Length > 0;
     }
 
     private ReadOnlySpan<byte> ConvertConfigEntry(ReadOnlySpan<byte> record)
@@ -120,12 +168,14 @@ internal sealed class RecordDowngrade(int level)
     /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
     private RegisterRequest? Restrict(RegisterRequest request, UnknownFields unknown)
     {
+        if (!unknown.Any && !IsLowering) return request;
         if (unknown.AllNames.Contains("PeerName"))
         {
             _report.AddChange("registrations", "removed services and checks that were imported from peers", ["PeerName"]);
             return null;
         }
 
+        if (IsLowering) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
         var kept = new List<ProxyUpstream>();
         for (int i = 0; i < upstreams.Count; i++)
@@ -144,6 +194,16 @@ internal sealed class RecordDowngrade(int level)
         return request with { Service = service with { Proxy = service.Proxy with { Upstreams = kept } } };
     }
 
+    /// <summary>Removes what the servers of level 0 would not keep up to date.</summary>
+    private RegisterRequest Lower(RegisterRequest request)
+    {
+        if (request.Service is { } service) request = request with { Service = VirtualIpTags.Remove(service) };
+        if (request.Check is not { FollowsSession: true } check) return request;
+        _report.AddChange($"check {GoText.Quote(check.CheckId)} on {request.Node}", "is now critical", ["SessionName"]);
+        check = check with { Status = CheckStatus.Critical, Definition = check.Definition with { SessionName = "" } };
+        return request with { Check = check };
+    }
+
     /// <summary>Without an unknown field of its service selector, such as a peer, the query would return other instances.</summary>
     private PreparedQuery? Restrict(PreparedQuery query, UnknownFields unknown)
     {
@@ -154,6 +214,7 @@ internal sealed class RecordDowngrade(int level)
 
     private Intention? Restrict(Intention intention, UnknownFields unknown)
     {
+        if (!unknown.Any) return intention;
         bool isRemote = unknown.Names.Intersect(["SourcePeer", "SourcePartition", "DestinationPartition"]).Any();
         _report.AddChange($"legacy intention {intention.Id}", isRemote ? "removed" : "its source is now denied", unknown.AllNames);
         return isRemote ? null : intention with { Action = SourceIntention.Deny, Permissions = null };
