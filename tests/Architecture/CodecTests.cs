@@ -36,6 +36,7 @@ public sealed class CodecTests
         ["src/Storage/State/Snapshot/SnapshotReader.cs"] = "the head of a snapshot",
         ["src/Storage/State/Snapshot/SnapshotWriter.cs"] = "the same",
         ["src/Storage/State/Snapshot/SnapshotTables.cs"] = "the two fields of an index",
+        ["src/Storage/Inspection/RawRecordJson.cs"] = "prints records of any kind, including unknown ones",
         ["src/Storage/Inspection/RecordFields.cs"] = "shows records of any kind",
         ["src/Daemon/Rpc/ConfigEntryForms.cs"] = "finds the kind of entries before them",
         ["src/Daemon/Rpc/KeyRequestReader.cs"] = "reads keys in place, into objects that served before",

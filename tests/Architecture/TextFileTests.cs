@@ -25,6 +25,7 @@ public sealed class TextFileTests
         ["src/Daemon/Agent/Persistence/TokenFile.cs"] = Stored,
         ["src/Daemon/Files/LineFile.cs"] = Stored,
         ["src/Daemon/Pools/ClusterIdentity.cs"] = Stored,
+        ["src/Daemon/Server/Restore/InitialSnapshot.cs"] = Raw,
 
         ["src/Daemon/Outbound/ServicePorts.cs"] = SystemFiles,
         ["src/Daemon/Cli/Bench/ServerUse.cs"] = SystemFiles,

@@ -12,7 +12,7 @@ public sealed class ScratchState
     private readonly RestoredState _restored;
 
     private ScratchState(RestoredState restored, DowngradedState source) =>
-        (_restored, Warnings, Level) = (restored, source.Warnings, source.Level.Highest);
+        (_restored, Warnings, Level) = (restored, source.Warnings, source.Level.Required.Max(source.Level.Highest));
 
     /// <inheritdoc cref="DowngradedState.Warnings"/>
     public IReadOnlyList<string> Warnings { get; }
