@@ -26,7 +26,7 @@ internal sealed class RequestLimiter(Func<bool> isLeader, IMetrics metrics, Time
 
     public bool IsEnabled => _buckets is not null;
 
-    /// <summary>Classifies a method. Operators must be able to inspect and repair an overloaded cluster, so their RPCs are exempt.</summary>
+    /// <summary>Classifies a method. Operator RPCs are exempt, so that an overloaded cluster can be inspected and repaired.</summary>
     public static RequestClass Classify(ServiceMethod method)
     {
         if (method == UsageMethods.Usage) return RequestClass.Read;
