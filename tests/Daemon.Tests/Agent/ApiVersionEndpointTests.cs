@@ -41,6 +41,16 @@ public sealed class ApiVersionEndpointTests
         Assert.Equal("3e352f348d44f7eb", (await api.GetAsync("/v1/agent/service/foo")).Header("X-Consul-Contenthash"));
     }
 
+    [Theory]
+    [InlineData(false, -1)]
+    [InlineData(true, 8503)]
+    public async Task Closed_gRPC_port_is_reported_only_if_it_is_configured(bool isConfigured, int reported)
+    {
+        await using AgentApi api = await AgentApi.StartAsync(
+            config => config with { Ports = config.Ports with { GrpcTls = 8503, GrpcTlsIsConfigured = isConfigured } });
+        Assert.Contains($"\"GRPCTLSPort\":{reported},", (await api.GetAsync("/v1/agent/self")).Body, StringComparison.Ordinal);
+    }
+
     private static async Task<AgentApi> StartAsync(ApiVersion version)
     {
         AgentApi api = await AgentApi.StartAsync(config => config with { ApiVersion = version });

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
@@ -36,7 +37,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         await ConnectionThread.LeaveAsync();
         IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control, config().ApiVersion);
         CoordinatePoint? place = config().Node.DisableCoordinates ? null : await control.PlaceAsync();
-        exchange.Json((agent, control, stats, place, config: config()), static (writer, value) =>
+        exchange.Json((agent, control, stats, place, config: GetReportedConfig()), static (writer, value) =>
         {
             AgentConfig config = value.config;
             writer.WriteStartObject();
@@ -71,6 +72,14 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteEndObject();
             writer.WriteEndObject();
         });
+    }
+
+    /// <summary>Reports a default gRPC port that is not open as disabled, because tools connect to any port that they find.</summary>
+    private AgentConfig GetReportedConfig()
+    {
+        AgentConfig current = config();
+        bool isClosed = current.Ports.GrpcTlsIsDefault && control.Lan.Local.Tag(ServerTags.GrpcTlsPortTag).Length == 0;
+        return isClosed ? current with { Ports = current.Ports with { GrpcTls = -1 } } : current;
     }
 
     private ValueTask VersionAsync(HttpExchange exchange)
