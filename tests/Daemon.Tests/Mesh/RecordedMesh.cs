@@ -24,6 +24,8 @@ internal sealed class RecordedMesh : IAsyncDisposable
     public static async Task<RecordedMesh> StartAsync(ulong after, TimeProvider? time = null)
     {
         TestServer server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "allow" } }, time: time, isEmpty: true);
+        // The recorded server is Consul 1.10, so no write may raise the state level or enable virtual IPs.
+        server.FindLevelTags = static _ => null;
         var mesh = new RecordedMesh(server);
         mesh.Follow(after);
         return mesh;
