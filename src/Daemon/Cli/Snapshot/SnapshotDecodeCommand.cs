@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Inspection;
