@@ -55,7 +55,8 @@ public sealed class RestoreSurveyTests
 
     private static Member Server(int number, params (string Name, string Value)[] changes) => TestMembers.ServerMember(
         $"n{number}", [("bootstrap", "-"), ("expect", "3"), (LocalMember.ProductTag, "0.1.0"), (ServerTags.RestoreTag, "sum"), .. changes])
-        with { Address = IPAddress.Parse($"10.0.0.{number}") };
+        with
+    { Address = IPAddress.Parse($"10.0.0.{number}") };
 
     private Task<RestoreStep> RunAsync(params Member[] others) =>
         new RestoreSurvey(3, "sum", new FakePool { Members = [Server(1), .. others] }, (server, _) =>
