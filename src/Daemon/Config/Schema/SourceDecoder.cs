@@ -181,6 +181,8 @@ internal sealed class SourceDecoder
     /// <summary>Suggests a fix for a type mismatch, which is usually caused by extra or missing quotes.</summary>
     private static string Remedy(object value, string type, string found) => (type, value) switch
     {
+        // The parsed number may have lost digits, as in the version 1.10.
+        ("string", double number) when !double.IsInteger(number) => " (write the value in quotes)",
         ("string", bool or long or double) => $" (write \"{found}\", in quotes)",
         ("bool", _) => " (write true or false, without quotes)",
         (not "string", string) when double.TryParse(found, CultureInfo.InvariantCulture, out _) => $" (write {found}, without quotes)",
