@@ -171,7 +171,7 @@ public sealed class SessionTests : IAsyncLifetime
         Assert.Equal("\"127.0.0.1:8300\"", (await _server.GetAsync("/v1/status/leader")).Body);
         Assert.Equal("[\"127.0.0.1:8300\"]", (await _server.GetAsync("/v1/status/peers")).Body);
         Assert.Equal(
-            $$"""{"Servers":[{"ID":"{{FakeConsensus.ServerId}}","Node":"n1","Address":"127.0.0.1:8300","Leader":true,"ProtocolVersion":"3","Voter":true,"LastIndex":0}],"Index":0}""",
+            $$"""{"Servers":[{"ID":"{{FakeConsensus.ServerId}}","Node":"n1","Address":"127.0.0.1:8300","Leader":true,"ProtocolVersion":"3","Voter":true,"LastIndex":0}],"Index":0,"StateLevel":0}""",
             (await _server.GetAsync("/v1/operator/raft/configuration")).Body);
         Assert.Equal((500, "No path to datacenter"), Both(await _server.GetAsync("/v1/status/leader?dc=other")));
         _server.Raft.Role = Consensus.RaftRole.Candidate;
