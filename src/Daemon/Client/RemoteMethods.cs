@@ -7,7 +7,10 @@ namespace Consul.Fast.Daemon.Client;
 /// <param name="datacenter">The local datacenter, whose servers also forward the RPCs for other datacenters.</param>
 internal sealed class RemoteMethods(ServerCaller caller, OutdatedServers outdated, string datacenter) : IMethodBinder
 {
-    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
+    private readonly HeldResults _held = new(TimeProvider.System);
+
+    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) => _held.Wrap(
+        method,
         request => method.Route == MethodRoute.Write && outdated.Check(request, method.WriteRequest, datacenter) is { } error
-            ? new(RpcResult<TReply>.Fail(error)) : caller.CallAsync(method, request);
+            ? new(RpcResult<TReply>.Fail(error)) : caller.CallAsync(method, request));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Transport;
@@ -15,6 +16,10 @@ internal sealed class JsonListCache<T>
     private const int EntryBytes = 512;
 
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+
+    /// <summary>The entries of a client agent's held lists, which need no key and expire with their list.</summary>
+    private readonly ConditionalWeakTable<IReadOnlyList<T>, Entry> _held = [];
+
     private readonly ResponseCacheBudget _memory;
     private readonly Action<Utf8JsonWriter, IReadOnlyList<T>> _write;
     private readonly Func<T, T, bool> _same;
@@ -31,18 +36,20 @@ internal sealed class JsonListCache<T>
     }
 
     /// <summary>Responds 200 with the list.</summary>
-    /// <param name="key">Identifies the query; each distinct query has its own entry. Null bypasses the cache.</param>
+    /// <param name="key">Identifies the query; each distinct query has its own entry. Null caches only held lists.</param>
     /// <param name="items">The list. It is retained and must never change.</param>
     public async ValueTask SendAsync(ReadResponse response, string? key, IReadOnlyList<T> items)
     {
-        // Rows from a remote server are new objects each time, so no later request could reuse the entry.
-        if (key is null || items.Count == 0 || response.IsPretty || response.Meta.Origin == ResultOrigin.Remote)
+        bool isHeld = response.Meta.Origin == ResultOrigin.Held;
+        if (isHeld) key = null;
+        // Other rows from a remote server are new objects each time, so no later request could reuse the entry.
+        if ((key is null && !isHeld) || items.Count == 0 || response.IsPretty || response.Meta.Origin == ResultOrigin.Remote)
         {
             await response.JsonListAsync(items, _write);
             return;
         }
 
-        Entry entry = Find(key, items);
+        Entry entry = key is null ? _held.GetValue(items, static rows => new Entry(rows)) : Find(key, items);
         byte[] body = entry.Text.Ready ?? await MakeAsync(key, entry, entry.Text, RenderAsync);
         bool isGzip = response.Compresses(body.Length);
         if (isGzip) body = entry.Gzip.Ready ?? await MakeAsync(key, entry, entry.Gzip, CompressAsync);
@@ -63,19 +70,20 @@ internal sealed class JsonListCache<T>
     }
 
     /// <summary>Produces the plain or gzip form of an entry, or waits for another request that is producing it.</summary>
-    private async ValueTask<byte[]> MakeAsync(string key, Entry entry, SharedBytes form, Func<Entry, ValueTask<byte[]>> make)
+    private async ValueTask<byte[]> MakeAsync(string? key, Entry entry, SharedBytes form, Func<Entry, ValueTask<byte[]>> make)
     {
         if (!form.TryClaim()) return await form.WaitAsync();
         try
         {
             byte[] bytes = await make(entry);
             form.Complete(bytes);
-            _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
+            if (key is not null) _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
             return bytes;
         }
         catch (Exception exception)
         {
-            _entries.TryRemove(KeyValuePair.Create(key, entry));
+            if (key is null) _held.Remove(entry.Items);
+            else _entries.TryRemove(KeyValuePair.Create(key, entry));
             form.Fail(exception);
             throw;
         }

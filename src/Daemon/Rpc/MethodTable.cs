@@ -55,8 +55,9 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
     public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null)
     {
         var registry = new RpcRegistry();
+        var sent = new SentVersions(TimeProvider.System);
         foreach (ServiceMethod method in _answers.Keys)
-            registry.Add(watch is null ? method.OnWire(services) : new WatchedMethod(method.OnWire(services), watch));
+            registry.Add(watch is null ? method.OnWire(services, sent) : new WatchedMethod(method.OnWire(services, sent), watch));
         return registry;
     }
 

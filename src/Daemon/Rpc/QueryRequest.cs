@@ -35,6 +35,13 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field("AllowNotModifiedResponse")]
     public bool AllowNotModified { get; set; }
 
+    /// <summary>
+    /// The version of the rows that the caller holds; empty unless this is a <see cref="ConditionalRead"/>. Consul and earlier releases
+    /// ignore the field, and drop it when they forward the request.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string HeldVersion { get; set; } = "";
+
     /// <summary>A filter expression; empty for none.</summary>
     public string Filter { get; set; } = "";
 
@@ -133,6 +140,7 @@ public abstract class QueryRequest : IDatacenterRequest
         RequireConsistent = false;
         MaxStale = default;
         AllowNotModified = false;
+        HeldVersion = "";
         Filter = "";
         NodeMetaFilters = null;
         Source = QuerySource.None;

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
@@ -26,7 +27,7 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 
     /// <summary>Creates the server's network handler, which dispatches to <paramref name="services"/>.</summary>
-    public abstract RpcMethod OnWire(RpcServices services);
+    public abstract RpcMethod OnWire(RpcServices services, SentVersions sent);
 }
 
 /// <inheritdoc cref="ServiceMethod"/>
@@ -56,16 +57,28 @@ internal sealed class ServiceMethod<TRequest, TReply>(
 
     public override IMethodAccess Permission => Access;
 
-    public RpcEncoder<TRequest> WriteRequest => writeRequest;
+    public RpcEncoder<TRequest> WriteRequest { get; } = writeRequest;
 
     public RpcDecoder<TRequest> ReadRequest => readRequest;
 
-    public RpcEncoder<RpcResult<TReply>> WriteReply => writeReply;
+    public RpcEncoder<RpcResult<TReply>> WriteReply { get; private init; } = writeReply;
 
-    public RpcDecoder<RpcResult<TReply>> ReadReply => readReply;
+    public RpcDecoder<RpcResult<TReply>> ReadReply { get; private init; } = readReply;
 
     /// <summary>The client stub.</summary>
-    public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; } = new(name, writeRequest, readReply);
+    public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; private init; } = new(name, writeRequest, readReply);
+
+    /// <summary>Enables conditional reads, whose replies omit the rows that a client agent holds. Null for other methods.</summary>
+    public ConditionalRead<TReply>? Conditional
+    {
+        get;
+        init
+        {
+            field = value;
+            (WriteReply, ReadReply) = (ConditionalRead.WithPatch(WriteReply), ConditionalRead.WithPatch(ReadReply));
+            Call = new(Name, WriteRequest, ReadReply);
+        }
+    }
 
     /// <summary>Validates a request before it is sent, returning an error or null. Null if the method has no validation.</summary>
     public Func<TRequest, string?>? Check { get; init; }
@@ -91,8 +104,8 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string DatacenterOf(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 
-    public override RpcMethod OnWire(RpcServices services) => Special?.Invoke(request => services.CallAsync(this, request))
-        ?? new RpcMethod<TRequest, TReply>(
+    public override RpcMethod OnWire(RpcServices services, SentVersions sent) =>
+        Special?.Invoke(request => ServeAsync(request, services, sent)) ?? new RpcMethod<TRequest, TReply>(
             Name,
             scheduling,
             readRequest,
@@ -104,7 +117,18 @@ internal sealed class ServiceMethod<TRequest, TReply>(
                     query.Cancellation = stopping;
                 }
 
-                return services.CallAsync(this, request);
+                return ServeAsync(request, services, sent);
             },
-            writeReply);
+            WriteReply);
+
+    private ValueTask<RpcResult<TReply>> ServeAsync(TRequest request, RpcServices services, SentVersions sent)
+    {
+        string held = Conditional is null ? "" : AsRead(request)?.HeldVersion ?? "";
+        ValueTask<RpcResult<TReply>> running = services.CallAsync(this, request);
+        return held.Length == 0 ? running : ReduceAsync(running, held, sent);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResult<TReply>> ReduceAsync(ValueTask<RpcResult<TReply>> running, string held, SentVersions sent) =>
+        Conditional!.Reduce(await running, held, sent, WriteReply);
 }

@@ -6,6 +6,13 @@ namespace Consul.Fast.Daemon.Rpc;
 /// <summary>Encodes services and their tags as a map from service name to tag list.</summary>
 internal static class ServiceTagsCodec
 {
+    /// <summary>Treats the whole list as one row, because decoding may reorder it.</summary>
+    public static readonly ConditionalRead<IReadOnlyList<ServiceTags>> Conditional =
+        ConditionalRead.Rows<IReadOnlyList<ServiceTags>, IReadOnlyList<ServiceTags>>(
+            static services => services.Count == 0 ? [] : [services],
+            static (_, rows) => rows.Count == 0 ? [] : rows[0],
+            EqualityComparer<IReadOnlyList<ServiceTags>>.Create(AreSame, HashOf));
+
     public static void Write(MsgPackWriter writer, IReadOnlyList<ServiceTags> services)
     {
         if (Unset.Is(services))
@@ -27,4 +34,29 @@ internal static class ServiceTagsCodec
         MsgPackCollections.ReadMap(ref reader, MsgPackCollections.ReadStrings) is { } services
             ? [.. services.Select(static pair => new ServiceTags(pair.Key, pair.Value ?? []))]
             : Unset.List<ServiceTags>();
+
+    /// <summary>Compares by content, because the state store rebuilds the list whenever any instance changes.</summary>
+    private static bool AreSame(IReadOnlyList<ServiceTags>? one, IReadOnlyList<ServiceTags>? other)
+    {
+        if (ReferenceEquals(one, other)) return true;
+        if (one is null || other is null || one.Count != other.Count) return false;
+        for (int i = 0; i < one.Count; i++)
+        {
+            if (!RowIdentity.HaveSameTags(one[i], other[i])) return false;
+        }
+
+        return true;
+    }
+
+    private static int HashOf(IReadOnlyList<ServiceTags> services)
+    {
+        var hash = default(HashCode);
+        foreach (ServiceTags service in services)
+        {
+            hash.Add(service.Service);
+            foreach (string tag in service.Tags) hash.Add(tag);
+        }
+
+        return hash.ToHashCode();
+    }
 }

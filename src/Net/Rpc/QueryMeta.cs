@@ -21,6 +21,9 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
     /// <summary>How stale a cache hit may be, in whole seconds. Never sent over the wire.</summary>
     public int CacheAgeSeconds { get; init; }
 
+    /// <summary>Set in the reply to a conditional read, whose value then contains only the rows that the caller does not hold.</summary>
+    public RowPatch? Patch { get; init; }
+
     public bool IsCached => Origin is ResultOrigin.CacheHit or ResultOrigin.CacheMiss;
 
     public TimeSpan LastContact => new(LastContactNs / TimeSpan.NanosecondsPerTick);
@@ -44,4 +47,7 @@ public enum ResultOrigin : byte
 
     /// <summary>Served by the agent's cache or a materialized view without waiting.</summary>
     CacheHit,
+
+    /// <summary>Held from an earlier reply, and confirmed by a server. The list keeps its identity until it changes.</summary>
+    Held,
 }

@@ -29,8 +29,8 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         JsonLists.Writer<GatewayService>(RecordJson.Write);
 
     private readonly JsonListCache<Node> _nodes = new(memory, s_writeNodes, ReferenceEquals);
-    private readonly JsonListCache<ServiceTags> _services = new(memory, WriteServices, SameTags);
-    private readonly JsonListCache<ServiceInstance> _instances = new(memory, s_writeInstances, SameRows);
+    private readonly JsonListCache<ServiceTags> _services = new(memory, WriteServices, RowIdentity.HaveSameTags);
+    private readonly JsonListCache<ServiceInstance> _instances = new(memory, s_writeInstances, RowIdentity.Comparer.Equals);
 
     public void Map(RouteTable routes)
     {
@@ -164,12 +164,6 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         if (Unset.Is(links)) writer.WriteNullValue();
         else s_writeLinks(writer, links);
     }
-
-    private static bool SameRows(ServiceInstance left, ServiceInstance right) =>
-        ReferenceEquals(left.Node, right.Node) && ReferenceEquals(left.Service, right.Service);
-
-    private static bool SameTags(ServiceTags left, ServiceTags right) =>
-        ReferenceEquals(left, right) || (left.Service == right.Service && left.Tags.SequenceEqual(right.Tags));
 
     private static void WriteNames(Utf8JsonWriter writer, IReadOnlyList<string> names)
     {

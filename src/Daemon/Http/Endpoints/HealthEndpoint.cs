@@ -35,8 +35,8 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HealthCheck>> s_writeChecks =
         JsonLists.Writer<HealthCheck>(RecordJson.Write);
 
-    private readonly JsonListCache<CheckServiceNode> _all = new(memory, s_writeInstances, SameRows);
-    private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, SameRows);
+    private readonly JsonListCache<CheckServiceNode> _all = new(memory, s_writeInstances, RowIdentity.Comparer.Equals);
+    private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, RowIdentity.Comparer.Equals);
     private readonly JsonListCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
     public void Map(RouteTable routes)
@@ -95,20 +95,6 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _)
             ? (passing ? _passing : _all).SendAsync(response, key, instances)
             : response.TextAsync(StatusCodes.Status400BadRequest, "Invalid value for ?passing");
-    }
-
-    /// <summary>Returns whether two instances consist of the same row objects.</summary>
-    private static bool SameRows(CheckServiceNode left, CheckServiceNode right)
-    {
-        if (ReferenceEquals(left, right)) return true;
-        if (!ReferenceEquals(left.Node, right.Node) || !ReferenceEquals(left.Service, right.Service)) return false;
-        if (left.Checks.Count != right.Checks.Count) return false;
-        for (int i = 0; i < left.Checks.Count; i++)
-        {
-            if (!ReferenceEquals(left.Checks[i], right.Checks[i])) return false;
-        }
-
-        return true;
     }
 
     private static bool IsPassing(CheckServiceNode instance)

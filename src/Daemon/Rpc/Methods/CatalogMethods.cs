@@ -37,6 +37,7 @@ internal static class CatalogMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.SharedList("Nodes", NodeCodec.Write, NodeCodec.Read))
     {
         Access = new("node:read") { Filter = static (filter, nodes) => filter.Nodes(nodes) },
+        Conditional = ConditionalRead.List<Node>(),
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceTags>> ListServices = new(
@@ -45,6 +46,7 @@ internal static class CatalogMethods
         ReplyForm.Value("Services", ServiceTagsCodec.Write, ServiceTagsCodec.Read, Unset.List<ServiceTags>()))
     {
         Access = new("service:read") { Filter = static (filter, services) => filter.Services(services) },
+        Conditional = ServiceTagsCodec.Conditional,
     };
 
     /// <summary>Lists the names of all services, without their tags.</summary>
@@ -75,6 +77,7 @@ internal static class CatalogMethods
             Nothing = Unset.List<ServiceInstance>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
+        Conditional = ConditionalRead.List<ServiceInstance>(RowIdentity.Comparer),
     };
 
     /// <summary>Returns a service's virtual IP, or an empty string if it has none. Never blocks.</summary>

@@ -13,6 +13,7 @@ internal static class HealthMethods
         ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
         Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+        Conditional = ConditionalRead.List<HealthCheck>(),
     };
 
     public static readonly ServiceMethod<NodeSpecificRequest, IReadOnlyList<HealthCheck>> NodeChecks = new(
@@ -30,6 +31,7 @@ internal static class HealthMethods
     {
         Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
         Check = static request => request.TagFilter ? "Tag filtering is not supported" : null,
+        Conditional = ConditionalRead.List<HealthCheck>(),
     };
 
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceNodes = new(
@@ -44,5 +46,6 @@ internal static class HealthMethods
             Nothing = Unset.List<CheckServiceNode>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
+        Conditional = ConditionalRead.List<CheckServiceNode>(RowIdentity.Comparer),
     };
 }

@@ -1,0 +1,44 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// Compares result items that a query builds from state store rows. Rows are immutable, so items that consist of the same row objects
+/// have the same encoding.
+/// </summary>
+internal sealed class RowIdentity : IEqualityComparer<CheckServiceNode>, IEqualityComparer<ServiceInstance>
+{
+    public static readonly RowIdentity Comparer = new();
+
+    public static bool HaveSameTags(ServiceTags left, ServiceTags right) =>
+        ReferenceEquals(left, right) || (left.Service == right.Service && left.Tags.SequenceEqual(right.Tags));
+
+    public bool Equals(CheckServiceNode? x, CheckServiceNode? y)
+    {
+        if (ReferenceEquals(x, y)) return true;
+        if (x is null || y is null || !ReferenceEquals(x.Node, y.Node) || !ReferenceEquals(x.Service, y.Service)) return false;
+        if (x.Checks.Count != y.Checks.Count) return false;
+        for (int i = 0; i < x.Checks.Count; i++)
+        {
+            if (!ReferenceEquals(x.Checks[i], y.Checks[i])) return false;
+        }
+
+        return true;
+    }
+
+    public int GetHashCode(CheckServiceNode obj)
+    {
+        int hash = Combine(obj.Node, obj.Service);
+        for (int i = 0; i < obj.Checks.Count; i++) hash = HashCode.Combine(hash, RuntimeHelpers.GetHashCode(obj.Checks[i]));
+        return hash;
+    }
+
+    public bool Equals(ServiceInstance? x, ServiceInstance? y) =>
+        ReferenceEquals(x?.Node, y?.Node) && ReferenceEquals(x?.Service, y?.Service);
+
+    public int GetHashCode(ServiceInstance obj) => Combine(obj.Node, obj.Service);
+
+    private static int Combine(Node node, NodeService service) =>
+        HashCode.Combine(RuntimeHelpers.GetHashCode(node), RuntimeHelpers.GetHashCode(service));
+}
