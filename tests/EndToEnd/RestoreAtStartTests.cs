@@ -12,6 +12,9 @@ public sealed class RestoreAtStartTests : IDisposable
          "performance":{"raft_multiplier":2,"rpc_hold_timeout":"500ms"},"retry_interval":"200ms"}
         """;
 
+    /// <summary>When most members fail together, few can confirm a suspicion, and the remaining ones slow down their probes.</summary>
+    private static readonly TimeSpan s_failureDetection = TimeSpan.FromMinutes(2);
+
     private readonly List<Agent> _agents = [];
     private readonly ServerGroup _servers = new();
     private readonly string _file = Path.Combine(Leftovers.NewFolder("restore"), "state.snap");
@@ -38,19 +41,23 @@ public sealed class RestoreAtStartTests : IDisposable
         string[] flags = [$"-retry-join={client.LanAddress}", $"-restore={_file}"];
         Agent first = await LaunchServerAsync("new1", 3, flags);
         await LaunchServerAsync("new2", 3, flags);
-        await Until.True(() => first.Output.Contains("2 of 3 servers have this snapshot"));
+        await Until.True(
+            () => first.Output.Contains("2 of 3 servers have this snapshot"), () => $"the old servers fail\n{first.Output.Text}",
+            s_failureDetection);
         Assert.Equal("No cluster leader", (await first.Api.Get("/v1/kv/lock?stale")).Expect(500).Text);
         Assert.Equal("No cluster leader", (await first.Api.Put("/v1/kv/early", "x")).Expect(500).Text);
         _servers.Running.Add(Launch("new3", ["-server", "-bootstrap-expect=3", .. flags]));
         Agent? victim = null;
-        await Until.True(() => (victim = _servers.Running.Find(server => server.Output.Contains(momentOfDeath))) is not null);
+        await Until.True(
+            () => (victim = _servers.Running.Find(server => server.Output.Contains(momentOfDeath))) is not null,
+            momentOfDeath, s_failureDetection);
         await _servers.KillAsync(victim!);
         if (othersContinue) await ServerGroup.PutAsync(client, "while-down", "1");
         _servers.Restart(victim!);
-        await _servers.AgreesAsync(3);
+        await _servers.AgreesAsync(3, s_failureDetection);
         await ServerGroup.PutAsync(client, "later", "1");
         Assert.True((await GetAsync(client, "/v1/kv/later")).Index > oldIndex);
-        await Until.True(async () => await NodesAsync(client) == "client new1 new2 new3");
+        await Until.True(async () => await NodesAsync(client) == "client new1 new2 new3", deadline: s_failureDetection);
 
         // A server with data ignores the flag, and does not need the file.
         File.Delete(_file);
@@ -149,7 +156,7 @@ public sealed class RestoreAtStartTests : IDisposable
     private static async Task<string> LockAsync(Agent client)
     {
         await Cluster.Health(client, client.Name, "passing");
-        string session = (await client.Api.Put("/v1/session/create", """{"TTL":"120s"}""")).Expect(200).Json.GetProperty("ID").GetString()!;
+        string session = (await client.Api.Put("/v1/session/create", """{"TTL":"600s"}""")).Expect(200).Json.GetProperty("ID").GetString()!;
         Assert.True((await client.Api.Put($"/v1/kv/lock?acquire={session}", "held")).Expect(200).Json.GetBoolean());
         return session;
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
@@ -50,21 +51,28 @@ public sealed class StateLevelTests
         using Agent first = Launch(ProgramFile.FullPath, "first", join: null);
         using Agent second = Launch(ProgramFile.FullPath, "second", first);
         using Agent old = Launch(release, "old", first);
-        await Until.True(async () => await old.Api.HasLeader() && await first.Api.HasLeader(), "a leader", s_deadline);
+        foreach (Agent server in new[] { first, second, old })
+        {
+            await Until.True(server.Api.HasLeader, $"{server.Name} has a leader", s_deadline);
+            await WaitUntilAppliedAsync(server.Api, 1);
+        }
+
         await AssertHeldBackAsync([first.Api, second.Api], old.Api, "old (");
 
         await RestartAsync(old, ProgramFile.FullPath);
+        await old.WaitForLeader();
         await Until.True(async () => (await first.Api.Put("/v1/config", Entry)).Status == 200, "the write succeeds", s_deadline);
         await AssertRaisedAsync(first.Api);
-        await Until.True(async () => (await old.Api.Get("/v1/config/service-defaults/web?stale")).Status == 200, "it is replicated");
+        await WaitUntilAppliedAsync(old.Api, (await first.Api.Get("/v1/config/service-defaults/web")).Expect(200).Index);
 
         await RestartAsync(old, release);
-        Assert.NotEqual(0, await old.WaitForExit());
+        Assert.NotEqual(0, await old.WaitForExit(s_deadline));
         Assert.Contains("written by a newer version", old.Output.Text, StringComparison.Ordinal);
 
         // The server is still in the Raft configuration, so only the greeting keeps it out.
         Directory.Delete(Path.Combine(old.DataDir, "raft"), recursive: true);
         old.Start();
+        await Until.True(() => old.Output.Contains("Consul agent running!"), deadline: s_deadline);
         await Until.True(
             () => (first.Output.Text + second.Output.Text).Contains("the peer supports only level 0", StringComparison.Ordinal),
             "the leader rejects the old server",
@@ -86,6 +94,7 @@ public sealed class StateLevelTests
         ulong index = (await current[0].Get("/v1/catalog/node/external")).Json.GetProperty("Node").GetProperty("ModifyIndex").GetUInt64();
         foreach (Api api in current.Append(old))
         {
+            await WaitUntilAppliedAsync(api, index);
             await Until.True(
                 async () => await api.Get("/v1/catalog/node/external?stale") is { Status: 200 } node
                     && node.Text.Contains($"\"ModifyIndex\":{index}", StringComparison.Ordinal)
@@ -100,6 +109,13 @@ public sealed class StateLevelTests
         Assert.Contains("\"Region\":\"eu\"", (await api.Get("/v1/catalog/node/external")).Text, StringComparison.Ordinal);
         Assert.Equal(1, (await api.Get("/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
     }
+
+    /// <summary>A stale read does not show what a server has applied, because a server that has not caught up forwards it.</summary>
+    private static Task WaitUntilAppliedAsync(Api server, ulong index) => Until.True(
+        async () => (await server.Get("/v1/agent/self")).Expect(200).Json.GetProperty("Stats").GetProperty("raft") is var raft
+            && ulong.Parse(raft.GetProperty("applied_index").GetString()!, CultureInfo.InvariantCulture) >= index,
+        $"index {index} is applied",
+        s_deadline);
 
     private static async Task RestartAsync(Agent server, string program)
     {
