@@ -49,11 +49,18 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
     public async ValueTask<(string? Error, Authorizer Current)> ReauthorizeAsync(string token, Authorizer earlier) =>
         await delivery.ResolveAsync(token) is { } caller ? (caller.Error, caller.Authorizer) : (null, earlier);
 
+    /// <summary>Returns the error for a token that may not read a service. It names the missing permission.</summary>
+    public ValueTask<string> ExplainServiceDenialAsync(string token, string service) =>
+        ExplainDenialAsync(token, rights => rights.MayRead(AccessResource.Service, service));
+
     private HttpHandler Needs(HttpHandler handler, Func<Authorizer, bool> isAllowed) => !AreAsked ? handler : Asks((exchange, rights) =>
         isAllowed(rights) ? handler(exchange) : RefuseAsync(exchange, isAllowed));
 
     private async ValueTask RefuseAsync(HttpExchange exchange, Func<Authorizer, bool> isAllowed) =>
-        exchange.Error(Denial.Of(await tokens.ResolveAsync(exchange.Token()), isAllowed, static (rights, test) => test(rights)));
+        exchange.Error(await ExplainDenialAsync(exchange.Token(), isAllowed));
+
+    private async ValueTask<string> ExplainDenialAsync(string token, Func<Authorizer, bool> isAllowed) =>
+        Denial.Of(await tokens.ResolveAsync(token), isAllowed, static (rights, test) => test(rights));
 
     private static async ValueTask AnswerLaterAsync(
         HttpExchange exchange, ValueTask<ResolvedToken> resolving, Func<HttpExchange, Authorizer, ValueTask> handler) =>

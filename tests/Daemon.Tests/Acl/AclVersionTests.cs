@@ -58,6 +58,29 @@ public sealed class AclVersionTests
     }
 
     [Theory]
+    [InlineData("1.10", "")]
+    [InlineData("1.21", $": token with AccessorID '{AclFixture.Accessor}' lacks permission 'service:read' on \"web\"")]
+    public async Task The_agent_explains_a_denied_read_of_a_service(string version, string explanation)
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync(version: ApiVersion.Find(version));
+        await agent.ManageAsync("PUT", "/v1/agent/service/register", """{"Name":"web"}""");
+        string secret = await agent.SecretAsync("", static token => token with { AccessorId = AclFixture.Accessor });
+        foreach (string path in new[] { "service/web", "health/service/id/web", "health/service/name/web" })
+            Assert.Equal((403, "Permission denied" + explanation), Summarize(await agent.SendAsync("GET", "/v1/agent/" + path, null, secret)));
+    }
+
+    [Theory]
+    [InlineData("1.10", "")]
+    [InlineData("1.21", $": token with AccessorID '{AclFixture.Accessor}' lacks permission 'key:write' on \"k\"")]
+    public async Task A_denied_operation_of_a_transaction_is_explained_only_in_1_21(string version, string explanation)
+    {
+        await using VersionedAclServer acl = await VersionedAclServer.StartAsync(version);
+        string secret = await acl.CreateTokenAsync($"{{'AccessorID':'{AclFixture.Accessor}'}}");
+        Reply reply = await acl.SendAsync("PUT", "txn", "[{'KV':{'Verb':'set','Key':'k'}}]", secret);
+        Assert.Equal((409, "Permission denied" + explanation), (reply.Status, reply.Json.GetProperty("Errors")[0].GetProperty("What").GetString()));
+    }
+
+    [Theory]
     [InlineData("1.10", 200)]
     [InlineData("1.21", 500)]
     public async Task The_service_filter_excludes_other_filters_only_in_1_21(string version, int status)

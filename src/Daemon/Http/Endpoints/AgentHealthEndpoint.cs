@@ -38,12 +38,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
             return default;
         }
 
-        if (!caller.MayRead(AccessResource.Service, service.Service))
-        {
-            exchange.Error(AccessErrors.PermissionDenied);
-            return default;
-        }
-
+        if (!caller.MayRead(AccessResource.Service, service.Service)) return DenyAsync(exchange, service.Service);
         ServiceHealth health = HealthOf(
             service, [.. agent.State.Checks().Where(check => check.ServiceId.Length == 0 || check.ServiceId == service.Id)]);
         exchange.SetHeader("X-Consul-Reason", health.Status);
@@ -51,6 +46,9 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         else exchange.Json(health.Code, (health, datacenter), static (writer, value) => Write(writer, value.health, value.datacenter));
         return default;
     }
+
+    private async ValueTask DenyAsync(HttpExchange exchange, string service) =>
+        exchange.Error(await rights.ExplainServiceDenialAsync(exchange.Token(), service));
 
     private async ValueTask ReadByNameAsync(HttpExchange exchange, Authorizer caller)
     {
@@ -64,7 +62,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
 
         if (!caller.MayRead(AccessResource.Service, name))
         {
-            exchange.Error(AccessErrors.PermissionDenied);
+            await DenyAsync(exchange, name);
             return;
         }
 

@@ -45,7 +45,8 @@ internal sealed class AgentServiceRead(LocalAgent agent, string datacenter, Time
         (string? error, Authorizer current) = await authorization.ReauthorizeAsync(query.Token, query.Caller);
         if (error is not null) return RpcResult<NodeService?>.Fail(error);
         return service is null || current.MayRead(AccessResource.Service, service.Service)
-            ? RpcResult<NodeService?>.Ok(service) : RpcResult<NodeService?>.Fail(AccessErrors.PermissionDenied);
+            ? RpcResult<NodeService?>.Ok(service)
+            : RpcResult<NodeService?>.Fail(await authorization.ExplainServiceDenialAsync(query.Token, service.Service));
     }
 
     /// <summary>

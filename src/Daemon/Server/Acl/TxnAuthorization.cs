@@ -11,8 +11,12 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// </summary>
 internal readonly struct TxnAuthorization(Authorizer rights, ClusterState state, IReadOnlyList<TxnOp> ops)
 {
-    /// <returns>Null if the operation is allowed. Reads are always allowed, and their results are filtered.</returns>
-    public string? Refuse(TxnOp op) => ReferenceEquals(rights, Authorizer.ManageAll) || MayRun(op) ? null : AccessErrors.PermissionDenied;
+    /// <summary>Returns whether the operation is allowed. Reads are always allowed, and their results are filtered.</summary>
+    public bool Allows(TxnOp op) => ReferenceEquals(rights, Authorizer.ManageAll) || MayRun(op);
+
+    /// <summary>Returns the error for a denied operation, which names the missing permission.</summary>
+    public string Explain(TxnOp op, ResolvedToken caller) => Denial.Of(
+        caller, (state, ops, op), static (recording, txn) => new TxnAuthorization(recording, txn.state, txn.ops).Allows(txn.op));
 
     /// <summary>Filters out results that the caller may not read, including the results of writes.</summary>
     public static TxnResponse Shown(Authorizer rights, TxnResponse response)

@@ -92,7 +92,10 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         for (int i = 0; i < all.Length; i++)
         {
             all[i] = ops[i];
-            if ((Prepare(ref all[i]) ?? rights.Refuse(all[i])) is { } error) (errors ??= []).Add(new TxnError(i, error));
+            string? error = Prepare(ref all[i]);
+            if (error is null && !rights.Allows(all[i]))
+                error = server.Config.ApiVersion.ExplainsDenialsInBody ? rights.Explain(all[i], caller) : AccessErrors.PermissionDenied;
+            if (error is not null) (errors ??= []).Add(new TxnError(i, error));
         }
 
         prepared = all;
