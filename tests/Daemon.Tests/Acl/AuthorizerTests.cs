@@ -156,12 +156,12 @@ public sealed class AuthorizerTests
     public void Permission_checks_allocate_nothing()
     {
         Authorizer authorizer = Rights.Of(Nested + " node_prefix \"n\" { policy = \"read\" }");
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             authorizer.MayReadKey("abcd"u8);
             authorizer.MayRead(AccessResource.Node, "n1");
             authorizer.MayWrite(AccessResource.Key, "abc");
-        }));
+        });
     }
 
     private static AccessLevel Naive(IEnumerable<AccessRule> rules, string name)

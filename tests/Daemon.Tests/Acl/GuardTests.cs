@@ -170,7 +170,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         byte[] key = Encoding.UTF8.GetBytes("k");
         var request = new KeyRequest { Key = key, Token = secret };
         Func<KeyRequest, ValueTask<RpcResult<DirEntry?>>> read = agent.Server.Local.Bind(KvsMethods.Get);
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 100; i++)
             {
@@ -178,7 +178,7 @@ public sealed class GuardTests(ITestOutputHelper output)
                 Assert.True(running.IsCompletedSuccessfully);
                 Assert.NotNull(running.Result.Value);
             }
-        }));
+        });
         double each = Measure(200_000, () => Take(read(request)));
         await using TestServer open = await TestServer.StartAsync();
         await open.PutAsync("/v1/kv/k", "v");

@@ -29,7 +29,7 @@ internal sealed record MockResponse(int Status, string Body, string Header = "")
     public static implicit operator MockResponse(string body) => new(200, body);
 }
 
-/// <summary>A loopback server that stands in for cloud APIs and metadata services. Requests without a handler get 404.</summary>
+/// <summary>A loopback server that simulates cloud APIs and metadata services. Requests without a handler get 404.</summary>
 internal sealed class MockCloud : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

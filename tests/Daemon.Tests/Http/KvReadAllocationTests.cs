@@ -47,12 +47,11 @@ public sealed class KvReadAllocationTests
         var features = new InMemoryFeatures { Target = target };
 
         Run(application, features, 100);
-        long allocated = Allocations.Least(() => Run(application, features, Requests));
+        Allocations.AssertNone(() => Run(application, features, Requests));
 
         Assert.Equal(200, features.StatusCode);
         Assert.Equal("123456", features.ResponseHeaders["X-Consul-Index"]);
         Assert.Equal(features.ResponseHeaders.ContentLength, features.AnswerLength);
-        Assert.Equal(0, allocated);
     }
 
     [Fact]

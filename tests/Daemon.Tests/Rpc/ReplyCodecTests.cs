@@ -69,7 +69,7 @@ public sealed class ReplyCodecTests
         var output = new ArrayBufferWriter<byte>(4096);
         var reply = RpcResult<DirEntry?>.Ok(new DirEntry { Key = "k"u8.ToArray(), Value = new byte[100] }, new QueryMeta(9, TimeSpan.Zero, true));
         Write(1000);
-        Assert.Equal(0, Allocations.Least(() => Write(1000)));
+        Allocations.AssertNone(() => Write(1000));
 
         void Write(int count)
         {

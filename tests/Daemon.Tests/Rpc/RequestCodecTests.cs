@@ -79,7 +79,7 @@ public sealed class RequestCodecTests
     {
         var get = new KeyRequest();
         Read(1000);
-        Assert.Equal(0, Allocations.Least(() => Read(1000)));
+        Allocations.AssertNone(() => Read(1000));
 
         void Read(int count)
         {

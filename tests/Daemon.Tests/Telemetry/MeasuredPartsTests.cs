@@ -162,10 +162,10 @@ public sealed class MeasuredPartsTests
         IMetricSeries series = ((IMetrics)new MetricsRegistry(new TelemetryConfig(), "host")).Series(
             MetricKind.Sample, "fsm.kvs", new MetricLabel("op", "set"));
         for (int i = 0; i < 100; i++) series.RecordSince(Stopwatch.GetTimestamp());
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 1000; i++) series.RecordSince(Stopwatch.GetTimestamp());
-        }));
+        });
     }
 
     private static ValueTask Refuse(HttpExchange exchange)

@@ -169,10 +169,10 @@ public sealed class MetricsTests
     {
         var metrics = new MetricsRegistry(new TelemetryConfig(), "h");
         for (int i = 0; i < 100; i++) Record(metrics);
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 1000; i++) Record(metrics);
-        }));
+        });
 
         static void Record(MetricsRegistry metrics)
         {

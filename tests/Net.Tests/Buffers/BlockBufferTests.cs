@@ -89,10 +89,10 @@ public sealed class BlockBufferTests
         using var back = new BlockBuffer(pool);
         byte[] bytes = new byte[150];
         for (int i = 0; i < 100; i++) Turn();
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 1000; i++) Turn();
-        }));
+        });
 
         void Turn()
         {
@@ -109,10 +109,10 @@ public sealed class BlockBufferTests
         using var buffer = new BlockBuffer(pool);
         byte[] bytes = new byte[150];
         for (int i = 0; i < 100; i++) Turn();
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 1000; i++) Turn();
-        }));
+        });
 
         void Turn()
         {

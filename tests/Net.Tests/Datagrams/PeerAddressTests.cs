@@ -67,11 +67,11 @@ public sealed class PeerAddressTests
         IPEndPoint endPoint = address.ToIPEndPoint();
         var table = new Dictionary<PeerAddress, int> { [address] = 1 };
         long found = table[PeerAddress.From(endPoint)];
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             found = 0;
             for (int i = 0; i < 1000; i++) found += table[PeerAddress.From(address.ToIPEndPoint())];
-        }));
+        });
         Assert.Equal(1000, found);
     }
 }

@@ -163,10 +163,10 @@ public sealed class KvCommandTests : IDisposable
         for (int i = 0; i < 1000; i++) _bed.Kv(KvsOp.Set, "key/" + i, "value");
         byte[] key = "key/500"u8.ToArray();
         Assert.NotNull(_bed.State.KvGet(key, null));
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 100; i++) _ = _bed.Store.Current.KvGet(key, null);
-        }));
+        });
     }
 
     [Fact]
@@ -174,7 +174,7 @@ public sealed class KvCommandTests : IDisposable
     {
         for (int i = 0; i < 1000; i++) _bed.Kv(KvsOp.Set, "key/" + i, "value");
         Assert.Equal(111, Walk());
-        Assert.Equal(0, Allocations.Least(() => Walk()));
+        Allocations.AssertNone(() => Walk());
 
         int Walk()
         {

@@ -121,10 +121,10 @@ public sealed class ByteMapTests
         byte[] key = KeyOf(4321);
         int found = Use(map, key);
         Assert.Equal(11, found);
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 100; i++) found += Use(map, key);
-        }));
+        });
         Assert.Equal(0, found % 11);
     }
 

@@ -187,12 +187,12 @@ public sealed class WatchHubTests : IDisposable
     public void Reusing_a_watch_set_allocates_nothing()
     {
         var watches = new WatchSet();
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             watches.Clear();
             watches.AddKey(WatchTable.Kv, "key"u8);
             watches.AddTable(WatchTable.Nodes);
-        }));
+        });
     }
 
     private static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);

@@ -115,13 +115,13 @@ public sealed class AnswerRuleTests
         ];
         var writer = new ReplyWriter(1);
         byte[] target = new byte[65_536];
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             foreach (byte[] question in questions)
             {
                 for (int i = 0; i < 20; i++) Assert.True(lab.Responder.TryAnswer(default, question, writer, target, out _) > 0);
             }
-        }));
+        });
     }
 
     [Fact]

@@ -34,14 +34,14 @@ public sealed class OverloadTests
     public void Bursts_allocate_nothing()
     {
         using var queue = new DatagramQueue();
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int burst = 0; burst < 10; burst++)
             {
                 for (int i = 0; i < 12; i++) queue.Add();
                 while (!queue.IsEmpty) queue.Return(queue.Take());
             }
-        }));
+        });
     }
 
     [Fact]

@@ -130,13 +130,13 @@ public sealed class ReplyWriterTests
         StoredAnswer answer = Replies.Instances(100, isShuffled: true);
         var writer = new ReplyWriter(1);
         byte[] target = new byte[65_536], question = DnsMessage.Query("web.service.consul", "SRV", payload: 1232);
-        Assert.Equal(0, Allocations.Least(() =>
+        Allocations.AssertNone(() =>
         {
             for (int i = 0; i < 100; i++)
             {
                 DnsQuery.TryRead(question, out DnsQuery query);
                 writer.Write(answer, query, Replies.Ample with { BytesMax = query.Edns.PayloadSize }, target);
             }
-        }));
+        });
     }
 }
