@@ -137,7 +137,7 @@ internal static class KnownMetrics
         new(Gauge, "raft.commitNumLogs", "Log entries in the last commit", ServerOnly: true),
         new(Sample, "raft.commitTime", "Milliseconds from the append of a log entry on the leader to its commit"),
         new(Sample, "raft.fsm.apply", "Milliseconds to apply one log entry", ServerOnly: true),
-        new(Gauge, "raft.fsm.halted", "1 once this server has reached a log entry that it cannot apply", ServerOnly: true),
+        new(Gauge, "raft.fsm.halted", "Always 0, because a server stops at a log entry that it cannot apply", ServerOnly: true),
         new(Gauge, "raft.fsm.lastRestoreDuration", "Milliseconds taken by the last snapshot restore"),
         new(Gauge, "raft.last_index", "Index of the last log entry"),
         new(Sample, "raft.leader.dispatchLog", "Milliseconds for the leader to write log entries to its disk", ServerOnly: true),
