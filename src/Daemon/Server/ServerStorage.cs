@@ -10,15 +10,17 @@ namespace Consul.Fast.Daemon.Server;
 internal sealed class ServerStorage : IDisposable
 {
     private readonly DataDirectoryLock? _lock;
+    private readonly string? _directory;
     private volatile int _level;
 
-    private ServerStorage(ILogStore log, ISnapshotStore snapshots, string temporaryDirectory, DataDirectoryLock? directoryLock)
+    /// <param name="directory">The Raft directory; null in dev mode.</param>
+    private ServerStorage(ILogStore log, ISnapshotStore snapshots, string? directory, DataDirectoryLock? directoryLock)
     {
-        TemporaryDirectory = temporaryDirectory;
+        _directory = directory;
         Log = log;
         Snapshots = snapshots;
         _lock = directoryLock;
-        if (directoryLock is not null) _level = FormatVersion.ReadLevel(temporaryDirectory);
+        if (directory is not null) _level = FormatVersion.ReadLevel(directory);
     }
 
     public ILogStore Log { get; }
@@ -32,7 +34,7 @@ internal sealed class ServerStorage : IDisposable
     public bool HasData => Log.LastIndex > 0 || Snapshots.List().Count > 0 || Snapshots.FindDamage().Count > 0;
 
     /// <summary>Where snapshots are unpacked. It is on the data volume, so that a snapshot can be as large as the data.</summary>
-    public string TemporaryDirectory { get; }
+    public string TemporaryDirectory => _directory ?? Path.GetTempPath();
 
     /// <summary>The highest state level that this server has applied. It is known before the log is replayed.</summary>
     public int Level => _level;
@@ -61,8 +63,7 @@ internal sealed class ServerStorage : IDisposable
     /// </exception>
     public static ServerStorage Open(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
     {
-        if (!IsOnDisk(config))
-            return new ServerStorage(new MemoryRaftLog(), new MemorySnapshotStore(time), Path.GetTempPath(), null);
+        if (!IsOnDisk(config)) return new ServerStorage(new MemoryRaftLog(), new MemorySnapshotStore(time), null, null);
         string directory = RaftDirectory(config);
         Directory.CreateDirectory(directory);
         DataDirectoryLock held = DataDirectoryLock.Acquire(config.Node.DataDir);
@@ -84,7 +85,7 @@ internal sealed class ServerStorage : IDisposable
     public void RaiseLevel(int level)
     {
         if (level <= _level) return;
-        if (_lock is not null) FormatVersion.WriteLevel(TemporaryDirectory, level);
+        if (_directory is not null) FormatVersion.WriteLevel(_directory, level);
         _level = level;
     }
 

@@ -15,9 +15,9 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     private const int ShownInArea = 10;
 
     private readonly List<Finding> _findings = [];
-    private readonly List<DoctorGap> _unknown = [];
-    private readonly List<DoctorGap> _skipped = [];
-    private readonly List<DoctorGap> _notes = [];
+    private readonly List<DoctorNote> _unknown = [];
+    private readonly List<DoctorNote> _skipped = [];
+    private readonly List<DoctorNote> _notes = [];
     private readonly SortedSet<string> _checked = new(StringComparer.Ordinal);
     private readonly HashSet<string> _incomplete = new(StringComparer.Ordinal);
 
@@ -51,7 +51,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
         string[] affected = [.. areas.Where(selected.Contains).Order(StringComparer.Ordinal)];
         if (affected.Length == 0) return;
         _incomplete.UnionWith(affected);
-        _unknown.Add(new DoctorGap(affected.Length == Areas.All.Length ? "everything" : string.Join(", ", affected), reason.TrimEnd()));
+        _unknown.Add(new DoctorNote(affected.Length == Areas.All.Length ? "everything" : string.Join(", ", affected), reason.TrimEnd()));
     }
 
     /// <param name="permissions">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
@@ -62,13 +62,13 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
     /// <summary>Records that a check does not apply to this kind of agent. Does not affect the exit code.</summary>
     public void MarkSkipped(string area, string reason)
     {
-        if (selected.Contains(area)) _skipped.Add(new DoctorGap(area, reason));
+        if (selected.Contains(area)) _skipped.Add(new DoctorNote(area, reason));
     }
 
     /// <summary>Records a fact that is not a problem.</summary>
     public void AddNote(string area, string text)
     {
-        if (selected.Contains(area)) _notes.Add(new DoctorGap(area, text));
+        if (selected.Contains(area)) _notes.Add(new DoctorNote(area, text));
     }
 
     public string ToText()
@@ -87,9 +87,9 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
             if (more > 0) text.Append($"          {more} more in this area; use -format=json to list all findings\n");
         }
 
-        foreach (DoctorGap gap in _unknown) text.Append($"UNKNOWN   {gap.Area}: {TerminalText.Escape(gap.Reason)}\n");
-        foreach (DoctorGap gap in _skipped) text.Append($"SKIPPED   {gap.Area}: {gap.Reason}\n");
-        foreach (DoctorGap note in _notes) text.Append($"NOTE      {note.Area}: {TerminalText.Escape(note.Reason)}\n");
+        foreach (DoctorNote gap in _unknown) text.Append($"UNKNOWN   {gap.Area}: {TerminalText.Escape(gap.Reason)}\n");
+        foreach (DoctorNote gap in _skipped) text.Append($"SKIPPED   {gap.Area}: {gap.Reason}\n");
+        foreach (DoctorNote note in _notes) text.Append($"NOTE      {note.Area}: {TerminalText.Escape(note.Reason)}\n");
         string[] healthy = [.. _checked.Except(_incomplete).Except(_findings.Select(static each => each.Area))];
         if (healthy.Length > 0) text.Append($"OK        {string.Join(", ", healthy)}\n");
         return text.ToString().TrimEnd('\n');
