@@ -1,10 +1,5 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using Consul.Fast.Daemon.Cli.Bench;
-using Consul.Fast.Net.Rpc;
-using Consul.Fast.Net.Timers;
-using Consul.Fast.Net.Transport;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Perf.Load;
 
@@ -15,42 +10,21 @@ namespace Consul.Fast.Perf.Load;
 internal static class ClientsRun
 {
     private const int Registrations = 5;
-    private const int AtOnce = 256;
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)
     {
-        using var timers = new TimerWheel();
-        using var stop = new CancellationTokenSource();
-        var settings = new RpcPoolSettings { Datacenter = SimulatedClient.Datacenter };
-        await using var pool = new RpcPool(new RpcDialer(new TcpDialer()), settings, timers, NullLogger.Instance);
-        SimulatedClient[] clients = [.. Enumerable.Range(0, options.Connections).Select(number => new SimulatedClient(number, pool, options, stop.Token))];
-
+        await using var group = new ClientGroup(options);
         var watch = Stopwatch.StartNew();
-        for (int round = 0; round < Registrations; round++) await EachAsync(clients, static client => client.RegisterAsync());
-        Console.WriteLine($"{watch.Elapsed.TotalSeconds:F1} s for {Registrations * clients.Length} registrations");
+        for (int round = 0; round < Registrations; round++) await group.EachAsync(static client => client.RegisterAsync());
+        Console.WriteLine($"{watch.Elapsed.TotalSeconds:F1} s for {Registrations * group.Clients.Length} registrations");
 
-        var lives = new ConcurrentBag<Task>();
-        await EachAsync(clients, async client =>
-        {
-            await client.OpenSessionAsync();
-            Task first = client.NextChange();
-            lives.Add(client.LiveAsync());
-            await first.WaitAsync(s_patience);
-        });
+        await group.StartAsync();
         await RestAsync(options);
-        LoadReport report = await ChangeAsync(clients, options);
+        LoadReport report = await ChangeAsync(group, options);
         if (options.Use() is { } use) Console.WriteLine($"{use.Memory / 1e6:F0} MB resident");
-        if (options.Victim > 0) await KillAsync(clients, options.Victim);
-
-        int lost = 0;
-        await EachAsync(clients, async client => Interlocked.Add(ref lost, await client.IsWholeAsync() ? 0 : 1));
-        await stop.CancelAsync();
-        Task ended = Task.WhenAll(lives);
-        await ended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (ended.IsFaulted) await ended;
-        return report with { Failures = lost };
+        if (options.Victim > 0) await KillAsync(group, options.Victim);
+        return report with { Failures = await group.StopAsync() };
     }
 
     private static async Task RestAsync(LoadOptions options)
@@ -61,16 +35,16 @@ internal static class ClientsRun
         if (options.Use()?.Cpu - before?.Cpu is { } cpu) Console.WriteLine($"{100 * cpu / options.Duration:F1} % of a core at rest");
     }
 
-    private static async Task<LoadReport> ChangeAsync(SimulatedClient[] clients, LoadOptions options)
+    private static async Task<LoadReport> ChangeAsync(ClientGroup group, LoadOptions options)
     {
         var meter = new Meter(options);
         var recorder = new Recorder();
         for (int round = 0; round < options.Rounds; round++)
         {
-            Task<long[]> arrivals = Task.WhenAll(clients.Select(static client => client.NextChange()));
+            Task<long[]> arrivals = group.ExpectChangeAsync();
             long begin = Stopwatch.GetTimestamp();
-            await clients[0].RegisterAsync();
-            foreach (long arrival in await arrivals.WaitAsync(s_patience)) recorder.Latencies.Add(arrival - begin);
+            await group.Clients[0].RegisterAsync();
+            foreach (long arrival in await arrivals) recorder.Latencies.Add(arrival - begin);
             await Task.Delay(s_settle);
         }
 
@@ -78,20 +52,17 @@ internal static class ClientsRun
     }
 
     /// <summary>Kills the server in the middle of a wave of registrations.</summary>
-    private static async Task KillAsync(SimulatedClient[] clients, int victim)
+    private static async Task KillAsync(ClientGroup group, int victim)
     {
         using Process server = Process.GetProcessById(victim);
         var watch = new Stopwatch();
-        await EachAsync(clients, async client =>
+        await group.EachAsync(async client =>
         {
             await client.RegisterAsync();
-            if (client != clients[clients.Length / 2]) return;
+            if (client != group.Clients[group.Clients.Length / 2]) return;
             server.Kill();
             watch.Start();
         });
         Console.WriteLine($"{watch.Elapsed.TotalSeconds:F1} s from the kill until all have registered");
     }
-
-    private static Task EachAsync(SimulatedClient[] clients, Func<SimulatedClient, Task> work) =>
-        Parallel.ForEachAsync(clients, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, (client, _) => new ValueTask(work(client)));
 }

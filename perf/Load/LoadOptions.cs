@@ -30,6 +30,8 @@ internal enum Work
     RpcIdle,
     /// <summary>Each connection is a client agent with a service, a check, a session and five blocking queries.</summary>
     Clients,
+    /// <summary>The same clients, as one of several groups that another process coordinates.</summary>
+    ClientGroup,
 }
 
 /// <summary>The command line: <c>-name=value</c>.</summary>
@@ -42,9 +44,11 @@ internal sealed record LoadOptions
                     [-token=SECRET] [-pid=N]
                load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
                load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
+               load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
           -kill       process id of the server, which is killed in the end; the clients go on with the server at -next
+          -first      number of the group's first client
           -streams    calls in flight on each connection
           -value      bytes of a written or read value
           -rounds     changes of the watched key or service; tokens that are made
@@ -63,6 +67,7 @@ internal sealed record LoadOptions
     public bool IsRpc => Work >= Work.RpcPing;
     public int Connections => _connections ?? (IsRpc ? 1 : 64);
     public int Streams => _streams ?? (Work is Work.RpcBulk or Work.RpcIdle or Work.Stall ? 1 : 64);
+    public int FirstClient { get; private set; }
     public int Victim { get; private set; }
     public TimeSpan Duration { get; private set; } = TimeSpan.FromSeconds(5);
     public int ValueBytes { get; private set; } = 512;
@@ -124,6 +129,7 @@ internal sealed record LoadOptions
                 return Number(value) > 0;
             case "connections": return (_connections = Number(value)) > 0;
             case "streams": return (_streams = Number(value)) > 0;
+            case "first": return (FirstClient = Number(value)) >= 0;
             case "kill": return (Victim = Number(value)) > 0;
             case "value": return (ValueBytes = Number(value)) >= 0;
             case "rounds": return (Rounds = Number(value)) > 0;

@@ -7,6 +7,11 @@ if (!LoadOptions.TryParse(args, out LoadOptions options, out string error))
 }
 
 if (options.Work == Work.Stall) return await StallRun.ExecuteAsync(options) ? 0 : 1;
+if (options.Work == Work.ClientGroup)
+{
+    await ClientGroupRun.ExecuteAsync(options);
+    return 0;
+}
 
 LoadReport report = await (options.Work switch
 {

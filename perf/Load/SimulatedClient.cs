@@ -84,7 +84,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
 
     private async Task KeepSessionAsync()
     {
-        await Task.Delay(s_renewal * number / options.Connections, stop);
+        await Task.Delay(s_renewal * (number - options.FirstClient) / options.Connections, stop);
         while (await RenewAsync()) await Task.Delay(s_renewal, stop);
     }
 

@@ -1,37 +1,63 @@
 """The servers under comparison. Each has its own loopback address and temporary directory."""
-import contextlib, itertools, json, os, pathlib, signal, subprocess, sys, tempfile, time, urllib.request
+import contextlib, itertools, json, os, pathlib, subprocess, sys, tempfile, time, urllib.request
+from .isolation import spawn
 
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast")).resolve()
 INSTANCES = 100
-_hosts = itertools.cycle(range(1, 255))
+_hosts = itertools.cycle(f"127.0.{network}.{host}" for network in range(83, 255) for host in range(1, 255))
 _web = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def until(what, condition, pause=0.05):
-    deadline = time.monotonic() + 60
+    """Polls the condition until it returns a true value, and returns that value."""
+    deadline, reason = time.monotonic() + 60, ""
     while time.monotonic() < deadline:
-        with contextlib.suppress(OSError):
-            if condition():
-                return
+        try:
+            if result := condition():
+                return result
+        except OSError as error:
+            reason = f": {error}"
         time.sleep(pause)
-    sys.exit(f"waited a minute for {what}")
+    sys.exit(f"waited a minute for {what}{reason}")
+
+
+def total_cpu(processes):
+    return sum(process.cpu() for process in processes)
+
+
+def cores_used(processes, seconds):
+    """Waits, and returns the number of cores that the processes used in that time."""
+    begin, before = time.monotonic(), total_cpu(processes)
+    time.sleep(seconds)
+    return (total_cpu(processes) - before) / (time.monotonic() - begin)
+
+
+def settle(processes, interval, timeout):
+    """Waits until the processes use less than a quarter of a core for one interval, or until the timeout."""
+    deadline = time.monotonic() + timeout
+    while cores_used(processes, interval) > 0.25 and time.monotonic() < deadline:
+        pass
 
 
 class Process(contextlib.AbstractContextManager):
     def __init__(self):
-        self.host = f"127.0.83.{next(_hosts)}"
+        self.host = next(_hosts)
         self.url = f"http://{self.host}:8500"
         self._folder = tempfile.TemporaryDirectory()
         self.folder = pathlib.Path(self._folder.name)
+        self.log = self.folder / "log"
 
     def start(self, *words):
         environment = {name: value for name, value in os.environ.items() if not name.startswith("CONSUL_")}
         self.begin = time.monotonic()
-        self._process = subprocess.Popen(words, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        with self.log.open("wb") as log:
+            self._process = spawn(*words, env=environment, stdout=log, stderr=log)
         self.pid = self._process.pid
 
-    def call(self, path, body=None, headers=None):
+    def call(self, path, body=None, headers=None, method=None):
         data = json.dumps(body).encode() if isinstance(body, dict) else body
-        request = urllib.request.Request(self.url + path, data, headers or {}, method="GET" if data is None else "PUT")
+        request = urllib.request.Request(self.url + path, data, headers or {}, method=method or ("GET" if data is None else "PUT"))
         with _web.open(request, timeout=120) as answer:
             return answer.read()
 
@@ -42,21 +68,33 @@ class Process(contextlib.AbstractContextManager):
     def megabytes(self, kind="VmRSS"):
         return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split(kind + ":")[1].split()[0]) * 1024 / 1e6
 
+    def proportional_megabytes(self):
+        """Returns the proportional set size (PSS), which divides each shared page among the processes that map it."""
+        return int(pathlib.Path(f"/proc/{self.pid}/smaps_rollup").read_text().split("Pss:")[1].split()[0]) * 1024 / 1e6
+
+    def kill(self):
+        self._process.kill()
+
     def __exit__(self, *_):
-        self._process.send_signal(signal.SIGKILL)
+        self.kill()
         self._process.wait()
         self._folder.cleanup()
 
 
 class Agent(Process):
-    def __init__(self, program, *flags, raft_multiplier=2):
+    def __init__(self, program, *flags, raft_multiplier=2, **settings):
         super().__init__()
-        limits = {"http_max_conns_per_client": 15000, "rpc_max_conns_per_client": 15000}
-        settings = self.folder / "settings.json"
-        performance = {"raft_multiplier": raft_multiplier}
-        settings.write_text(json.dumps({"disable_update_check": True, "limits": limits, "performance": performance}))
-        self.start(program, "agent", f"-node={self.host.replace('.', '-')}", f"-data-dir={self.folder}/data", f"-bind={self.host}",
-                   f"-client={self.host}", f"-config-file={settings}", "-log-level=ERROR", *flags)
+        self.name = self.host.replace(".", "-")
+        defaults = {
+            "disable_update_check": True,
+            "log_level": "ERROR",
+            "limits": {"http_max_conns_per_client": 15000, "rpc_max_conns_per_client": 1_000_000},
+            "performance": {"raft_multiplier": raft_multiplier},
+        }
+        file = self.folder / "settings.json"
+        file.write_text(json.dumps(defaults | settings))
+        self.start(program, "agent", f"-node={self.name}", f"-data-dir={self.folder}/data", f"-bind={self.host}", f"-client={self.host}",
+                   f"-config-file={file}", *flags)
 
     def fill(self):
         """Registers many services with one instance each, and one service with many instances."""
@@ -69,7 +107,7 @@ class Agent(Process):
 
 
 @contextlib.contextmanager
-def cluster(program, size, **settings):
+def cluster(program, size, headers=None, **settings):
     """Starts a cluster and yields its servers, leader first."""
     with contextlib.ExitStack() as stack:
         servers = []
@@ -78,7 +116,7 @@ def cluster(program, size, **settings):
             flags = ["-server", f"-bootstrap-expect={size}", "-retry-interval=1s", *joins]
             servers.append(stack.enter_context(Agent(program, *flags, **settings)))
         for server in servers:
-            until(f"the server on {server.host}", lambda: server.call("/v1/kv/ready", b"yes"))
+            until(f"the server on {server.host}", lambda: server.call("/v1/kv/ready", b"yes", headers))
         leader = json.loads(servers[0].call("/v1/status/leader")).split(":")[0]
         yield sorted(servers, key=lambda server: server.host != leader)
 

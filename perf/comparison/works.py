@@ -1,9 +1,10 @@
-"""The workloads. Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows."""
-import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
-from .servers import Agent, Etcd, Nginx, Sender, cluster, until
+"""The workloads that address servers directly, without TLS or ACLs.
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast"))
+Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows.
+"""
+import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
+from .servers import OURS, ROOT, Agent, Etcd, Nginx, Sender, cluster, until
+
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
 WAKE = "wake and respond to one of 5 000 blocking queries"
@@ -38,7 +39,7 @@ def number(pattern, text):
 
 def bench(servers, seconds, *flags, asked=0):
     ids = ",".join(str(server.pid) for server in servers)
-    return json.loads(run(OURS, "bench", f"-http-addr={servers[asked].url}", f"-pid={ids}", f"-duration={seconds}s", "-format=json", *flags))
+    return json.loads(run(OURS, "bench", f"-http-addr={servers[asked].url}", f"-pid={ids}", f"-duration={seconds:g}s", "-format=json", *flags))
 
 
 def watch(server, changes):
@@ -90,7 +91,7 @@ def grpc(etcd, seconds, method, message):
     body = etcd.folder / "message"
     body.write_bytes(struct.pack(">BI", 0, len(message)) + message)
     before = etcd.cpu()
-    text = run("h2load", "-c64", "-m1", f"-D{seconds}", "-d", body, "-H", "content-type: application/grpc", f"{etcd.url}/etcdserverpb.KV/{method}")
+    text = run("h2load", "-c64", "-m1", f"-D{1000 * seconds:.0f}ms", "-d", body, "-H", "content-type: application/grpc", f"{etcd.url}/etcdserverpb.KV/{method}")
     if number(r"\(#\) data", text) == 0:
         sys.exit(f"etcd refused {method}:\n{text}")
     return {CPU: (etcd.cpu() - before) * 1e6 / number("# succeeded", text)}

@@ -1,0 +1,177 @@
+"""A datacenter as it runs in production: three servers and a client agent, with gossip encryption, TLS and default-deny ACLs."""
+import base64, concurrent.futures, contextlib, itertools, json, os, subprocess, tempfile, threading, time, uuid
+from .servers import OURS, Agent, cluster, until
+
+HTTPS_PORT = 8501
+NODES, SERVICES, INSTANCES, WEB_INSTANCES = 1000, 200, 3000, 100
+PREFIXES, KEYS_PER_PREFIX = 200, 50
+VALUE, LARGE_VALUE = b"x" * 200, b"x" * 200_000
+TEAMS = 100
+CHANGES_PER_SECOND = 10
+
+APPLICATION_RULES = """
+key_prefix ""        { policy = "write" }
+key_prefix "secret/" { policy = "deny" }
+service_prefix ""    { policy = "write" intentions = "read" }
+service "vault"      { policy = "deny" }
+node_prefix ""       { policy = "write" }
+session_prefix ""    { policy = "write" }
+query_prefix ""      { policy = "write" }
+agent_prefix ""      { policy = "read" }
+"""
+
+
+def hidden_from(team):
+    """Returns the number of the service and of the key prefix that the team may not read, so every team sees different lists."""
+    return TEAMS + team
+
+
+def team_rules(team):
+    return f"""
+    key_prefix "app/"                      {{ policy = "read" }}
+    key_prefix "app/{hidden_from(team)}/"  {{ policy = "deny" }}
+    key_prefix "team/{team}/"              {{ policy = "write" }}
+    service_prefix ""                      {{ policy = "read" }}
+    service "svc{team}"                    {{ policy = "write" }}
+    service "svc{hidden_from(team)}"       {{ policy = "deny" }}
+    node_prefix ""                         {{ policy = "read" }}
+    """
+
+
+def service_name(instance):
+    return "web" if instance < WEB_INSTANCES else f"svc{instance % SERVICES}"
+
+
+def instances(service):
+    return [instance for instance in range(INSTANCES) if service_name(instance) == service]
+
+
+def node(instance):
+    """Returns the node that the instance runs on."""
+    number = instance % NODES
+    return {"Node": f"n{number}", "Address": f"10.0.{number // 250}.{number % 250}", "Meta": {"rack": f"r{number % 10}"}}
+
+
+def service(instance):
+    name = service_name(instance)
+    return {"ID": f"{name}-{instance}", "Service": name, "Tags": ["a", f"v{instance % 2}"], "Port": 8000 + instance,
+            "Meta": {"v": str(instance % 3)}}
+
+
+def check(instance, output="HTTP GET: 200 OK"):
+    return {"Node": node(instance)["Node"], "CheckID": f"c{instance}", "Name": "http", "Status": "passing",
+            "ServiceID": service(instance)["ID"], "Output": output}
+
+
+def set_key(key, value):
+    return {"KV": {"Verb": "set", "Key": key, "Value": base64.b64encode(value).decode()}}
+
+
+def gossip_key():
+    return base64.b64encode(os.urandom(32)).decode()
+
+
+@contextlib.contextmanager
+def certificates():
+    """Yields a directory with a CA, a server certificate and a client certificate."""
+    with tempfile.TemporaryDirectory() as folder:
+        for command in (["ca", "create"], ["cert", "create", "-server"], ["cert", "create", "-client"]):
+            subprocess.run([OURS, "tls", *command], cwd=folder, check=True, capture_output=True)
+        yield folder
+
+
+class Datacenter(contextlib.ExitStack):
+    def __init__(self, program, certificate_folder):
+        super().__init__()
+        self._program, self._certificates = program, certificate_folder
+        self._gossip_key, self._management = gossip_key(), str(uuid.uuid4())
+        self._versions = itertools.count(1)
+        self.ca_file = f"{certificate_folder}/consul-agent-ca.pem"
+
+    def start(self):
+        servers = self.enter_context(cluster(self._program, 3, {"X-Consul-Token": self._management}, **self._settings("server")))
+        self.leader = servers[0]
+        self.client = self.enter_context(Agent(self._program, f"-retry-join={self.leader.host}", **self._settings("client")))
+        self.agents = [*servers, self.client]
+
+    def _settings(self, role):
+        tokens = {"agent": self._management} | ({"master": self._management} if role == "server" else {})
+        return {
+            "raft_multiplier": 3,
+            "encrypt": self._gossip_key,
+            "ca_file": self.ca_file,
+            "cert_file": f"{self._certificates}/dc1-{role}-consul-0.pem",
+            "key_file": f"{self._certificates}/dc1-{role}-consul-0-key.pem",
+            "verify_incoming_rpc": True,
+            "verify_outgoing": True,
+            "verify_server_hostname": True,
+            "ports": {"https": HTTPS_PORT},
+            "connect": {"enabled": True},
+            "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens},
+        }
+
+    def _write(self, path, body, agent=None, method="PUT"):
+        data = body if isinstance(body, bytes) else json.dumps(body).encode()
+        return json.loads((agent or self.leader).call(path, data, {"X-Consul-Token": self._management}, method) or "true")
+
+    def _create_token(self, name, rules):
+        until("ACLs", lambda: self._write("/v1/acl/policy", {"Name": name, "Rules": rules}))
+        return self._write("/v1/acl/token", {"Policies": [{"Name": name}]})["SecretID"]
+
+    def _register(self, instance):
+        host = node(instance)
+        self._write("/v1/catalog/register", {"Node": host["Node"], "Address": host["Address"], "NodeMeta": host["Meta"],
+                                             "Service": service(instance), "Check": check(instance)})
+
+    def _write_prefix(self, prefix):
+        self._write("/v1/txn", [set_key(f"app/{prefix}/{key}", VALUE) for key in range(KEYS_PER_PREFIX)])
+
+    def fill(self):
+        self.token = self._create_token("app", APPLICATION_RULES)
+        self.team_tokens = [self._create_token(f"team-{team}", team_rules(team)) for team in range(TEAMS)]
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(self._register, range(INSTANCES)))
+            list(pool.map(self._write_prefix, range(PREFIXES)))
+        self._write("/v1/kv/big", LARGE_VALUE)
+        self._write("/v1/query", {"Name": "near-web", "Service": {"Service": "web", "OnlyPassing": True}}, method="POST")
+        sources = [{"Name": f"svc{number}", "Action": "allow"} for number in range(20)]
+        until("intentions", lambda: self._write("/v1/config", {"Kind": "service-intentions", "Name": "web", "Sources": sources}))
+        self.session = self._write("/v1/session/create", {"TTL": "24h", "Node": "n1", "Checks": []})["ID"]
+
+        # DNS queries use the agent's default token.
+        until("the client agent", lambda: self._write("/v1/agent/token/default", {"Token": self.token}, self.client))
+        self._write("/v1/agent/service/register", {"Name": "local", "Check": {"TTL": "24h", "Status": "passing"}}, self.client)
+        until("the client agent's service", lambda: json.loads(self.client.call("/v1/catalog/service/local")))
+
+    def change(self):
+        """Changes a check of `web`, a node, another instance with its check, and a key. Returns the text that was written."""
+        version = next(self._versions)
+        text = f"version {version}"
+        other = WEB_INSTANCES + version * 37 % (INSTANCES - WEB_INSTANCES)
+        self._write("/v1/txn", [
+            {"Check": {"Verb": "set", "Check": check(version % WEB_INSTANCES, text)}},
+            {"Node": {"Verb": "set", "Node": node(other) | {"Meta": {"rack": text}}}},
+            {"Service": {"Verb": "set", "Node": node(other)["Node"], "Service": service(other) | {"Meta": {"v": text}}}},
+            {"Check": {"Verb": "set", "Check": check(other, text)}},
+            set_key(f"app/{version % PREFIXES}/0", text.encode().ljust(len(VALUE))),
+        ])
+        return text
+
+    @contextlib.contextmanager
+    def changing(self):
+        """Changes the data at a fixed rate in the background."""
+        stopped = threading.Event()
+
+        def keep_changing():
+            due = time.monotonic()
+            while not stopped.wait(due - time.monotonic()):
+                self.change()
+                due += 1 / CHANGES_PER_SECOND
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            writer = pool.submit(keep_changing)
+            try:
+                yield
+            finally:
+                stopped.set()
+            writer.result()

@@ -1,0 +1,28 @@
+"""Markdown tables, and the marked blocks of the documentation that hold them."""
+import re
+from .servers import ROOT
+
+PAGES = [ROOT / "README.md", ROOT / "docs/reference/performance.md", ROOT / "docs/internals/benchmarks.md"]
+
+
+def thousands(number):
+    return f"{number:,.0f}".replace(",", " ")
+
+
+def table(rows):
+    """Yields the lines of a table whose first row is the header."""
+    rows = iter(rows)
+    header = next(rows)
+
+    def line(cells):
+        return "| " + " | ".join(cells + [""] * (len(header) - len(cells))) + " |"
+
+    yield line(header)
+    yield "|---" * len(header) + "|"
+    yield from map(line, rows)
+
+
+def replace_block(name, lines):
+    begin, end = f"<!-- perf/compare: {name} -->", "<!-- end -->"
+    for page in PAGES:
+        page.write_text(re.sub(f"{begin}.*?{end}", lambda _: "\n".join([begin, "", *lines, "", end]), page.read_text(), flags=re.S))

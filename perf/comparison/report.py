@@ -1,0 +1,102 @@
+"""Turns the results of the sweep into the tables of the performance page, the README's headline and the chart."""
+import json, statistics
+from . import chart
+from .pages import replace_block, table, thousands
+from .servers import ROOT
+from .workloads import SETS
+
+RESULTS = ROOT / "perf/results/sweep.json"
+CHART = ROOT / "docs/images/performance.svg"
+CHART_TEXT = "CPU time per request: how many times cheaper than Consul each workload is"
+TITLES = {"production": "production", "http2": "HTTP/2 over TLS", "varied": "varied and changing"}
+# The README's rows: the description, the production workload, and its counterpart in the varied set.
+HEADLINE = [
+    ("read a key", "key", "varied-key"),
+    ("write a key", "put", "varied-put"),
+    ("health of a service with 100 instances", "health-100", "varied-health-100"),
+    ("DNS lookup of that service", "dns-100", "varied-dns-100"),
+]
+
+
+def load():
+    return json.loads(RESULTS.read_text())
+
+
+def merge(results):
+    """Adds the results to the saved ones if both were measured under the same conditions, and otherwise replaces them."""
+    if RESULTS.exists() and (saved := load())["conditions"] == results["conditions"]:
+        return saved | results | {"workloads": saved["workloads"] | results["workloads"]}
+    return results
+
+
+def duration(measurement):
+    microseconds = measurement["microseconds"]
+    return f"{thousands(microseconds)} µs" if microseconds < 10_000 else f"{microseconds / 1000:.1f} ms"
+
+
+def ratios(results, groups):
+    return [result["ratio"] for workloads in groups for name in workloads if (result := results["workloads"].get(name))]
+
+
+def set_rows(results, name):
+    yield ["Workload", "CPU", "per second", "Consul: CPU", "per second", "times cheaper"]
+    for workloads in SETS[name].values():
+        for key, workload in workloads.items():
+            if result := results["workloads"].get(key):
+                ours, consul = result["ours"], result["consul"]
+                yield [workload.description, duration(ours), thousands(ours["per_second"]),
+                       duration(consul), thousands(consul["per_second"]), f"{result['ratio']:.1f}"]
+            elif key in results["workloads"]:
+                yield [workload.description, "failed"]
+
+
+def summary_rows(results):
+    yield ["Set", "workloads", "times cheaper: median", "lowest", "highest"]
+    for name, groups in SETS.items():
+        if values := ratios(results, groups.values()):
+            yield [TITLES[name], str(len(values)), *(f"{select(values):.1f}" for select in (statistics.median, min, max))]
+
+
+def summary(results):
+    conditions = results["conditions"]
+    rounds = "once" if conditions["rounds"] == 1 else f"{conditions['rounds']} times"
+    return [f"![{CHART_TEXT}](../images/{CHART.name})", "", *table(summary_rows(results)), "",
+            f"Measured beside Consul {conditions['consul']} on {conditions['cores']} cores. "
+            f"Each workload ran {rounds} for {conditions['seconds']:g} s."]
+
+
+def headline_rows(results):
+    yield ["Workload", "Consul.Fast", f"Consul {results['conditions']['consul']}", "times cheaper", "with varied, changing data"]
+    for description, production, varied in HEADLINE:
+        if (result := results["workloads"].get(production)) and (counterpart := results["workloads"].get(varied)):
+            yield [description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}", f"{counterpart['ratio']:.1f}"]
+    medians = [ratios(results, SETS[name].values()) for name in ("production", "varied")]
+    if all(medians):
+        yield [f"median of {len(medians[0])} workloads ({len(medians[1])} varied)", "", "",
+               *(f"{statistics.median(values):.1f}" for values in medians)]
+
+
+def headline(results):
+    return ["CPU time per request, summed over a client agent and three servers, with TLS, gossip encryption and ACLs:", "",
+            *table(headline_rows(results)), "", f"![{CHART_TEXT}]({CHART.relative_to(ROOT)})"]
+
+
+def blocks(results):
+    """Returns the lines of each marked block that the results cover."""
+    found = {name: list(table(rows)) for name in SETS if len(rows := list(set_rows(results, name))) > 1}
+    if "megabytes" in results:
+        rows = [[agent, *(f"{size} MB" for size in sizes)] for agent, sizes in results["megabytes"].items()]
+        found["resident"] = list(table([["Resident memory after these workloads", "Consul.Fast", "Consul"], *rows]))
+    if any(results["workloads"].values()):
+        found |= {"summary": summary(results), "headline": headline(results)}
+    return found
+
+
+def publish(results):
+    RESULTS.parent.mkdir(exist_ok=True)
+    RESULTS.write_text(json.dumps(results, indent=1) + "\n")
+    for name, lines in blocks(results).items():
+        replace_block(name, lines)
+    rows = {group: ratios(results, [workloads]) for groups in SETS.values() for group, workloads in groups.items()}
+    if any(rows.values()):
+        CHART.write_text(chart.draw(CHART_TEXT, {group: values for group, values in rows.items() if values}))

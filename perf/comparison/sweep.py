@@ -1,0 +1,89 @@
+"""Runs the sets of workloads against two secured datacenters, one of Consul.Fast and one of Consul, which take turns."""
+import concurrent.futures, contextlib, http.client, os, re, subprocess, sys
+from . import datacenter as data
+from .generators import Request, WrongResponse
+from .servers import settle
+from .workloads import SETS, WEB
+
+
+def verify_changes_and_denials(datacenter):
+    """Checks that a read through the client agent sees the preceding write, and that a denied key stays denied."""
+    text = datacenter.change()
+
+    def is_current(entries):
+        return any(check["Output"] == text for entry in entries for check in entry["Checks"])
+
+    Request(f"{WEB}?passing", is_current, team=0).verify(datacenter, datacenter.client)
+    status, *_ = Request(f"/v1/kv/app/{data.hidden_from(0)}/1", None, team=0).send(datacenter, datacenter.client)
+    if status != 403:
+        raise WrongResponse(f"a read of a denied key returned status {status}")
+
+
+def measure(workload, datacenter, seconds, smallest, varied):
+    with datacenter.changing() if varied else contextlib.nullcontext():
+        requests, elapsed, cpu = workload.measure(datacenter, seconds, smallest)
+    # Abandoned requests must not slow down the next measurement.
+    settle(datacenter.agents, interval=0.05, timeout=3)
+    if varied:
+        verify_changes_and_denials(datacenter)
+    return {"microseconds": round(cpu * 1e6 / requests, 1), "per_second": round(requests / elapsed)}
+
+
+def compare(workload, datacenters, options, varied):
+    """Returns the round with the median ratio, because only measurements taken within seconds of each other are comparable."""
+    sizes = [workload.verify(datacenter) for datacenter in datacenters]
+    rounds = []
+    for _ in range(options.rounds):
+        ours, consul = [measure(workload, datacenter, options.seconds, size, varied) for datacenter, size in zip(datacenters, sizes)]
+        rounds.append({"ours": ours, "consul": consul, "ratio": round(consul["microseconds"] / ours["microseconds"], 2)})
+    return sorted(rounds, key=lambda result: result["ratio"])[(len(rounds) - 1) // 2]
+
+
+def run_set(name, datacenters, options):
+    results = {}
+    for workloads in SETS[name].values():
+        for key, workload in workloads.items():
+            if options.workloads and key not in options.workloads:
+                continue
+            try:
+                result = results[key] = compare(workload, datacenters, options, varied=name == "varied")
+                progress = f"{result['ours']['microseconds']:10.1f} µs {result['consul']['microseconds']:10.1f} µs {result['ratio']:7.1f}"
+            except (WrongResponse, OSError, http.client.HTTPException) as error:
+                results[key], progress = None, f"FAILED: {error}"
+            print(f"{key:20} {progress}", file=sys.stderr, flush=True)
+    return results
+
+
+def resolve_tokens(datacenter):
+    """Uses every token once, so that the first varied workload does not pay for all of them."""
+    for team in range(data.TEAMS):
+        Request("/v1/kv/app/1/1", bool, team=team).verify(datacenter, datacenter.client)
+
+
+def describe_conditions(options):
+    version = subprocess.run([options.consul, "version"], capture_output=True, text=True, check=True).stdout
+    return {"consul": re.search(r"v(\S+)", version)[1], "cores": len(os.sched_getaffinity(0)),
+            "seconds": options.seconds, "rounds": options.rounds}
+
+
+def run(names, options, programs):
+    """Returns the conditions, each workload's result (None if it failed), and the agents' memory after the whole production set."""
+    results = {"conditions": describe_conditions(options), "workloads": {}}
+    with contextlib.ExitStack() as stack:
+        certificates = stack.enter_context(data.certificates())
+        datacenters = [stack.enter_context(data.Datacenter(program, certificates)) for program in programs]
+        for datacenter in datacenters:
+            datacenter.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(data.Datacenter.fill, datacenters))
+        settle([agent for datacenter in datacenters for agent in datacenter.agents], interval=1, timeout=5)
+
+        for name in filter(names.__contains__, SETS):
+            if name == "varied":
+                for datacenter in datacenters:
+                    resolve_tokens(datacenter)
+            results["workloads"] |= run_set(name, datacenters, options)
+            if name == "production" and not options.workloads:
+                results["megabytes"] = {"leader": [round(each.leader.megabytes()) for each in datacenters],
+                                        "client agent": [round(each.client.megabytes()) for each in datacenters]}
+    return results
