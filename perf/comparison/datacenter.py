@@ -1,5 +1,5 @@
 """A datacenter as it runs in production: three servers and a client agent, with gossip encryption, TLS and default-deny ACLs."""
-import base64, concurrent.futures, contextlib, itertools, json, os, subprocess, tempfile, threading, time, uuid
+import base64, concurrent.futures, contextlib, itertools, json, os, subprocess, tempfile, threading, time, urllib.error, uuid
 from .servers import OURS, Agent, cluster, until
 
 HTTPS_PORT = 8501
@@ -142,6 +142,26 @@ class Datacenter(contextlib.ExitStack):
         until("the client agent", lambda: self._write("/v1/agent/token/default", {"Token": self.token}, self.client))
         self._write("/v1/agent/service/register", {"Name": "local", "Check": {"TTL": "24h", "Status": "passing"}}, self.client)
         until("the client agent's service", lambda: json.loads(self.client.call("/v1/catalog/service/local")))
+
+    def prefer_follower(self):
+        """Makes the client agent prefer a follower, as two of three client agents do.
+
+        Agents choose their server at random and rebalance every few minutes. Forwarding by a follower can double the cost of a request, so
+        the choice would otherwise decide the comparison. In both products, an RPC that fails moves the agent to its next server.
+        """
+        def reads_from_follower():
+            time.sleep(0.005)
+            with self.client.open("/v1/kv/ready?stale") as response:
+                return int(response.headers["X-Consul-LastContact"]) > 0
+
+        def try_next_server():
+            if any(reads_from_follower() for _ in range(5)):
+                return True
+            with contextlib.suppress(urllib.error.HTTPError):
+                self.client.call("/v1/kv/secret/denied")
+            return False
+
+        until("the client agent to use a follower", try_next_server)
 
     def change(self):
         """Changes a check of `web`, a node, another instance with its check, and a key. Returns the text that was written."""

@@ -176,7 +176,7 @@ class Dns:
             command = ["dig", f"@{datacenter.client.host}", "-p8600", "+noedns", "+ignore", question.name, question.type]
             output = subprocess.run(command, capture_output=True, text=True).stdout
             records = [line.split() for line in output.splitlines() if line.startswith(question.name)]
-            answers = {record[-2 if question.type == "SRV" else -1] for record in records}
+            answers = {record[-2 if question.type == "SRV" else -1] for record in records if record[3] == question.type}
             if not answers or not answers <= question.allowed:
                 raise WrongResponse(f"{question.name} {question.type}:\n{output}")
             sizes += find(r"rcvd: (\d+)", output)

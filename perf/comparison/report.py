@@ -23,10 +23,10 @@ def load():
 
 
 def merge(results):
-    """Adds the results to the saved ones if both were measured under the same conditions, and otherwise replaces them."""
+    """Returns the saved results updated with these, or None if there are none that were measured under the same conditions."""
     if RESULTS.exists() and (saved := load())["conditions"] == results["conditions"]:
         return saved | results | {"workloads": saved["workloads"] | results["workloads"]}
-    return results
+    return None
 
 
 def duration(measurement):

@@ -55,11 +55,14 @@ class Process(contextlib.AbstractContextManager):
             self._process = spawn(*words, env=environment, stdout=log, stderr=log)
         self.pid = self._process.pid
 
-    def call(self, path, body=None, headers=None, method=None):
+    def open(self, path, body=None, headers=None, method=None):
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         request = urllib.request.Request(self.url + path, data, headers or {}, method=method or ("GET" if data is None else "PUT"))
-        with _web.open(request, timeout=120) as answer:
-            return answer.read()
+        return _web.open(request, timeout=120)
+
+    def call(self, path, body=None, headers=None, method=None):
+        with self.open(path, body, headers, method) as response:
+            return response.read()
 
     def cpu(self):
         """Returns user plus system CPU time in seconds, from the kernel's per-process clock."""

@@ -20,6 +20,7 @@ def verify_changes_and_denials(datacenter):
 
 
 def measure(workload, datacenter, seconds, smallest, varied):
+    datacenter.prefer_follower()
     with datacenter.changing() if varied else contextlib.nullcontext():
         requests, elapsed, cpu = workload.measure(datacenter, seconds, smallest)
     # Abandoned requests must not slow down the next measurement.
