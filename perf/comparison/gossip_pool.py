@@ -2,7 +2,7 @@
 
 Membership is read from the agents' logs, because polling hundreds of member lists would cost more CPU time than the gossip itself.
 """
-import contextlib, datetime, json, pathlib, re, statistics, sys, time
+import contextlib, datetime, json, math, pathlib, re, statistics, sys, time
 from .datacenter import gossip_key
 from .pages import thousands
 from .servers import Agent, cluster, cores_used, until
@@ -88,16 +88,20 @@ def measure(options, program):
         yield "starting the agents", f"{time.monotonic() - clients[0].begin:.1f} s"
 
         deadline, late = started + options.timeout, f"after {options.timeout} s"
-        complete = wait_for_all(views, lambda view: len(view.joined) == options.agents, deadline)
-        converged = max(0, max(max(view.joined.values(), default=0) for view in views) - started)
-        yield ("from the last start until every agent knows all members",
-               f"{converged:.1f} s" if len(complete) == len(views) else f"{len(complete)} agents {late}")
         quiet = wait_until_quiet(options.agents, deadline)
         yield "from the last start until gossip is idle", f"{time.time() - started:.0f} s" if quiet else f"not {late}"
 
         share = 100 * cores_used(clients, options.idle) / len(clients)
         yield "CPU per idle client agent", f"{share:.2f} % of a core" + ("" if quiet else " (not idle)")
         yield "memory per client agent (PSS)", f"{statistics.mean(client.proportional_megabytes() for client in clients):.1f} MB"
+
+        # The logs have the times of the joins, so waiting for them can come after the other measurements.
+        complete = wait_for_all(views, lambda view: len(view.joined) == options.agents, deadline)
+        times = sorted(max(0, max(view.joined.values()) - started) for view in complete)
+        for percent in (50, 99, 100):
+            needed = math.ceil(len(views) * percent / 100)
+            yield (f"from the last start until {percent} % of the agents know all members",
+                   f"{times[needed - 1]:.1f} s" if len(times) >= needed else f"{len(times)} agents {late}")
         alive = sum(member["Status"] == 1 for member in json.loads(servers[0].call("/v1/agent/members")))
         yield "members that a server then lists as alive", str(alive)
 
