@@ -69,7 +69,8 @@ def headline_rows(results):
     yield ["Workload", "Consul.Fast", f"Consul {results['conditions']['consul']}", "times cheaper", "with varied, changing data"]
     for description, production, varied in HEADLINE:
         if (result := results["workloads"].get(production)) and (counterpart := results["workloads"].get(varied)):
-            yield [description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}", f"{counterpart['ratio']:.1f}"]
+            yield [description, duration(result["ours"]), duration(result["consul"]),
+                   f"{result['ratio']:.1f}", f"{counterpart['ratio']:.1f}"]
     medians = [ratios(results, SETS[name].values()) for name in ("production", "varied")]
     if all(medians):
         yield [f"median of {len(medians[0])} workloads ({len(medians[1])} varied)", "", "",
@@ -88,7 +89,9 @@ def blocks(results):
         rows = [[agent, *(f"{size} MB" for size in sizes)] for agent, sizes in results["megabytes"].items()]
         found["resident"] = list(table([["Resident memory after these workloads", "Consul.Fast", "Consul"], *rows]))
     if any(results["workloads"].values()):
-        found |= {"summary": summary(results), "headline": headline(results)}
+        found["summary"] = summary(results)
+    if len(list(headline_rows(results))) > 1:
+        found["headline"] = headline(results)
     return found
 
 

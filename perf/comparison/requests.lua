@@ -4,7 +4,8 @@
 -- The file has one request per line: method, path, body and headers, separated by tabs. In a body, {n} is a running number.
 --
 -- The measured window starts after every connection has had time to complete a request, and ends while all are still busy. The first
--- handshakes and the abandoned last requests therefore do not distort a short window. The caller interrupts wrk when the window has been reported.
+-- handshakes and the abandoned last requests therefore do not distort a short window. The caller interrupts wrk when the window has been
+-- reported.
 local ffi = require("ffi")
 ffi.cdef [[
   struct timespec { long seconds; long nanoseconds; };

@@ -82,7 +82,8 @@ PRODUCTION = {
         "query": Http("prepared query, 100 instances", get("/v1/query/near-web/execute", lambda body: len(body["Nodes"]) == 100)),
     },
     "Agent, ACLs, intentions": {
-        "intention": Http("check an intention", get("/v1/connect/intentions/check?source=svc3&destination=web", lambda body: body["Allowed"])),
+        "intention": Http("check an intention",
+                          get("/v1/connect/intentions/check?source=svc3&destination=web", lambda body: body["Allowed"])),
         "token-self": Http("read the request's token", get("/v1/acl/token/self", lambda body: body["Policies"][0]["Name"] == "app")),
         "agent-self": Http("read the agent's configuration", get("/v1/agent/self", lambda body: body["Config"]["Datacenter"] == "dc1")),
         "agent-services": Http("list the agent's services", get("/v1/agent/services", lambda body: "local" in body)),
