@@ -19,6 +19,8 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
 {
     private const string AllSegments = "_all";
 
+    private readonly DebugConfigCache _debugConfig = new();
+
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/self", "GET", rights.Reads(AccessResource.Agent, SelfAsync));
@@ -37,7 +39,10 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         await ConnectionThread.LeaveAsync();
         IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control, config().ApiVersion);
         CoordinatePoint? place = config().Node.DisableCoordinates ? null : await control.PlaceAsync();
-        exchange.Json((agent, control, stats, place, config: GetReportedConfig()), static (writer, value) =>
+        AgentConfig current = config();
+        // A default gRPC port that is not open is reported as disabled, because tools connect to any port that they find.
+        bool hidesGrpcTls = current.Ports.GrpcTlsIsDefault && control.Lan.Local.Tag(ServerTags.GrpcTlsPortTag).Length == 0;
+        exchange.Json((agent, control, stats, place, config: current, hidesGrpcTls, debugConfig: _debugConfig), static (writer, value) =>
         {
             AgentConfig config = value.config;
             writer.WriteStartObject();
@@ -52,7 +57,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteString("BuildDate", config.ApiVersion.BuildDate);
             writer.WriteEndObject();
             writer.WritePropertyName("DebugConfig");
-            DebugConfigJson.Write(writer, config);
+            value.debugConfig.Write(writer, config, value.hidesGrpcTls);
             writer.WritePropertyName("Coord");
             if (value.place is { } place) RecordJson.Write(writer, place);
             else writer.WriteNullValue();
@@ -72,14 +77,6 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteEndObject();
             writer.WriteEndObject();
         });
-    }
-
-    /// <summary>Reports a default gRPC port that is not open as disabled, because tools connect to any port that they find.</summary>
-    private AgentConfig GetReportedConfig()
-    {
-        AgentConfig current = config();
-        bool isClosed = current.Ports.GrpcTlsIsDefault && control.Lan.Local.Tag(ServerTags.GrpcTlsPortTag).Length == 0;
-        return isClosed ? current with { Ports = current.Ports with { GrpcTls = -1 } } : current;
     }
 
     private ValueTask VersionAsync(HttpExchange exchange)
