@@ -46,6 +46,7 @@ public sealed class BlockingCallTests
         [("src/Net/Rpc/RpcMethodOfT.cs::InvokeAsync", Waits)] = "checked to be complete",
 
         [("src/Daemon/Http/Direct/DirectSession.cs::FlushAsync", Waits)] = "checked to be complete",
+        [("src/Daemon/Http/Direct/DecryptedSource.cs::TryReceive", Waits)] = "called only after the read has completed",
 
         [("src/Daemon/Http/Direct/ResponseWriter.cs::SendNow", Sockets)] = "the socket does not block",
         [("src/Daemon/Http/Direct/ResponseWriter.cs::SendGatheredAnd", Sockets)] = "the socket does not block",

@@ -34,32 +34,6 @@ internal sealed class HttpConnectionLimiter(int limit)
 
     public void Leave(IPAddress address) => _limiter.Leave(address);
 
-    /// <summary>Serves a connection if its source address is under the limit, and rejects it otherwise.</summary>
-    /// <param name="open">Prepares a rejected connection for the error response; returns false if it cannot.</param>
-    public async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next, Func<ConnectionContext, Task<bool>> open)
-    {
-        if (connection.RemoteEndPoint is not IPEndPoint { Address: var address })
-        {
-            await next(connection);
-            return;
-        }
-
-        if (!_limiter.TryEnter(address))
-        {
-            if (await open(connection)) await RefuseAsync(connection);
-            return;
-        }
-
-        try
-        {
-            await next(connection);
-        }
-        finally
-        {
-            _limiter.Leave(address);
-        }
-    }
-
     /// <summary>Sends the 429 response to a client that has too many connections.</summary>
     public static async Task RefuseAsync(ConnectionContext connection)
     {

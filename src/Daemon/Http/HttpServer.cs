@@ -41,7 +41,6 @@ internal sealed class HttpServer : IAsyncDisposable
     private readonly HttpConnectionLimiter _limiter;
     private readonly ILogger _logger;
     private readonly TlsContext _tls;
-    private readonly HttpsHandshakes _handshakes;
     private readonly DirectServer _direct;
 
     /// <summary>A running Kestrel cannot add listeners, so HTTPS ports that open after startup get a second instance.</summary>
@@ -59,8 +58,8 @@ internal sealed class HttpServer : IAsyncDisposable
         _application = new HttpApplication(routes, options, logger, meter);
         _limiter = new HttpConnectionLimiter(options.Limits.HttpMaxConnectionsPerClient);
         _tls = tls ?? TlsContext.None;
-        _handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
-        _direct = new DirectServer(_application, _limiter, HeadMax, logger);
+        var handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
+        _direct = new DirectServer(_application, _limiter, handshakes, HeadMax, logger);
     }
 
     /// <summary>The bound endpoints, with the actual ports where port 0 was requested. Empty before startup.</summary>
@@ -180,10 +179,5 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private static void Configure(ListenOptions listener) => listener.Protocols = HttpProtocols.Http1;
 
-    private void ConfigureHttps(ListenOptions listener)
-    {
-        listener.Protocols = HttpProtocols.Http1AndHttp2;
-        listener.Use(next => connection => _limiter.OnConnectionAsync(connection, next, _handshakes.OpenForRefusalAsync));
-        listener.Use(next => connection => _handshakes.OnConnectionAsync(connection, next));
-    }
+    private static void ConfigureHttps(ListenOptions listener) => listener.Protocols = HttpProtocols.Http1AndHttp2;
 }

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -16,10 +16,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// An HTTPS connection. TLS runs directly on the socket and decrypts into the buffer that Kestrel reads, so the only overhead over
-/// plaintext is the encryption. An idle connection holds no buffer.
+/// An HTTPS connection. TLS runs directly on the socket and decrypts into a pipe, which the fast path or Kestrel reads, so the only
+/// overhead over plaintext is the encryption. An idle connection holds no buffer.
 /// </summary>
-internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature, ITlsApplicationProtocolFeature, IMemoryPoolFeature
+internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature, ITlsApplicationProtocolFeature, IMemoryPoolFeature
 {
     /// <summary>The maximum TLS record payload, so that each record is sent with one system call.</summary>
     private const int RecordBytes = 16 * 1024;
@@ -37,40 +37,30 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
 
     private static readonly StreamPipeWriterOptions s_output = new(s_records, RecordBytes, leaveOpen: true);
 
-    private readonly Socket _socket;
     private readonly CancellationTokenSource _closed = new();
     private readonly CancellationTokenSource _inputEnded = new();
     private readonly CancellationTokenSource _deadline = new();
+    private readonly Pipe _input = new(s_input);
+    private PolledStream? _encrypted;
     private SslStream? _stream;
-    private string _protocol = "";
     private Task _receiving = Task.CompletedTask;
 
     public HttpsConnection(Socket socket)
+        : base(socket)
     {
-        _socket = socket;
-        RemoteEndPoint = socket.RemoteEndPoint;
         LocalEndPoint = socket.LocalEndPoint;
         ConnectionClosed = _closed.Token;
-        Features = new FeatureCollection();
         Features.Set<ITlsConnectionFeature>(this);
         Features.Set<ITlsApplicationProtocolFeature>(this);
         Features.Set<IMemoryPoolFeature>(this);
     }
 
-    /// <summary>Valid only after the handshake.</summary>
-    public override IDuplexPipe Transport { get; set; } = null!;
+    public override string Scheme => "https";
 
-    public override string ConnectionId { get; set; } = "https";
-
-    public override IFeatureCollection Features { get; }
-
-    public override IDictionary<object, object?> Items { get; set; } = new Dictionary<object, object?>();
+    /// <summary>Whether the handshake has selected HTTP/2, which only Kestrel serves.</summary>
+    public bool IsHttp2 { get; private set; }
 
     public override CancellationToken ConnectionClosed { get; set; }
-
-    public override EndPoint? RemoteEndPoint { get; set; }
-
-    public override EndPoint? LocalEndPoint { get; set; }
 
     X509Certificate2? ITlsConnectionFeature.ClientCertificate { get; set; }
 
@@ -79,10 +69,18 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
 
     MemoryPool<byte> IMemoryPoolFeature.MemoryPool => PinnedBlockPool.Small;
 
-    private bool IsHttp2 => _protocol == "h2";
+    private SslStream Decrypted => _stream ?? throw new InvalidOperationException("the TLS handshake has not completed");
 
     Task<X509Certificate2?> ITlsConnectionFeature.GetClientCertificateAsync(CancellationToken cancellationToken) =>
         Task.FromResult(((ITlsConnectionFeature)this).ClientCertificate);
+
+    /// <summary>Lets a poller read the socket for the connection's lifetime. Must be called before the handshake.</summary>
+    public void Attach(SocketPoller poller)
+    {
+        Poller = poller;
+        // A handshake takes milliseconds, which would delay the poller's other connections.
+        _encrypted = new PolledStream(Socket, poller) { CompletesOnThreadPool = true };
+    }
 
     /// <summary>
     /// Performs the TLS handshake. Returns null on success; otherwise the error, which is empty if the client simply disconnected.
@@ -96,49 +94,42 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
             _deadline.Token.UnsafeRegister(static state => ((HttpsConnection)state!).Abort(), this);
         }
 
-        if (await PlainClient.MeetAsync(_socket, _deadline.Token) is { } refusal) return refusal;
-        TlsOutcome outcome = await handshake.RunAsync(new SocketStream(_socket), CancellationToken.None);
+        // Wait on the poller: an operation that waits on the socket itself registers it with the runtime's event loop permanently.
+        await WaitAsync(_encrypted!);
+        if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } refusal) return refusal;
+        TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         _stream = outcome.Stream;
-        _protocol = outcome.Facts!.Alpn;
+        IsHttp2 = outcome.Facts!.Alpn == "h2";
         if (IsHttp2 && outcome.Facts.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
         ((ITlsConnectionFeature)this).ClientCertificate = outcome.Facts.PeerCertificate;
-        var input = new Pipe(s_input);
-        Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(input.Reader, _inputEnded.Token);
-        var transport = new FairTransport(http1 ?? input.Reader, new HttpsWriter(PipeWriter.Create(_stream, s_output), this), _socket);
-        Features.Set(http1);
-        Features.Set(transport.Refusals);
-        Transport = transport;
-        _receiving = ReceiveAsync(_stream, input.Writer);
+        _encrypted!.CompletesOnThreadPool = false;
+        _receiving = ReceiveAsync(_stream, _input.Writer);
         return null;
     }
 
-    public override void Abort(ConnectionAbortedException? abortReason) => Abort();
+    public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
+    {
+        var output = new ResponseWriter(Socket, Decrypted);
+        _closed.Token.UnsafeRegister(static state => ((ResponseWriter)state!).MarkGone(), output);
+        return (new DecryptedSource(_input.Reader, _inputEnded), output);
+    }
 
     public override void Abort()
     {
-        try
-        {
-            _socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
-        {
-            // The connection is already closed.
-        }
-
-        _socket.Dispose();
+        if (_encrypted is null) CloseSocket();
+        else _encrypted.Dispose();
         _ = _closed.CancelAsync();
+        _ = _inputEnded.CancelAsync();
     }
 
     public override async ValueTask DisposeAsync()
     {
-        if (_stream is not null && Transport is not null)
-        {
-            await Transport.Input.CompleteAsync();
-            await FarewellAsync(_stream);
-        }
-
+        // Leave first, so that a client that reconnects as soon as it sees the end is within its limit.
+        Leave();
+        await _input.Reader.CompleteAsync();
+        if (_stream is not null) await FarewellAsync(_stream);
         Abort();
         await _receiving;
         if (_stream is not null) await _stream.DisposeAsync();
@@ -146,11 +137,22 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         await base.DisposeAsync();
     }
 
+    protected override IDuplexPipe HandOver()
+    {
+        IDuplexPipe unread = new DuplexPipe(_input.Reader, new HttpsWriter(PipeWriter.Create(Decrypted, s_output), this));
+        if (!Unread.IsEmpty) unread = new ResumedTransport(Unread, unread);
+        Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, _inputEnded.Token);
+        var transport = new FairTransport(http1 ?? unread.Input, unread.Output, Socket);
+        Features.Set(http1);
+        Features.Set(transport.Refusals);
+        return transport;
+    }
+
     private async Task FarewellAsync(SslStream stream)
     {
         try
         {
-            await Transport.Output.CompleteAsync();
+            if (IsHandedOver) await Transport.Output.CompleteAsync();
             await stream.ShutdownAsync().WaitAsync(CloseLimit);
         }
         catch (Exception gone) when (gone is TimeoutException or InvalidOperationException || CloseReason.IsLoss(gone))
@@ -188,5 +190,7 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
     }
 
     /// <summary>Waits for data with a zero-byte read, which holds no buffer.</summary>
-    private static ValueTask<int> WaitAsync(SslStream stream) => stream.ReadAsync(Memory<byte>.Empty);
+    private static ValueTask<int> WaitAsync(Stream stream) => stream.ReadAsync(Memory<byte>.Empty);
+
+    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

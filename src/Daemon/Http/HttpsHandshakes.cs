@@ -1,10 +1,11 @@
 using Consul.Fast.Net.Tls;
-using Microsoft.AspNetCore.Connections;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Connection middleware between the connection limiter and Kestrel that performs the TLS handshake.</summary>
+/// <summary>Performs the TLS handshakes of HTTPS connections, each with the certificates that are current. Thread safe.</summary>
+/// <param name="limit">The handshake timeout; zero means no limit.</param>
 internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger logger)
 {
     /// <summary>
@@ -12,16 +13,40 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
     /// </summary>
     private static readonly TimeSpan RefusalLimit = TimeSpan.FromMilliseconds(250);
 
-    public async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
+    private readonly HashSet<HttpsConnection> _inFlight = [];
+    private volatile bool _isStopped;
+
+    /// <summary>Returns true if the connection is ready for HTTP.</summary>
+    /// <param name="isAdmitted">False for a client over the connection limit, whose failures are not logged.</param>
+    public async Task<bool> RunAsync(HttpsConnection connection, SocketPoller poller, bool isAdmitted)
     {
-        // A reload may remove the certificate while the port is open.
-        string? failure = tls.HasCertificate
-            ? await ((HttpsConnection)connection).OpenAsync(tls.ForHttps(), limit) : "tls: no certificate is configured";
-        if (failure is null) await next(connection);
-        else if (failure.Length > 0) HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
+        lock (_inFlight)
+        {
+            if (_isStopped) return false;
+            connection.Attach(poller);
+            _inFlight.Add(connection);
+        }
+
+        try
+        {
+            // A reload may remove the certificate while the port is open.
+            string? failure = tls.HasCertificate
+                ? await connection.OpenAsync(tls.ForHttps(), isAdmitted ? limit : RefusalLimit) : "tls: no certificate is configured";
+            if (failure is { Length: > 0 } && isAdmitted && !_isStopped)
+                HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
+            return failure is null;
+        }
+        finally
+        {
+            lock (_inFlight) _inFlight.Remove(connection);
+        }
     }
 
-    /// <summary>Performs the handshake for a rejected client. Returns true if the error response can be written.</summary>
-    public async Task<bool> OpenForRefusalAsync(ConnectionContext connection) =>
-        await ((HttpsConnection)connection).OpenAsync(tls.ForHttps(), RefusalLimit) is null;
+    /// <summary>Aborts the handshakes in flight, and rejects later ones.</summary>
+    public void Stop()
+    {
+        HttpsConnection[] connections;
+        lock (_inFlight) (_isStopped, connections) = (true, [.. _inFlight]);
+        foreach (HttpsConnection connection in connections) connection.Abort();
+    }
 }

@@ -38,7 +38,7 @@ internal sealed class DirectExchange
 
     string IHttpRequestFeature.Protocol { get => "HTTP/1.1"; set => throw Fixed(); }
 
-    string IHttpRequestFeature.Scheme { get => "http"; set => throw Fixed(); }
+    string IHttpRequestFeature.Scheme { get => _session.Connection.Scheme; set => throw Fixed(); }
 
     string IHttpRequestFeature.Method { get => Request.Method; set => throw Fixed(); }
 

@@ -37,7 +37,7 @@ internal sealed class DirectListener : IConnectionListener
 
     private async Task AcceptAllAsync(DirectServer server)
     {
-        while (await _sockets.AcceptAsync() is DirectConnection connection) _ = server.ServeAsync(connection, _handedOver.Writer);
+        while (await _sockets.AcceptAsync() is ClientConnection connection) _ = server.ServeAsync(connection, _handedOver.Writer);
         _handedOver.Writer.Complete();
     }
 }

@@ -11,7 +11,8 @@ namespace Consul.Fast.Daemon.Http.Direct;
 /// it holds no state for thousands of blocking queries. Thread safe.
 /// </summary>
 /// <param name="headMax">The maximum size of a request head that Kestrel accepts.</param>
-internal sealed class DirectServer(HttpApplication application, HttpConnectionLimiter limiter, int headMax, ILogger logger)
+internal sealed class DirectServer(
+    HttpApplication application, HttpConnectionLimiter limiter, HttpsHandshakes handshakes, int headMax, ILogger logger)
     : IConnectionListenerFactory
 {
     /// <summary>Fewer pollers find more requests per poll, and leave the other cores to Raft and the thread pool.</summary>
@@ -20,31 +21,28 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
     private readonly HashSet<DirectSession> _sessions = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private SocketPoller[] _pollers = [];
-    private int _nextPoller;
+    private uint _nextPoller;
     private bool _isStopping;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         IConnectionListener sockets = await new HttpListenerFactory(logger).BindAsync(endpoint, cancellationToken);
-        if (endpoint is HttpsEndPoint) return sockets;
         if (_pollers.Length == 0) _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
         return new DirectListener(sockets, this, logger);
     }
 
     /// <summary>Serves fast-path requests, then hands the connection over to Kestrel or closes it.</summary>
-    public async Task ServeAsync(DirectConnection connection, ChannelWriter<ConnectionContext> webServer)
+    public async Task ServeAsync(ClientConnection connection, ChannelWriter<ConnectionContext> webServer)
     {
         DirectSession? session = null;
         try
         {
-            if (!connection.TryEnter(limiter))
+            if (await AdmitAsync(connection))
             {
-                await HttpConnectionLimiter.RefuseAsync(connection);
-            }
-            else if ((session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
-            {
-                connection.Unread = session.Unread.ToArray();
-                if (webServer.TryWrite(connection)) return;
+                bool needsKestrel = connection is HttpsConnection { IsHttp2: true };
+                if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
+                    (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
+                if (needsKestrel && webServer.TryWrite(connection)) return;
             }
         }
         catch (Exception fault)
@@ -59,23 +57,39 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         await connection.DisposeAsync();
     }
 
-    /// <summary>Waits for in-flight requests until <paramref name="cancellation"/> fires, then aborts them.</summary>
+    /// <summary>
+    /// Waits for in-flight requests until <paramref name="cancellation"/> fires, then aborts them. The pollers keep running, because they
+    /// also read the HTTPS connections that Kestrel is still serving.
+    /// </summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         foreach (DirectSession session in Close()) session.Stop();
         await _drained.Task.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Abort();
+        foreach (DirectSession session in Close()) session.Abort();
     }
 
+    /// <summary>Aborts all sessions and stops the pollers.</summary>
     public void Abort()
     {
         foreach (DirectSession session in Close()) session.Abort();
         foreach (SocketPoller poller in _pollers) poller.Dispose();
     }
 
+    /// <summary>Applies the connection limit and performs the TLS handshake. Returns false if the connection must be closed.</summary>
+    private async ValueTask<bool> AdmitAsync(ClientConnection connection)
+    {
+        bool isAdmitted = connection.TryEnter(limiter);
+        if (connection is HttpsConnection https && !await handshakes.RunAsync(https, PickPoller(), isAdmitted)) return false;
+        if (!isAdmitted) await HttpConnectionLimiter.RefuseAsync(connection);
+        return isAdmitted;
+    }
+
+    private SocketPoller PickPoller() => _pollers[Interlocked.Increment(ref _nextPoller) % _pollers.Length];
+
     /// <summary>Stops accepting sessions and returns the remaining ones.</summary>
     private DirectSession[] Close()
     {
+        handshakes.Stop();
         lock (_sessions)
         {
             _isStopping = true;
@@ -85,13 +99,12 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
     }
 
     /// <summary>Returns null if the server is stopping.</summary>
-    private DirectSession? TryAdd(DirectConnection connection)
+    private DirectSession? TryAdd(ClientConnection connection)
     {
         lock (_sessions)
         {
             if (_isStopping) return null;
-            _nextPoller = (_nextPoller + 1) % _pollers.Length;
-            var session = new DirectSession(connection, _pollers[_nextPoller], application, headMax);
+            var session = new DirectSession(connection, connection.Poller ?? PickPoller(), application, headMax);
             _sessions.Add(session);
             return session;
         }

@@ -19,8 +19,8 @@ internal sealed class DirectSession
     [ThreadStatic]
     private static DirectExchange? _spare;
 
-    private readonly DirectConnection _connection;
-    private readonly PolledSocket _polled;
+    private readonly ClientConnection _connection;
+    private readonly IRequestSource _source;
     private readonly HttpApplication _application;
     private readonly int _headMax;
     private readonly DirectInput _input = new();
@@ -33,16 +33,15 @@ internal sealed class DirectSession
     private volatile bool _isAborted;
 
     /// <param name="headMax">The maximum size of a request head. Longer ones are left for Kestrel to reject.</param>
-    public DirectSession(DirectConnection connection, SocketPoller poller, HttpApplication application, int headMax)
+    public DirectSession(ClientConnection connection, SocketPoller poller, HttpApplication application, int headMax)
     {
         _connection = connection;
-        _polled = poller.Add(connection.Socket);
+        (_source, _output) = connection.OpenDirect(poller);
         _application = application;
         _headMax = headMax;
-        _output = new ResponseWriter(connection.Socket);
     }
 
-    public DirectConnection Connection => _connection;
+    public ClientConnection Connection => _connection;
 
     public ResponseWriter Output => _output;
 
@@ -61,6 +60,7 @@ internal sealed class DirectSession
 
     /// <returns>True if the connection is finished; false if the next request needs Kestrel.</returns>
     /// <exception cref="SocketException">The client reset the connection.</exception>
+    /// <exception cref="IOException">The client reset an HTTPS connection, or sent an invalid TLS record.</exception>
     public async Task<bool> AnswerAllAsync()
     {
         ParkedQuery? parked = null;
@@ -95,10 +95,10 @@ internal sealed class DirectSession
             if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);
             else if (!_input.TryMakeRoomForHead()) return false;
             if (!TryBecomeIdle()) return true;
-            ValueTask arrival = _polled.WaitAsync();
+            ValueTask arrival = _source.WaitAsync();
             turns = arrival.IsCompleted ? turns + 1 : 0;
             await arrival;
-            bool hasReceived = _polled.TryReceive(_input.GetRoom(), out int count);
+            bool hasReceived = _source.TryReceive(_input.GetRoom(), out int count);
             if (hasReceived && count == 0) return true;
             _input.Add(count);
             if (turns < TurnMax) continue;
@@ -114,16 +114,7 @@ internal sealed class DirectSession
     {
         _isStopping = true;
         Interlocked.MemoryBarrier();
-        if (!_isIdle) return;
-        try
-        {
-            // Interrupts the wait for the next request.
-            _connection.Socket.Shutdown(SocketShutdown.Receive);
-        }
-        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
-        {
-            // The connection is already closed.
-        }
+        if (_isIdle) _source.Interrupt();
     }
 
     /// <summary>Aborts the connection, even in the middle of a request.</summary>
@@ -132,13 +123,13 @@ internal sealed class DirectSession
         _isAborted = true;
         _connection.Abort();
         _output.MarkGone();
-        _polled.OnClosed();
+        _source.OnAborted();
     }
 
     /// <summary>
     /// Returns a token that fires when the client disconnects. A client that has pipelined more data is assumed to be connected.
     /// </summary>
-    public CancellationToken WatchClient() => _input.Count > Head.WholeLength ? CancellationToken.None : _polled.Gone;
+    public CancellationToken WatchClient() => _input.Count > Head.WholeLength ? CancellationToken.None : _source.Ended;
 
     /// <summary>Completes a parked request that was sent a shared response.</summary>
     /// <param name="start">The timestamp at which the request started.</param>
@@ -151,7 +142,7 @@ internal sealed class DirectSession
     /// <summary>Releases all buffers. The session must not be used afterwards.</summary>
     public void Release()
     {
-        _polled.Dispose();
+        _source.Dispose();
         _output.Complete();
         _input.Release();
     }
@@ -192,7 +183,7 @@ internal sealed class DirectSession
 
     private void Consume(int requestLength)
     {
-        _polled.ForgetListeners();
+        _source.ForgetListeners();
         _input.Consume(requestLength);
     }
 

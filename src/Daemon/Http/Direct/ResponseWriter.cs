@@ -10,8 +10,9 @@ namespace Consul.Fast.Daemon.Http.Direct;
 /// Buffers responses and sends them in a single system call if the socket has room. Holds memory only while there is unsent data. Not
 /// thread safe.
 /// </summary>
+/// <param name="tls">The stream that encrypts for the socket, or null. If set, only a flush sends data.</param>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
-internal sealed class ResponseWriter(Socket socket) : PipeWriter
+internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWriter
 #pragma warning restore CA1001
 {
     private const int FirstSize = 4096;
@@ -99,7 +100,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     public void WriteShared(ReadOnlyMemory<byte> body)
     {
         SendUncopied();
-        if (!_isInPieces && body.Length >= UncopiedMin && MemoryMarshal.TryGetArray(body, out _uncopied)) _answer = -1;
+        if (tls is null && !_isInPieces && body.Length >= UncopiedMin && MemoryMarshal.TryGetArray(body, out _uncopied)) _answer = -1;
         else Gather(body.Span);
     }
 
@@ -167,6 +168,8 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     /// <returns>The number of bytes that the socket accepted.</returns>
     private int SendNow(ReadOnlySpan<byte> bytes)
     {
+        // An encrypted record cannot be taken back, so it is written only by a caller that can wait for the socket.
+        if (tls is not null) return Noted(0, SocketError.WouldBlock);
         try
         {
             return Noted(socket.Send(bytes, SocketFlags.None, out SocketError error), error);
@@ -207,10 +210,16 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     {
         try
         {
+            if (tls is not null)
+            {
+                await tls.WriteAsync(_array.AsMemory(sent, _length - sent), cancellation);
+                sent = _length;
+            }
+
             while (sent < _length)
                 sent += await socket.SendAsync(_array.AsMemory(sent, _length - sent), SocketFlags.None, cancellation);
         }
-        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
+        catch (Exception gone) when (gone is SocketException or IOException or ObjectDisposedException)
         {
             MarkGone();
         }
