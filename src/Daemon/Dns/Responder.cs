@@ -151,8 +151,8 @@ internal sealed class Responder
     {
         long now = Environment.TickCount64;
         StoredAnswer? answer = await _finder.FindAsync(inquiry);
-        if (answer is not null && inquiry.IsStorable)
-            _store.Keep(key, version, inquiry.Settings, now, answer, inquiry.Rows);
+        if (answer is not null && inquiry.IsStorable && (inquiry.IsLocal || inquiry.Rows is not null))
+            _store.Keep(key, inquiry.IsLocal ? version : 0, inquiry.Settings, now, answer, inquiry.Rows);
         return answer;
     }
 

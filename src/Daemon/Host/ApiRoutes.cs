@@ -30,7 +30,7 @@ internal static class ApiRoutes
         new KvEndpoint(services, memory).Map(routes);
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);
-        new PreparedQueryEndpoint(services, kept.Cache).Map(routes);
+        new PreparedQueryEndpoint(services, kept.Cache, memory).Map(routes);
         new CatalogEndpoint(services, kept.Cache, memory).Map(routes);
         new ConfigEntryEndpoint(services).Map(routes);
         new DiscoveryChainEndpoint(kept.Cache).Map(routes);

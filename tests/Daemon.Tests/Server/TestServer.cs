@@ -322,7 +322,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new KvEndpoint(Services).Map(routes);
         new SessionEndpoint(Services).Map(routes);
         new TxnEndpoint(Services).Map(routes);
-        new PreparedQueryEndpoint(Services, _cache).Map(routes);
+        new PreparedQueryEndpoint(Services, _cache, new ResponseCacheBudget()).Map(routes);
         var memory = new ResponseCacheBudget();
         new CatalogEndpoint(Services, _cache, memory).Map(routes);
         new HealthEndpoint(Services, _cache, views: null, memory).Map(routes);

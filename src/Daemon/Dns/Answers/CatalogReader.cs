@@ -33,7 +33,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         Prepare(request, inquiry);
         RpcResult<T> result = await services.CallAsync(method, request);
         if (request.AllowStale && IsTooOld(result, inquiry)) result = await AskLeaderAsync(method, request);
-        if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != inquiry.Settings.Datacenter) inquiry.IsStorable = false;
+        if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != inquiry.Settings.Datacenter) inquiry.IsLocal = false;
         return result;
     }
 
@@ -45,8 +45,8 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         request.AllowStale = config.AllowStale;
         request.Cancellation = inquiry.Cancellation;
         request.IsUrgent = true;
-        // Reading on the listener thread caches the answer before the next query can compute it again. Results of prepared queries are
-        // never cached, and their templates can be expensive.
+        // Reading on the listener thread caches the answer before the next query can compute it again. Prepared queries are executed
+        // for every lookup, and their templates can be expensive.
         request.StaysOnThread = request is not PreparedQueryExecuteRequest;
     }
 

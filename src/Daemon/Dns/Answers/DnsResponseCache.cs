@@ -5,8 +5,8 @@ using Consul.Fast.Daemon.Dns.Wire;
 namespace Consul.Fast.Daemon.Dns.Answers;
 
 /// <summary>
-/// Caches responses by question. An entry is valid as long as the state it was built from is unchanged. Thread safe; lookups do not
-/// allocate.
+/// Caches responses by question. An entry is valid as long as the state it was built from is unchanged. After that, or if its rows
+/// came from another agent, it is reused only if a new read returns the same row objects. Thread safe; lookups do not allocate.
 /// </summary>
 /// <param name="limit">The size limit in bytes. Exceeding it clears the cache, which later queries repopulate.</param>
 internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimit)
@@ -43,10 +43,12 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     }
 
     /// <summary>Caches a response, or marks the cached response as valid for a newer state.</summary>
+    /// <param name="version">The state version for which the response is valid; 0 if every query must read the rows again.</param>
     public void Keep(byte[] question, ulong version, DnsSettings settings, long now, StoredAnswer answer, object? rows)
     {
         bool isKnown = _entries.TryGetValue(question, out Entry? known);
-        if (isKnown && ReferenceEquals(known!.Answer, answer) && ReferenceEquals(known.Settings, settings))
+        if (isKnown && ReferenceEquals(known!.Answer, answer) && ReferenceEquals(known.Settings, settings)
+            && ReferenceEquals(known.Rows, rows))
         {
             Volatile.Write(ref known.Version, version);
             Volatile.Write(ref known.CheckedAt, now);
@@ -65,6 +67,9 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         /// <summary>The approximate overhead per entry in bytes.</summary>
         public const int Bytes = 150;
 
+        /// <summary>Weak, because the rows are far larger than the response, and no read can return rows that nothing retains.</summary>
+        private readonly WeakReference<object>? _rows = rows is null ? null : new(rows);
+
         public ulong Version;
         public long CheckedAt;
 
@@ -72,7 +77,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
 
         public DnsSettings Settings => settings;
 
-        public object? Rows => rows;
+        public object? Rows => _rows is not null && _rows.TryGetTarget(out object? target) ? target : null;
     }
 
     /// <summary>Compares question keys, and supports lookup by span.</summary>

@@ -24,8 +24,14 @@ internal sealed record Inquiry(DnsSettings Settings, byte[] Name, RecordType Typ
     /// <summary>Cancels the lookup when its result is not needed anymore.</summary>
     public CancellationToken Cancellation { get; init; }
 
-    /// <summary>Whether the response can be cached: it depends only on the local state store, and stays valid until that changes.</summary>
+    /// <summary>Whether the response can be cached: it depends only on the rows that were read, and is valid until they change.</summary>
     public bool IsStorable { get; set; } = true;
+
+    /// <summary>
+    /// Whether the local state store's version determines the rows. Otherwise every query must read the rows again, and a cached response
+    /// only saves rebuilding it from the same <see cref="Rows"/>.
+    /// </summary>
+    public bool IsLocal { get; set; } = true;
 
     /// <summary>The rows that the response was built from, if the same rows always produce the same response.</summary>
     public object? Rows { get; private set; }

@@ -23,6 +23,21 @@ internal sealed class ServiceRecords(IAliases aliases)
             ? MakeServicesAsync(instances, datacenter, ttl, isShuffled, inquiry)
             : MakeAddressesAsync(instances, datacenter, ttl, isShuffled, inquiry);
 
+    /// <summary>Returns whether each instance yields one record of its own, so that the records can be shuffled in its place.</summary>
+    public static bool YieldsOneRecordEach(IReadOnlyList<CheckServiceNode> instances, string datacenter, Inquiry inquiry)
+    {
+        var seen = new HashSet<(UInt128 Address, ushort Port)>(instances.Count);
+        bool isWan = NodeRecords.IsWan(datacenter, inquiry.Settings);
+        foreach (CheckServiceNode instance in instances)
+        {
+            byte[]? address = InstanceTarget.Of(instance, datacenter, inquiry).Address;
+            ushort port = inquiry.Type == RecordType.Srv ? AddressChoice.PortOf(instance.Service, isWan) : (ushort)0;
+            if (address is null || !AddressChoice.Suits(inquiry.Type, address) || !seen.Add((KeyOf(address), port))) return false;
+        }
+
+        return true;
+    }
+
     private async ValueTask<AnswerSection> MakeAddressesAsync(
         IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, Inquiry inquiry)
     {

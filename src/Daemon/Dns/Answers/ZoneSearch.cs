@@ -138,7 +138,7 @@ internal sealed class ZoneSearch : IAliases
         };
         AnswerSection answers = (await FindAsync(inner, labels)).Answers;
         ResourceRecord[] records = [.. answers.Parts.Select(part => part.Main! with { Owner = part.Main.Owner ?? name })];
-        if (answers.IsShuffled) Random.Shared.Shuffle(records);
+        if (answers.IsShuffled) records = TieGroups.Shuffle(records, answers.GroupEnds ?? []);
         return records.Length > answers.Max ? records[..answers.Max] : records;
     }
 
@@ -243,20 +243,30 @@ internal sealed class ZoneSearch : IAliases
             MaxAge = settings.Config.CacheMaxAge,
             Agent = new QuerySource(settings.Datacenter, "", settings.NodeName, ""),
             Source = new QuerySource("", "", "", inquiry.Client.ToString()),
+            // A result in the agent cache keeps the order in which it was first returned.
+            CallerShuffles = !settings.Config.UseCache,
         };
         RpcResult<PreparedQueryExecuteResponse> found = await _catalog.ReadAsync(CacheTypes.PreparedQuery, request, inquiry);
-        // Don't cache: the servers order the results separately for each query.
-        inquiry.IsStorable = false;
+        // The result also depends on the client's address and on other datacenters.
+        inquiry.IsLocal = false;
         if (found.Error is { } error) return Fail(error, inquiry);
         PreparedQueryExecuteResponse result = found.Value;
         // NXDOMAIN would be cached, although the datacenter that failed may have instances.
         if (result.Nodes is not { Count: > 0 } instances)
             return result.FailoverError.Length == 0 ? Finding.Unknown : Fail(Finding.Failed, result.FailoverError, inquiry);
         uint ttl = TtlOf(result, name, settings);
-        return Finding.Of(await _services.MakeAsync(instances, result.Datacenter, ttl, isShuffled: false, inquiry)) with
+        if (inquiry.Note(inquiry.KnownRows is PreparedQueryExecuteResponse known && known.HasSameRows(result) ? known : result))
+            return Finding.Empty;
+        IReadOnlyList<int>? ends = result.TieGroupEnds;
+        if (ends is not null && !ServiceRecords.YieldsOneRecordEach(instances, result.Datacenter, inquiry))
         {
-            IsForSubnet = true,
-        };
+            // The order decides which duplicate or host name is used, so the instances must be shuffled for every query.
+            inquiry.IsStorable = false;
+            (instances, ends) = (TieGroups.Shuffle(instances, ends), null);
+        }
+
+        AnswerSection answers = await _services.MakeAsync(instances, result.Datacenter, ttl, isShuffled: ends is not null, inquiry);
+        return Finding.Of(answers with { GroupEnds = ends }) with { IsForSubnet = true };
     }
 
     /// <summary>Returns the prepared query's TTL, or else the service's TTL.</summary>

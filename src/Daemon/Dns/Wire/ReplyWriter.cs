@@ -166,20 +166,23 @@ internal sealed partial class ReplyWriter(ulong seed)
 
     /// <summary>
     /// Fills the first <paramref name="wanted"/> positions with a uniformly random selection of parts (partial Fisher-Yates shuffle).
+    /// A part never leaves its group.
     /// </summary>
     private void Shuffle(in StoredSection section, int wanted)
     {
         if (!section.IsShuffled) return;
-        if (_ordered != section.Count)
+        IReadOnlyList<int> ends = section.GroupEnds ?? [];
+        if (_ordered != section.Count || ends.Count > 0)
         {
             if (_order.Length < section.Count) _order = new int[Math.Max(RoomMin, section.Count)];
             for (int i = 0; i < section.Count; i++) _order[i] = i;
             _ordered = section.Count;
         }
 
-        for (int i = 0; i < wanted; i++)
+        for (int i = 0, end = 0, group = 0; i < wanted; i++)
         {
-            int other = i + Below(section.Count - i);
+            while (end <= i) end = group < ends.Count ? Math.Min(ends[group++], section.Count) : section.Count;
+            int other = i + Below(end - i);
             (_order[i], _order[other]) = (_order[other], _order[i]);
         }
     }

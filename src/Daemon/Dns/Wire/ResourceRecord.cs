@@ -25,4 +25,9 @@ internal sealed class AnswerPart(ResourceRecord? main)
 internal readonly record struct AnswerSection(IReadOnlyList<AnswerPart> Parts, int Max = int.MaxValue, bool IsShuffled = false)
 {
     public static readonly AnswerSection Empty = new([]);
+
+    /// <summary>
+    /// Confines the shuffle to groups of adjacent parts: the position after each group's last part, ascending. Null for a single group.
+    /// </summary>
+    public IReadOnlyList<int>? GroupEnds { get; init; }
 }

@@ -14,8 +14,8 @@ internal sealed class StoredAnswer
     {
         if (answers.IsShuffled && authority.IsShuffled) throw new ArgumentException("Only one section can be shuffled.", nameof(authority));
         Code = code;
-        Answers = new StoredSection(0, answers.Parts.Count, answers.Max, answers.IsShuffled);
-        Authority = new StoredSection(answers.Parts.Count, authority.Parts.Count, authority.Max, authority.IsShuffled);
+        Answers = new StoredSection(0, answers.Parts.Count, answers.Max, answers.IsShuffled, answers.GroupEnds);
+        Authority = new StoredSection(answers.Parts.Count, authority.Parts.Count, authority.Max, authority.IsShuffled, authority.GroupEnds);
         var store = new RecordStore();
         Parts = new StoredPart[answers.Parts.Count + authority.Parts.Count];
         for (int i = 0; i < Parts.Length; i++)
@@ -65,7 +65,8 @@ internal sealed class StoredAnswer
 
 /// <summary>The range of parts in a section, and how responses select from them.</summary>
 /// <param name="First">Index of the first part.</param>
-internal readonly record struct StoredSection(int First, int Count, int Max, bool IsShuffled)
+/// <param name="GroupEnds">See <see cref="AnswerSection.GroupEnds"/>.</param>
+internal readonly record struct StoredSection(int First, int Count, int Max, bool IsShuffled, IReadOnlyList<int>? GroupEnds)
 {
     /// <summary>The number of parts in an untruncated response.</summary>
     public int Chosen => Math.Min(Count, Max);

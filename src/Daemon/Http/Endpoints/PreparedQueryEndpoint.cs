@@ -18,7 +18,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/query</c>.</summary>
 /// <param name="cache">Serves query executions that allow cached results.</param>
-internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cache)
+/// <param name="memory">Bounds the memory of cached responses.</param>
+internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cache, ResponseCacheBudget memory)
 {
     private const string Execute = "/execute";
     private const string Explain = "/explain";
@@ -39,8 +40,8 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
 
     private readonly ReadRoute<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> _execute = ReadRoute.Create(
         cache.Fetch(CacheTypes.PreparedQuery), s_style,
-        parse: static (exchange, request) => ParseSourceAndLimit(exchange, request) && ParseConnect(exchange, request),
-        render: RenderExecutionAsync);
+        parse: ParseExecution,
+        render: new ExecutionRenderer(memory).RenderAsync);
 
     private readonly ReadRoute<PreparedQueryExecuteRequest, PreparedQuery> _explain = ReadRoute.Create(
         services.Fetch(PreparedQueryMethods.Explain), s_style,
@@ -97,11 +98,11 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         else exchange.Empty();
     }
 
-    private static ValueTask RenderExecutionAsync(
-        ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
+    private static bool ParseExecution(HttpExchange exchange, PreparedQueryExecuteRequest request)
     {
-        if (found.Nodes is { } nodes) found = found with { Nodes = response.Translate(found.Datacenter, nodes, WanAddresses.Translate) };
-        return response.JsonAsync((found, response.Meta, request.ConsistencyLevel()), WriteFound);
+        // A result in the agent cache keeps the order in which it was first returned.
+        request.CallerShuffles = !request.UseCache;
+        return ParseSourceAndLimit(exchange, request) && ParseConnect(exchange, request);
     }
 
     private static bool ParseConnect(HttpExchange exchange, PreparedQueryExecuteRequest request)
@@ -180,13 +181,14 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) =>
         new() { Datacenter = exchange.TargetDatacenter(), Op = operation, Query = query, Token = exchange.Token() };
 
-    private static void WriteFound(Utf8JsonWriter writer, (PreparedQueryExecuteResponse Found, QueryMeta Meta, string Consistency) answer)
+    private static void WriteFound(Utf8JsonWriter writer, Execution answer)
     {
         PreparedQueryExecuteResponse found = answer.Found;
         writer.WriteStartObject();
         writer.WriteString("Service"u8, found.Service);
         writer.WritePropertyName("Nodes"u8);
-        JsonParts.WriteItems(writer, found.Nodes ?? [], JsonForm.NullLists, RecordJson.Write);
+        if (answer.Rows is null) JsonParts.WriteItems(writer, found.Nodes ?? [], JsonForm.NullLists, RecordJson.Write);
+        else JsonParts.WriteItems(writer, answer.Rows, JsonForm.NullLists, static (to, row, _) => to.WriteRawValue(row.Span, true));
         writer.WritePropertyName("DNS"u8);
         RecordJson.Write(writer, found.Dns);
         writer.WriteString("Datacenter"u8, found.Datacenter);
@@ -208,5 +210,33 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     {
         writer.WriteStartObject();
         writer.WriteEndObject();
+    }
+
+    /// <param name="Rows">The JSON of the instances in their final order; null to write the instances of the reply.</param>
+    private readonly record struct Execution(
+        PreparedQueryExecuteResponse Found, ReadOnlyMemory<byte>[]? Rows, QueryMeta Meta, string Consistency);
+
+    /// <summary>Renders the result of an execution. Instances that arrive unshuffled are encoded once, and shuffled as JSON.</summary>
+    private sealed class ExecutionRenderer(ResponseCacheBudget memory)
+    {
+        private readonly JsonRowCache<CheckServiceNode> _rows =
+            new(memory, static (writer, row) => RecordJson.Write(writer, row, JsonForm.NullLists));
+
+        public async ValueTask RenderAsync(ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
+        {
+            IReadOnlyList<CheckServiceNode> nodes = found.Nodes ?? [];
+            ReadOnlyMemory<byte>[]? rows = null;
+            if (found.TieGroupEnds is { } ends)
+            {
+                if (response.IsPretty || response.IsTranslated(found.Datacenter)) nodes = TieGroups.Shuffle(nodes, ends);
+                else rows = TieGroups.Shuffle(await _rows.EncodeAsync(CreateKey(request), nodes), ends);
+            }
+
+            found = found with { Nodes = response.Translate(found.Datacenter, nodes, WanAddresses.Translate) };
+            await response.JsonAsync(new Execution(found, rows, response.Meta, request.ConsistencyLevel()), WriteFound);
+        }
+
+        private static string CreateKey(PreparedQueryExecuteRequest request) => string.Join(
+            '\n', request.QueryIdOrName, request.Datacenter, request.Token, request.Source.Node, request.Connect ? "connect" : "");
     }
 }

@@ -30,6 +30,13 @@ public sealed class PreparedQueryExecuteRequest : QueryRequest
 
     /// <summary>The agent that sent the request.</summary>
     public QuerySource Agent { get; set; } = QuerySource.None;
+
+    /// <summary>
+    /// Allows the server to leave the shuffle to the caller, by replying with <see cref="PreparedQueryExecuteResponse.TieGroupEnds"/>.
+    /// Consul neither sends nor reads it.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool CallerShuffles { get; set; }
 }
 
 /// <summary>Executes a query on behalf of another datacenter that has no instances and is failing over.</summary>
@@ -65,4 +72,17 @@ public sealed record PreparedQueryExecuteResponse
     /// <summary>The error of a failover datacenter, if no datacenter returned instances. Consul neither sends nor reads it.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public string FailoverError { get; init; } = "";
+
+    /// <summary>
+    /// The <see cref="TieGroups"/> of <see cref="Nodes"/> that the caller must shuffle; null if the order is final. Set only for
+    /// <see cref="PreparedQueryExecuteRequest.CallerShuffles"/>.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<int>? TieGroupEnds { get; init; }
+
+    /// <summary>Returns whether another reply has the same fields, and the same row objects in the same order.</summary>
+    public bool HasSameRows(PreparedQueryExecuteResponse other) => ReferenceEquals(this, other)
+        || (this with { Nodes = other.Nodes, TieGroupEnds = other.TieGroupEnds } == other
+            && (Nodes ?? []).SequenceEqual<CheckServiceNode>(other.Nodes ?? [], ReferenceEqualityComparer.Instance)
+            && (TieGroupEnds ?? []).SequenceEqual(other.TieGroupEnds ?? []));
 }

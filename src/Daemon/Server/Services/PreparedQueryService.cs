@@ -102,15 +102,19 @@ internal sealed class PreparedQueryService(
     private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteAsync(PreparedQueryExecuteRequest request)
     {
         request.MinQueryIndex = 0;
-        RpcResult<(PreparedQuery Query, CheckServiceNode[] Found)> here = await queries.RunAsync(
+        RpcResult<(PreparedQuery Query, IReadOnlyList<CheckServiceNode> Found)> here = await queries.RunAsync(
             request, request, static (state, asked, _) => Find(state, asked));
         if (here.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, here.Meta);
-        (PreparedQuery query, CheckServiceNode[] instances) = here.Value;
+        (PreparedQuery query, IReadOnlyList<CheckServiceNode> instances) = here.Value;
         ResolvedToken rights = await RightsOfAsync(query, request);
         if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
         ClusterState state = server.Store.Current;
-        IReadOnlyList<CheckServiceNode> nearest = Sort(state, Shown(instances, rights), Source(state, query, request));
-        PreparedQueryExecuteResponse found = Response(server.Datacenter, query, Limit(nearest, request.Limit));
+        (IReadOnlyList<CheckServiceNode> nearest, int[] ends) =
+            InstanceRanking.Create(Shown(instances, rights), Source(state, query, request), server.Datacenter, state);
+        // A limit selects from the shuffled instances, so only a complete list can be left to the caller.
+        PreparedQueryExecuteResponse found = request.CallerShuffles && nearest.Count > 0 && !Exceeds(nearest, request.Limit)
+            ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends }
+            : Response(server.Datacenter, query, Limit(TieGroups.Shuffle(nearest, ends), request.Limit));
         if (found.Nodes!.Count == 0) found = await failover.RunAsync(query, request, found);
         return RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta);
     }
@@ -118,12 +122,12 @@ internal sealed class PreparedQueryService(
     private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteRemoteAsync(PreparedQueryExecuteRemoteRequest request)
     {
         request.MinQueryIndex = 0;
-        RpcResult<CheckServiceNode[]> found = await queries.RunAsync(request, request, static (state, asked, _) =>
-            new QueryOutcome<CheckServiceNode[]>(1, ServiceQueryRun.Find(state, asked.Query.Service, asked.Connect)));
+        RpcResult<IReadOnlyList<CheckServiceNode>> found = await queries.RunAsync(request, request, static (state, asked, _) =>
+            new QueryOutcome<IReadOnlyList<CheckServiceNode>>(1, ServiceQueryRun.Find(state, asked.Query.Service, asked.Connect)));
         if (found.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, found.Meta);
         ResolvedToken rights = await RightsOfAsync(request.Query, request);
         if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
-        IReadOnlyList<CheckServiceNode> nodes = Limit(Shown(found.Value, rights), request.Limit);
+        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, rights), []), request.Limit);
         return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
     }
 
@@ -131,7 +135,7 @@ internal sealed class PreparedQueryService(
     private ValueTask<ResolvedToken> RightsOfAsync(PreparedQuery query, QueryRequest request) =>
         server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
 
-    private IReadOnlyList<CheckServiceNode> Shown(CheckServiceNode[] found, ResolvedToken rights) =>
+    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, ResolvedToken rights) =>
         rights.Authorizer.ReadsCatalog ? found : new ReplyFilter(rights.Authorizer, logger).Instances(found);
 
     private static QueryOutcome<PreparedQuery> Resolve(ClusterState state, PreparedQueryExecuteRequest request)
@@ -141,13 +145,14 @@ internal sealed class PreparedQueryService(
         return query is null ? QueryOutcome<PreparedQuery>.Fail(PreparedQueryMethods.NotFound) : new QueryOutcome<PreparedQuery>(1, query);
     }
 
-    private static QueryOutcome<(PreparedQuery Query, CheckServiceNode[] Found)> Find(
+    private static QueryOutcome<(PreparedQuery Query, IReadOnlyList<CheckServiceNode> Found)> Find(
         ClusterState state, PreparedQueryExecuteRequest request)
     {
         QueryOutcome<PreparedQuery> resolved = Resolve(state, request);
-        if (resolved.Error is { } error) return QueryOutcome<(PreparedQuery, CheckServiceNode[])>.Fail(error);
+        if (resolved.Error is { } error) return QueryOutcome<(PreparedQuery, IReadOnlyList<CheckServiceNode>)>.Fail(error);
         ServiceQuery service = resolved.Value.Service;
-        CheckServiceNode[] found = service.Failover.SkipLocalDatacenter ? [] : ServiceQueryRun.Find(state, service, request.Connect);
+        IReadOnlyList<CheckServiceNode> found =
+            service.Failover.SkipLocalDatacenter ? [] : ServiceQueryRun.Find(state, service, request.Connect);
         return new(1, (resolved.Value, found));
     }
 
@@ -155,7 +160,9 @@ internal sealed class PreparedQueryService(
         new() { Service = query.Service.Service, Nodes = nodes, Dns = query.Dns, Datacenter = datacenter };
 
     private static IReadOnlyList<CheckServiceNode> Limit(IReadOnlyList<CheckServiceNode> nodes, int limit) =>
-        limit > 0 && nodes.Count > limit ? [.. nodes.Take(limit)] : nodes;
+        Exceeds(nodes, limit) ? [.. nodes.Take(limit)] : nodes;
+
+    private static bool Exceeds(IReadOnlyList<CheckServiceNode> nodes, int limit) => limit > 0 && nodes.Count > limit;
 
     /// <summary>
     /// Returns the node that distances are measured from. The request's source overrides the query's <c>Near</c> setting.
@@ -170,17 +177,6 @@ internal sealed class PreparedQueryService(
         if (source.Ip.Length == 0) PreparedQueryLog.SourceIpMissing(logger);
         Node? asking = source.Ip.Length == 0 ? null : state.Nodes(null).Value.FirstOrDefault(each => each.Address == source.Ip);
         return source with { Node = asking?.Name ?? "" };
-    }
-
-    /// <summary>Sorts instances nearest first. Instances on the source node always come first, even without coordinates.</summary>
-    private IReadOnlyList<CheckServiceNode> Sort(ClusterState state, IReadOnlyList<CheckServiceNode> found, QuerySource source)
-    {
-        IReadOnlyList<CheckServiceNode> sorted =
-            DistanceSort.Apply(found, source, server.Datacenter, state, static instance => instance.Node.Name);
-        if (source.Node.Length == 0 || source.Datacenter != server.Datacenter) return sorted;
-        return [.. sorted.Where(IsThere), .. sorted.Where(instance => !IsThere(instance))];
-
-        bool IsThere(CheckServiceNode instance) => instance.Node.Name == source.Node;
     }
 
     private string? CheckExists(string id, out PreparedQuery? stored)

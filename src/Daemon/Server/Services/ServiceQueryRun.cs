@@ -7,15 +7,20 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal static class ServiceQueryRun
 {
     /// <param name="connect">Whether to select Connect-capable instances, regardless of the query's own setting.</param>
-    /// <returns>The instances, shuffled to spread the load.</returns>
-    public static CheckServiceNode[] Find(ClusterState state, ServiceQuery query, bool connect)
+    /// <returns>The instances in catalog order; the state store's own list if all of them match.</returns>
+    public static IReadOnlyList<CheckServiceNode> Find(ClusterState state, ServiceQuery query, bool connect)
     {
         IReadOnlyList<CheckServiceNode> found = connect || query.Connect
             ? state.CheckConnectServiceNodes(query.Service, null).Value
             : state.CheckServiceNodes(query.Service, null).Value;
-        CheckServiceNode[] kept = [.. found.Where(instance => IsWanted(instance, query))];
-        Random.Shared.Shuffle(kept);
-        return kept;
+        List<CheckServiceNode>? kept = null;
+        for (int i = 0; i < found.Count; i++)
+        {
+            if (IsWanted(found[i], query)) kept?.Add(found[i]);
+            else kept ??= [.. found.Take(i)];
+        }
+
+        return kept ?? found;
     }
 
     private static bool IsWanted(CheckServiceNode instance, ServiceQuery query) =>
@@ -26,8 +31,9 @@ internal static class ServiceQueryRun
 
     private static bool IsHealthy(CheckServiceNode instance, ServiceQuery query)
     {
-        foreach (HealthCheck check in instance.Checks)
+        for (int i = 0; i < instance.Checks.Count; i++)
         {
+            HealthCheck check = instance.Checks[i];
             if (query.IgnoreCheckIds?.Contains(check.CheckId) == true) continue;
             if (check.Status == CheckStatus.Critical || (query.OnlyPassing && check.Status != CheckStatus.Passing)) return false;
         }
@@ -37,7 +43,8 @@ internal static class ServiceQueryRun
 
     private static bool HasAll(SortedMap<string>? meta, SortedMap<string>? wanted)
     {
-        foreach ((string key, string value) in wanted ?? SortedMap<string>.Empty)
+        if (wanted is null) return true;
+        foreach ((string key, string value) in wanted)
         {
             if (meta is null || !meta.TryGetValue(key, out string found) || found != value) return false;
         }
@@ -48,8 +55,9 @@ internal static class ServiceQueryRun
     /// <summary>Returns whether all required tags are present, and all tags prefixed with <c>!</c> are absent.</summary>
     private static bool HasTags(IReadOnlyList<string> tags, IReadOnlyList<string> wanted)
     {
-        foreach (string tag in wanted)
+        for (int i = 0; i < wanted.Count; i++)
         {
+            string tag = wanted[i];
             bool isForbidden = tag.StartsWith('!');
             if (tags.Contains(isForbidden ? tag[1..] : tag, StringComparer.OrdinalIgnoreCase) == isForbidden) return false;
         }

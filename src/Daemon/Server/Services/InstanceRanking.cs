@@ -1,0 +1,44 @@
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>The instances of a prepared query, nearest first, with the <see cref="TieGroups"/> that remain to be shuffled.</summary>
+internal readonly record struct InstanceRanking(IReadOnlyList<CheckServiceNode> Instances, int[] GroupEnds)
+{
+    /// <summary>
+    /// Ranks instances by their distance from the source node. Instances on that node come first, even without coordinates, and nodes
+    /// without a coordinate come last. All instances rank equally if there is no source node in this datacenter.
+    /// </summary>
+    /// <param name="datacenter">The datacenter of the instances.</param>
+    public static InstanceRanking Create(IReadOnlyList<CheckServiceNode> found, QuerySource source, string datacenter, ClusterState state)
+    {
+        if (source.Node.Length == 0 || source.Datacenter != datacenter) return new(found, [found.Count]);
+        IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
+        CheckServiceNode[] sorted = [.. found];
+        var keys = new (double Distance, int Position)[sorted.Length];
+        for (int i = 0; i < sorted.Length; i++)
+        {
+            string node = sorted[i].Node.Name;
+            keys[i] = (node == source.Node ? double.NegativeInfinity : MeasureDistance(from, node, state), i);
+        }
+
+        // Including the position in the key makes the sort stable.
+        Array.Sort(keys, sorted);
+        var ends = new List<int>();
+        for (int end = 1; end <= keys.Length; end++)
+        {
+            if (end == keys.Length || keys[end].Distance != keys[end - 1].Distance) ends.Add(end);
+        }
+
+        return new(sorted, [.. ends]);
+    }
+
+    private static double MeasureDistance(IReadOnlyList<Coordinate> from, string node, ClusterState state)
+    {
+        if (from.Count == 0) return double.PositiveInfinity;
+        (CoordinatePoint? here, CoordinatePoint? there) = CoordinateDistance.Intersect(from, state.NodeCoordinates(node, null).Value);
+        return CoordinateDistance.Seconds(here, there);
+    }
+}
