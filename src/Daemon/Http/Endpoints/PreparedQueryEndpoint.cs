@@ -188,7 +188,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         writer.WriteString("Service"u8, found.Service);
         writer.WritePropertyName("Nodes"u8);
         if (answer.Rows is null) JsonParts.WriteItems(writer, found.Nodes ?? [], JsonForm.NullLists, RecordJson.Write);
-        else JsonParts.WriteItems(writer, answer.Rows, JsonForm.NullLists, static (to, row, _) => to.WriteRawValue(row.Span, true));
+        else answer.Rows.WriteArray(writer, found.Nodes ?? []);
         writer.WritePropertyName("DNS"u8);
         RecordJson.Write(writer, found.Dns);
         writer.WriteString("Datacenter"u8, found.Datacenter);
@@ -212,31 +212,26 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         writer.WriteEndObject();
     }
 
-    /// <param name="Rows">The JSON of the instances in their final order; null to write the instances of the reply.</param>
+    /// <param name="Rows">The cached JSON of instances; null to encode the instances directly.</param>
     private readonly record struct Execution(
-        PreparedQueryExecuteResponse Found, ReadOnlyMemory<byte>[]? Rows, QueryMeta Meta, string Consistency);
+        PreparedQueryExecuteResponse Found, JsonRowCache<CheckServiceNode>? Rows, QueryMeta Meta, string Consistency);
 
-    /// <summary>Renders the result of an execution. Instances that arrive unshuffled are encoded once, and shuffled as JSON.</summary>
+    /// <summary>Renders the result of an execution, after shuffling the instances if the server has left that to this agent.</summary>
     private sealed class ExecutionRenderer(ResponseCacheBudget memory)
     {
         private readonly JsonRowCache<CheckServiceNode> _rows =
             new(memory, static (writer, row) => RecordJson.Write(writer, row, JsonForm.NullLists));
 
-        public async ValueTask RenderAsync(ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
+        public ValueTask RenderAsync(ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
         {
             IReadOnlyList<CheckServiceNode> nodes = found.Nodes ?? [];
-            ReadOnlyMemory<byte>[]? rows = null;
-            if (found.TieGroupEnds is { } ends)
-            {
-                if (response.IsPretty || response.IsTranslated(found.Datacenter)) nodes = TieGroups.Shuffle(nodes, ends);
-                else rows = TieGroups.Shuffle(await _rows.EncodeAsync(CreateKey(request), nodes), ends);
-            }
-
+            if (found.TieGroupEnds is { } ends) nodes = TieGroups.Shuffle(nodes, ends);
+            // Rows that a remote server has shuffled, and translated rows, are new objects each time.
+            bool rowsRecur = (found.TieGroupEnds is not null || response.Meta.Origin != ResultOrigin.Remote)
+                && !response.IsTranslated(found.Datacenter);
             found = found with { Nodes = response.Translate(found.Datacenter, nodes, WanAddresses.Translate) };
-            await response.JsonAsync(new Execution(found, rows, response.Meta, request.ConsistencyLevel()), WriteFound);
+            JsonRowCache<CheckServiceNode>? rows = rowsRecur && !response.IsPretty ? _rows : null;
+            return response.JsonAsync(new Execution(found, rows, response.Meta, request.ConsistencyLevel()), WriteFound);
         }
-
-        private static string CreateKey(PreparedQueryExecuteRequest request) => string.Join(
-            '\n', request.QueryIdOrName, request.Datacenter, request.Token, request.Source.Node, request.Connect ? "connect" : "");
     }
 }

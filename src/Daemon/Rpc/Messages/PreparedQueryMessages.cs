@@ -83,6 +83,7 @@ public sealed record PreparedQueryExecuteResponse
     /// <summary>Returns whether another reply has the same fields, and the same row objects in the same order.</summary>
     public bool HasSameRows(PreparedQueryExecuteResponse other) => ReferenceEquals(this, other)
         || (this with { Nodes = other.Nodes, TieGroupEnds = other.TieGroupEnds } == other
-            && (Nodes ?? []).SequenceEqual<CheckServiceNode>(other.Nodes ?? [], ReferenceEqualityComparer.Instance)
+            && (ReferenceEquals(Nodes, other.Nodes)
+                || (Nodes ?? []).SequenceEqual<CheckServiceNode>(other.Nodes ?? [], ReferenceEqualityComparer.Instance))
             && (TieGroupEnds ?? []).SequenceEqual(other.TieGroupEnds ?? []));
 }

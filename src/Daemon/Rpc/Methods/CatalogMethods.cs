@@ -106,5 +106,6 @@ internal static class CatalogMethods
         ReplyForm.Value("NodeServices", NodeServiceListCodec.Write, NodeServiceListCodec.Read, Messages.NodeServiceList.None))
     {
         Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServiceList.Filter(filter, found) },
+        Conditional = NodeServiceListIdentity.Conditional,
     };
 }

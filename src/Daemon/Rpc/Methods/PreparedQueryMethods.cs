@@ -54,6 +54,11 @@ internal static class PreparedQueryMethods
     {
         // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
+        // A result that the server has shuffled and limited differs on every call, so it is not worth a version.
+        Conditional = ConditionalRead.Rows<PreparedQueryExecuteResponse, CheckServiceNode>(
+            static found => found.TieGroupEnds is null ? [] : found.Nodes ?? [],
+            static (found, rows) => found with { Nodes = rows },
+            RowIdentity.Comparer),
     };
 
     /// <summary>Executes a query for a server in another datacenter, without further failover.</summary>
