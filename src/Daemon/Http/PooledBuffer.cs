@@ -1,4 +1,5 @@
 using System.Buffers;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -43,7 +44,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
     {
         _written = 0;
         if (_array.Length == 0) return;
-        ArrayPool<byte>.Shared.Return(_array);
+        BufferPool.Shared.Return(_array);
         _array = [];
     }
 
@@ -54,9 +55,9 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
         if (needed > Array.MaxLength) throw new InsufficientMemoryException($"no buffer can hold {needed} bytes");
         if (needed > Limit) throw new BufferLimitException();
         int size = Math.Max((int)needed, Math.Max(FirstSize, (int)Math.Min(_array.Length * 2L, Array.MaxLength)));
-        byte[] larger = ArrayPool<byte>.Shared.Rent(size);
+        byte[] larger = BufferPool.Shared.Rent(size);
         _array.AsSpan(0, _written).CopyTo(larger);
-        if (_array.Length > 0) ArrayPool<byte>.Shared.Return(_array);
+        if (_array.Length > 0) BufferPool.Shared.Return(_array);
         _array = larger;
     }
 }

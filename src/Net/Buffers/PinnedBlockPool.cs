@@ -9,8 +9,8 @@ namespace Consul.Fast.Net.Buffers;
 /// while it lasts.
 /// </summary>
 /// <remarks>
-/// Requests above the block size are served from the large pool or the shared array pool, so callers need not know the block size. Blocks
-/// are not cleared: never send more of a block than was written.
+/// Requests above the block size are served from the large pool or <see cref="BufferPool"/>, so callers need not know the block size.
+/// Blocks are not cleared: never send more of a block than was written.
 /// </remarks>
 /// <param name="blockSize">Block size in bytes.</param>
 /// <param name="retainedMax">Number of free blocks that are never trimmed.</param>
@@ -43,7 +43,7 @@ public sealed class PinnedBlockPool(
     public static PinnedBlockPool Small { get; } = new();
 
     /// <summary>The process-wide pool of 64 KiB blocks.</summary>
-    public static PinnedBlockPool Large { get; } = new(LargeBlock, 128);
+    public static PinnedBlockPool Large { get; } = new(LargeBlock, 32);
 
     /// <summary>Number of free blocks currently in the pool.</summary>
     internal int Retained => _free.Count;
@@ -55,7 +55,8 @@ public sealed class PinnedBlockPool(
 
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
-        if (minBufferSize > blockSize) return minBufferSize <= LargeBlock && this != Large ? Large.Rent() : Shared.Rent(minBufferSize);
+        if (minBufferSize > blockSize)
+            return minBufferSize <= LargeBlock && this != Large ? Large.Rent() : BufferPool.Shared.RentMemory(minBufferSize);
         lock (_gate)
         {
             _outstanding++;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
@@ -145,11 +146,11 @@ public sealed class RpcMessageReader(PipeReader input)
     {
         int announced = needed + (int)Math.Min(_scanner.Announced, TrustedBytesMax);
         int doubled = (int)Math.Min(2L * _gatheredCount, Array.MaxLength);
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(announced, doubled), FirstBytes));
+        byte[] larger = BufferPool.Shared.Rent(Math.Max(Math.Max(announced, doubled), FirstBytes));
         if (_gathered is not null)
         {
             _gathered.AsSpan(0, _gatheredCount).CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_gathered);
+            BufferPool.Shared.Return(_gathered);
         }
 
         _gathered = larger;
@@ -158,7 +159,7 @@ public sealed class RpcMessageReader(PipeReader input)
     private void ReturnGathered()
     {
         if (_gathered is null) return;
-        ArrayPool<byte>.Shared.Return(_gathered);
+        BufferPool.Shared.Return(_gathered);
         _gathered = null;
         _gatheredCount = 0;
     }

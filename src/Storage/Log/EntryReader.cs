@@ -1,5 +1,5 @@
-using System.Buffers;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Storage.Log;
 
@@ -37,7 +37,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
     {
         long start = locations[0].Address;
         int length = (int)(locations[^1].Address + locations[^1].Length - start);
-        byte[] block = ArrayPool<byte>.Shared.Rent(length);
+        byte[] block = BufferPool.Shared.Rent(length);
         try
         {
             files.Read(start, block.AsSpan(0, length));
@@ -50,7 +50,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(block);
+            BufferPool.Shared.Return(block);
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
     /// <param name="headOnly">Omits the payload of a command.</param>
     public LogEntry Read(ulong index, EntryLocation location, bool headOnly)
     {
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(location.Length);
+        byte[] buffer = BufferPool.Shared.Rent(location.Length);
         try
         {
             Span<byte> record = buffer.AsSpan(0, location.Length);
@@ -75,7 +75,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Shared.Return(buffer);
         }
     }
 

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -74,9 +74,9 @@ internal sealed class DirectInput
         if (_start + length < Array.Length) return;
         byte[] source = Array;
         byte[]? old = _large;
-        if (length >= source.Length) _large = ArrayPool<byte>.Shared.Rent(length + 1);
+        if (length >= source.Length) _large = BufferPool.Shared.Rent(length + 1);
         source.AsSpan(_start, Count).CopyTo(Array);
-        if (old is not null && old != _large) ArrayPool<byte>.Shared.Return(old);
+        if (old is not null && old != _large) BufferPool.Shared.Return(old);
         _end = Count;
         _start = 0;
     }
@@ -94,7 +94,7 @@ internal sealed class DirectInput
         _start = 0;
         _end = 0;
         if (_large is null) return;
-        ArrayPool<byte>.Shared.Return(_large);
+        BufferPool.Shared.Return(_large);
         _large = null;
     }
 }

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -278,9 +278,9 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
         SendUncopied();
         int needed = checked(_length + bytes);
         if (needed <= _array.Length) return;
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, Math.Max(FirstSize, _array.Length * 2)));
+        byte[] larger = BufferPool.Shared.Rent(Math.Max(needed, Math.Max(FirstSize, _array.Length * 2)));
         _array.AsSpan(0, _length).CopyTo(larger);
-        if (_array.Length > 0) ArrayPool<byte>.Shared.Return(_array);
+        if (_array.Length > 0) BufferPool.Shared.Return(_array);
         _array = larger;
     }
 
@@ -291,7 +291,7 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
         _piece = -1;
         _answer = -1;
         if (_array.Length == 0) return;
-        ArrayPool<byte>.Shared.Return(_array);
+        BufferPool.Shared.Return(_array);
         _array = [];
     }
 }

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Wire.Lzw;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Gossip.Wire.Streams;
@@ -23,7 +24,7 @@ internal sealed class StreamMessageReader : IDisposable
 
     private readonly WireSettings _settings;
     private readonly GossipCipher? _cipher;
-    private byte[] _received = ArrayPool<byte>.Shared.Rent(InitialBytes);
+    private byte[] _received = BufferPool.Shared.Rent(InitialBytes);
     private byte[]? _decrypted;
     private byte[]? _expanded;
     private int _receivedBytes;
@@ -176,7 +177,7 @@ internal sealed class StreamMessageReader : IDisposable
         span[..EncryptedHeadBytes].CopyTo(associated);
         _settings.Label.Span.CopyTo(associated[EncryptedHeadBytes..]);
         associated = associated[..(EncryptedHeadBytes + _settings.Label.Length)];
-        _decrypted = ArrayPool<byte>.Shared.Rent((int)length);
+        _decrypted = BufferPool.Shared.Rent((int)length);
         Span<byte> payload = span.Slice(EncryptedHeadBytes, (int)length);
         if (!_cipher!.TryDecrypt(payload, associated, _decrypted, out int plainBytes)) return Fail(StreamStatus.Undecryptable);
         ReadOnlyMemory<byte> plain = _decrypted.AsMemory(0, plainBytes);
@@ -199,7 +200,7 @@ internal sealed class StreamMessageReader : IDisposable
         LzwStatus status = lzw.Measure(compressed.Span, WireLimits.StreamBytesMax, out int length);
         if (status == LzwStatus.TooLarge) return Fail(StreamStatus.TooLarge);
         if (status != LzwStatus.Done || length == 0) return Fail(StreamStatus.BadWrapping);
-        _expanded = ArrayPool<byte>.Shared.Rent(length);
+        _expanded = BufferPool.Shared.Rent(length);
         lzw.Decode(compressed.Span, _expanded.AsSpan(0, length), out _);
         return TryFinish(_expanded.AsMemory(0, length), isAll: true);
     }
@@ -223,7 +224,7 @@ internal sealed class StreamMessageReader : IDisposable
 
     private void Grow(int wanted)
     {
-        byte[] grown = ArrayPool<byte>.Shared.Rent((int)Math.Min(Math.Max(wanted, _received.Length * 2L), ReceivedBytesMax));
+        byte[] grown = BufferPool.Shared.Rent((int)Math.Min(Math.Max(wanted, _received.Length * 2L), ReceivedBytesMax));
         _received.AsSpan(0, _receivedBytes).CopyTo(grown);
         byte[]? old = _received;
         _received = grown;
@@ -232,7 +233,7 @@ internal sealed class StreamMessageReader : IDisposable
 
     private static void Return(ref byte[]? array)
     {
-        if (array is { Length: > 0 }) ArrayPool<byte>.Shared.Return(array);
+        if (array is { Length: > 0 }) BufferPool.Shared.Return(array);
         array = null;
     }
 }
