@@ -54,16 +54,42 @@ internal sealed class HeapRules
     /// <summary>Startup allocates less than this, unless it loads a large state.</summary>
     internal const long StartBytes = 16L << 20;
 
+    /// <summary>Up to this live heap size, a trim is short enough for a busy agent.</summary>
+    internal const long SmallLiveMax = 16L << 20;
+
+    /// <summary>Less unused memory or growth than this is not worth a GC, however small the heap.</summary>
+    internal const long SmallWasteMin = 16L << 20;
+
+    /// <summary>Up to this committed size, a background GC is cheap enough to run under load.</summary>
+    internal const long SmallCommittedMax = 128L << 20;
+
     private long _allocated;
     private long _allocatedAtTrim;
     private int _fullCollections;
     private TimeSpan _sinceFull;
     private TimeSpan _cpu;
 
+    /// <summary>The smallest committed size since the last forced GC.</summary>
+    private long _baseline;
+
+    /// <summary>Whether the previous check forced a GC, so that the live size no longer includes old garbage.</summary>
+    private bool _hasCollected;
+
     /// <param name="elapsed">Time since the previous check.</param>
     public HeapAction Look(HeapState heap, TimeSpan elapsed)
     {
+        _baseline = Math.Min(_baseline, heap.Committed);
+        HeapAction action = Decide(heap, elapsed);
+        if (action != HeapAction.Nothing) _baseline = action == HeapAction.Trim ? heap.Live : heap.Committed;
+        _hasCollected = action == HeapAction.Collect;
+        return action;
+    }
+
+    private HeapAction Decide(HeapState heap, TimeSpan elapsed)
+    {
         long allocated = heap.Allocated - _allocated;
+        // Load that triggers no full GC lives in the young generations, and does not reuse the old generations' free memory.
+        bool isSettled = heap.FullCollections - _fullCollections <= (_hasCollected ? 1 : 0);
         bool isQuiet = allocated < (_allocated == 0 ? StartBytes : RestBytes);
         bool isBusy = heap.Cpu - _cpu > elapsed * BusyShare;
         (_allocated, _cpu) = (heap.Allocated, heap.Cpu);
@@ -74,11 +100,18 @@ internal sealed class HeapRules
         bool isWorthAPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
         // Don't trim under load, because the free memory will be needed again soon.
         if (isWorthAPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
+        if (isSettled && _hasCollected && heap.Live <= SmallLiveMax && waste > SmallWasteMin) return HeapAction.Trim;
+        if (isSettled && HasPeaked(heap, allocated)) return HeapAction.Collect;
         // Deleted data shows up as free memory only after a GC.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
         if (!isDue || heap.Committed <= WasteMin) return HeapAction.Nothing;
         return isWorthAPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
     }
+
+    /// <summary>Returns whether the heap has grown by half, and a GC can now measure how much of that growth is still live.</summary>
+    private bool HasPeaked(HeapState heap, long allocated) =>
+        heap.Committed - _baseline > Math.Max(SmallWasteMin, _baseline / 2)
+        && (heap.Committed <= SmallCommittedMax || allocated < heap.Committed / 4);
 
     private HeapAction TrimWhenIdle(long allocated)
     {

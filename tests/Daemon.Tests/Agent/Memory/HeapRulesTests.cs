@@ -14,6 +14,7 @@ public sealed class HeapRulesTests
     [Fact]
     public void Memory_of_deleted_data_is_returned_to_the_OS()
     {
+        Settle(committed: 700, live: 690);
         Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 7), Looks(7, committed: 700, live: 690));
         Assert.Equal(HeapAction.Collect, Look(committed: 700, live: 690));
         _fullCollections++;
@@ -23,7 +24,34 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Small_heap_is_left_alone() => Assert.All(Looks(200, committed: 60, live: 10), Expect(HeapAction.Nothing));
+    public void Small_heap_is_left_alone()
+    {
+        Settle(committed: 25, live: 10);
+        Assert.All(Looks(200, committed: 40, live: 10), Expect(HeapAction.Nothing));
+    }
+
+    [Fact]
+    public void Peak_is_collected_as_soon_as_the_load_has_passed()
+    {
+        Settle(committed: 25, live: 10);
+        Assert.Equal(HeapAction.Nothing, Look(committed: 500, live: 450, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Collect, Look(committed: 500, live: 450, allocated: 1, shareOfCore: 0.02));
+        _fullCollections++;
+        Assert.Equal(HeapAction.Trim, Look(committed: 450, live: 60, allocated: 1, shareOfCore: 0.02));
+    }
+
+    [Fact]
+    public void Busy_agent_with_little_live_data_is_trimmed_once_its_load_needs_no_full_GCs()
+    {
+        Settle(committed: 25, live: 10);
+        _fullCollections += 5;
+        Assert.Equal(HeapAction.Nothing, Look(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Collect, Look(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
+        _fullCollections++;
+        Assert.Equal(HeapAction.Trim, Look(committed: 70, live: 8, allocated: 900, shareOfCore: 0.5));
+        _fullCollections++;
+        for (int i = 0; i < 20; i++) Assert.Equal(HeapAction.Nothing, Look(committed: 20, live: 9, allocated: 900, shareOfCore: 0.5));
+    }
 
     [Fact]
     public void Small_idle_agent_trims_when_garbage_has_accumulated()
@@ -40,7 +68,7 @@ public sealed class HeapRulesTests
     [Fact]
     public void Idle_agent_with_live_data_is_not_paused_for_a_trim()
     {
-        Assert.Equal(HeapAction.Nothing, Look(committed: 40, live: 0, allocated: 30));
+        Assert.Equal(HeapAction.Collect, Look(committed: 40, live: 0, allocated: 30));
         Assert.All(Looks(20, committed: 40, live: 30), Expect(HeapAction.Nothing));
     }
 
@@ -55,11 +83,12 @@ public sealed class HeapRulesTests
     [Fact]
     public void Busy_agent_is_paused_only_when_much_memory_is_wasted()
     {
+        Settle(committed: 200, live: 190);
         Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, allocated: 20, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.02));
         Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Collect, Look(committed: 230, live: 100, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.CollectOrCompact, Look(committed: 1000, live: 300, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.CollectOrCompact, Look(committed: 1000, live: 300, allocated: 300, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Trim, Look(committed: 230, live: 100, shareOfCore: 0.005));
         Assert.Equal(HeapAction.Trim, Look(committed: 700, live: 30, shareOfCore: 0.3));
     }
@@ -67,6 +96,7 @@ public sealed class HeapRulesTests
     [Fact]
     public void Large_heap_is_never_trimmed_and_rarely_collected()
     {
+        Settle(committed: 9000, live: 2000);
         HeapAction[] looks = [.. Looks(4 * 60, committed: 9000, live: 2000)];
         Assert.DoesNotContain(HeapAction.Trim, looks);
         Assert.Equal((4 * 4) - 1, Array.IndexOf(looks, HeapAction.CollectOrCompact));
@@ -75,6 +105,7 @@ public sealed class HeapRulesTests
     [Fact]
     public void Full_GCs_by_the_runtime_postpone_forced_ones()
     {
+        Settle(committed: 100, live: 90);
         for (int minute = 0; minute < 20; minute++)
         {
             Assert.All(Looks(3, committed: 100, live: 90), Expect(HeapAction.Nothing));
@@ -92,6 +123,14 @@ public sealed class HeapRulesTests
     }
 
     private static Action<HeapAction> Expect(HeapAction expected) => action => Assert.Equal(expected, action);
+
+    /// <summary>Lets the rules collect the heap that startup has grown.</summary>
+    private void Settle(long committed, long live)
+    {
+        Assert.Equal(HeapAction.Collect, Look(committed, live));
+        _fullCollections++;
+        Assert.Equal(HeapAction.Nothing, Look(committed, live));
+    }
 
     private HeapAction[] Looks(int count, long committed, long live) => [.. Enumerable.Range(0, count).Select(_ => Look(committed, live))];
 
