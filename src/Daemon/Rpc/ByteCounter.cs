@@ -1,4 +1,5 @@
 using System.Buffers;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Rpc;
@@ -6,7 +7,7 @@ namespace Consul.Fast.Daemon.Rpc;
 /// <summary>Counts the bytes written and discards them.</summary>
 internal sealed class ByteCounter : IBufferWriter<byte>, IDisposable
 {
-    private byte[] _scratch = ArrayPool<byte>.Shared.Rent(4096);
+    private byte[] _scratch = BufferPool.Shared.Rent(4096);
     private long _written;
 
     /// <summary>Returns the encoded size of a value.</summary>
@@ -22,11 +23,11 @@ internal sealed class ByteCounter : IBufferWriter<byte>, IDisposable
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         if (sizeHint <= _scratch.Length) return _scratch;
-        ArrayPool<byte>.Shared.Return(_scratch);
-        return _scratch = ArrayPool<byte>.Shared.Rent(sizeHint);
+        BufferPool.Shared.Return(_scratch);
+        return _scratch = BufferPool.Shared.Rent(sizeHint);
     }
 
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(_scratch);
+    public void Dispose() => BufferPool.Shared.Return(_scratch);
 }
