@@ -14,6 +14,7 @@ internal sealed class JsonRowCache<T>
     private const int EntryBytes = 64;
 
     private readonly ConditionalWeakTable<T, byte[]> _entries = [];
+    private readonly ConditionalWeakTable<T, object?> _firstRows = [];
     private readonly ResponseCacheBudget _memory;
     private readonly Action<Utf8JsonWriter, T> _write;
 
@@ -25,6 +26,12 @@ internal sealed class JsonRowCache<T>
         _write = write;
         memory.Join(_entries.Clear);
     }
+
+    /// <summary>
+    /// Returns whether an earlier call saw a list with the same first row. Rows that were decoded for a single request never recur, and
+    /// would only displace other cached responses.
+    /// </summary>
+    public bool Recurs(IReadOnlyList<T> rows) => rows.Count > 0 && !_firstRows.TryAdd(rows[0], null);
 
     /// <summary>Writes the rows as an array. The writer must not indent.</summary>
     public void WriteArray(Utf8JsonWriter writer, IReadOnlyList<T> rows)

@@ -76,8 +76,8 @@ public sealed class PreparedQueryOrderTests : IAsyncLifetime
         foreach (int port in new[] { 1, 2 })
         {
             await RegisterAsync("b", port);
-            // With a limit, the server shuffles and the rows are encoded directly.
-            string direct = (await _server.GetAsync(Execute + "?near=b&limit=1")).Json.GetProperty("Nodes")[0].GetRawText();
+            // Rows that are new to the agent are encoded directly.
+            string direct = (await _server.GetAsync(Execute + "?near=b")).Json.GetProperty("Nodes")[0].GetRawText();
             Assert.Contains($"\"Port\":{port},", direct, StringComparison.Ordinal);
             for (int i = 0; i < 3; i++)
                 Assert.Equal(direct, (await _server.GetAsync(Execute + "?near=b")).Json.GetProperty("Nodes")[0].GetRawText());

@@ -224,13 +224,9 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
 
         public ValueTask RenderAsync(ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
         {
-            IReadOnlyList<CheckServiceNode> nodes = found.Nodes ?? [];
-            if (found.TieGroupEnds is { } ends) nodes = TieGroups.Shuffle(nodes, ends);
-            // Rows that a remote server has shuffled, and translated rows, are new objects each time.
-            bool rowsRecur = (found.TieGroupEnds is not null || response.Meta.Origin != ResultOrigin.Remote)
-                && !response.IsTranslated(found.Datacenter);
-            found = found with { Nodes = response.Translate(found.Datacenter, nodes, WanAddresses.Translate) };
-            JsonRowCache<CheckServiceNode>? rows = rowsRecur && !response.IsPretty ? _rows : null;
+            IReadOnlyList<CheckServiceNode> nodes = response.Translate(found.Datacenter, found.Nodes ?? [], WanAddresses.Translate);
+            JsonRowCache<CheckServiceNode>? rows = !response.IsPretty && _rows.Recurs(nodes) ? _rows : null;
+            found = found with { Nodes = found.TieGroupEnds is { } ends ? TieGroups.Shuffle(nodes, ends) : nodes };
             return response.JsonAsync(new Execution(found, rows, response.Meta, request.ConsistencyLevel()), WriteFound);
         }
     }
