@@ -57,6 +57,9 @@ internal static class ConditionalRead
 /// <inheritdoc cref="ConditionalRead"/>
 internal abstract class ConditionalRead<TReply>
 {
+    /// <summary>On a server, returns whether the caller holds exactly the rows of this result.</summary>
+    public abstract bool IsHeld(TReply value, string heldVersion, SentVersions sent);
+
     /// <summary>On a server, replaces the rows that the caller holds with a patch.</summary>
     /// <param name="result">The complete, authorized result.</param>
     /// <param name="write">Encodes a reply, to measure it.</param>

@@ -10,6 +10,9 @@ internal sealed class ConditionalRows<TReply, TRow>(
     /// <summary>Separates the fingerprints of methods that return the same rows.</summary>
     private readonly ulong _seed = (ulong)Random.Shared.NextInt64();
 
+    public override bool IsHeld(TReply value, string heldVersion, SentVersions sent) =>
+        sent.Find(heldVersion) is Snapshot held && AreSame(held.Rows, rowsOf(value));
+
     public override RpcResult<TReply> Reduce(
         in RpcResult<TReply> result, string heldVersion, SentVersions sent, RpcEncoder<RpcResult<TReply>> write)
     {

@@ -10,6 +10,9 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 internal static class ReplyForm
 {
+    /// <summary>The number of catalog rows that a connection's read loop may encode without delaying its other streams.</summary>
+    public const int InlineRowsMax = 16;
+
     /// <summary>An empty map, which only signals success. The decoder accepts any value.</summary>
     public static readonly ReplyForm<bool> Empty = new(static (writer, _) => writer.WriteMapHeader(0), static (ref reader) =>
     {

@@ -80,6 +80,12 @@ internal sealed class ServiceMethod<TRequest, TReply>(
         }
     }
 
+    /// <summary>
+    /// Selects the results of an <see cref="RpcScheduling.Inline"/> method that are encoded on the thread pool, unless the caller holds
+    /// them. Null if there are none.
+    /// </summary>
+    public Func<TReply, bool>? IsLarge { get; init; }
+
     /// <summary>Validates a request before it is sent, returning an error or null. Null if the method has no validation.</summary>
     public Func<TRequest, string?>? Check { get; init; }
 
@@ -121,14 +127,22 @@ internal sealed class ServiceMethod<TRequest, TReply>(
             },
             WriteReply);
 
-    private ValueTask<RpcResult<TReply>> ServeAsync(TRequest request, RpcServices services, SentVersions sent)
+    /// <summary>Serves a request from another agent, and returns the reply to encode.</summary>
+    public ValueTask<RpcResult<TReply>> ServeAsync(TRequest request, RpcServices services, SentVersions sent)
     {
         string held = Conditional is null ? "" : AsRead(request)?.HeldVersion ?? "";
         ValueTask<RpcResult<TReply>> running = services.CallAsync(this, request);
-        return held.Length == 0 ? running : ReduceAsync(running, held, sent);
+        bool mayBeLarge = IsLarge is not null && running.IsCompleted;
+        return held.Length == 0 && !mayBeLarge ? running : FinishAsync(running, mayBeLarge, held, sent);
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcResult<TReply>> ReduceAsync(ValueTask<RpcResult<TReply>> running, string held, SentVersions sent) =>
-        Conditional!.Reduce(await running, held, sent, WriteReply);
+    private async ValueTask<RpcResult<TReply>> FinishAsync(
+        ValueTask<RpcResult<TReply>> running, bool mayBeLarge, string held, SentVersions sent)
+    {
+        RpcResult<TReply> result = await running;
+        if (mayBeLarge && result.Error is null && IsLarge!(result.Value) && Conditional?.IsHeld(result.Value, held, sent) != true)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return held.Length == 0 ? result : Conditional!.Reduce(result, held, sent, WriteReply);
+    }
 }

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Tests.Rpc;
 
 namespace Consul.Fast.Daemon.Tests.Client;
 
@@ -121,6 +122,38 @@ public sealed class HeldResultsTests
         var read = new HeldResults(_time).Wrap(s_method, _ => new(reply));
         await read(new NodeSpecificRequest());
         Assert.Contains("conditional read", (await read(new NodeSpecificRequest())).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(3, true, false)]
+    [InlineData(2, true, true)]
+    [InlineData(2, false, false)]
+    public async Task Only_a_large_result_that_the_caller_lacks_leaves_the_read_loop(int rowsMax, bool changes, bool leaves)
+    {
+        Thread? reducer = null;
+        var method = new ServiceMethod<NodeSpecificRequest, IReadOnlyList<string>>(
+            s_method.Name, MethodRoute.Read, RpcScheduling.Inline, s_method.WriteRequest, s_method.ReadRequest, ReplyForm.Texts)
+        {
+            Access = s_method.Access,
+            IsLarge = rows => rows.Count > rowsMax,
+            Conditional = ConditionalRead.Rows<IReadOnlyList<string>, string>(
+                static rows => rows,
+                (_, rows) =>
+                {
+                    reducer = Thread.CurrentThread;
+                    return rows;
+                },
+                StringComparer.Ordinal),
+        };
+        RpcServices services = new MethodTable().Serve(method, _ => new(RpcResult<IReadOnlyList<string>>.Ok(_rows))).AsServices();
+        var request = new NodeSpecificRequest { HeldVersion = ConditionalRead.NoVersion };
+        request.HeldVersion = (await method.ServeAsync(request, services, _sent)).Meta.Patch!.Version;
+        if (changes) _rows = ["a", "x", "c"];
+
+        RpcResult<IReadOnlyList<string>> reply = await Task.Factory.StartNew(
+            () => method.ServeAsync(request, services, _sent).AsTask(), CancellationToken.None, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).Unwrap();
+        Assert.Equal((changes ? 1 : 0, leaves), (reply.Value.Count, reducer!.IsThreadPoolThread));
     }
 
     private async Task HoldAsync(HeldResults held, string node = "n")

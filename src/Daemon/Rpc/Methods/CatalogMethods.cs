@@ -41,10 +41,11 @@ internal static class CatalogMethods
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceTags>> ListServices = new(
-        "Catalog.ListServices", MethodRoute.Read, RpcScheduling.ThreadPool,
+        "Catalog.ListServices", MethodRoute.Read, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.Value("Services", ServiceTagsCodec.Write, ServiceTagsCodec.Read, Unset.List<ServiceTags>()))
     {
+        IsLarge = static services => services.Count > ReplyForm.InlineRowsMax,
         Access = new("service:read") { Filter = static (filter, services) => filter.Services(services) },
         Conditional = ServiceTagsCodec.Conditional,
     };
@@ -67,10 +68,11 @@ internal static class CatalogMethods
     /// lowest.
     /// </summary>
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> ServiceNodes = new(
-        "Catalog.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        "Catalog.ServiceNodes", MethodRoute.Read, RpcScheduling.Inline,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.SharedList("ServiceNodes", ServiceInstanceCodec.Write, ServiceInstanceCodec.Read))
     {
+        IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
             Shows = static (rights, request) => !request.Connect || rights.MayRead(AccessResource.Service, request.ServiceName),
@@ -101,10 +103,11 @@ internal static class CatalogMethods
 
     /// <summary>Returns a node and its services. A filter expression applies to the services.</summary>
     public static readonly ServiceMethod<NodeSpecificRequest, NodeServiceList> NodeServiceList = new(
-        "Catalog.NodeServiceList", MethodRoute.Read, RpcScheduling.ThreadPool,
+        "Catalog.NodeServiceList", MethodRoute.Read, RpcScheduling.Inline,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
         ReplyForm.Value("NodeServices", NodeServiceListCodec.Write, NodeServiceListCodec.Read, Messages.NodeServiceList.None))
     {
+        IsLarge = static found => found.Services?.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServiceList.Filter(filter, found) },
         Conditional = NodeServiceListIdentity.Conditional,
     };

@@ -35,10 +35,11 @@ internal static class HealthMethods
     };
 
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceNodes = new(
-        "Health.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        "Health.ServiceNodes", MethodRoute.Read, RpcScheduling.Inline,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.SharedList("Nodes", CheckServiceNodeCodec.Write, CheckServiceNodeCodec.Read))
     {
+        IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
             Shows = static (rights, request) =>
