@@ -54,7 +54,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
     {
         // A blocking query would keep the offered rows alive for minutes, outside the limit.
-        if (method.AsRead(request) is not { MinQueryIndex: 0 } read) return send(request);
+        if (method.AsRead(request) is not { MinQueryIndex: 0 } read || read.RebuildsRows()) return send(request);
         QueryRequest copy = read.Copy();
         copy.Token = "";
         var key = new QueryKey(HashOf(method, (TRequest)(object)copy), read.Token.GetHashCode(StringComparison.Ordinal));

@@ -16,8 +16,7 @@ internal sealed class ConditionalRows<TReply, TRow>(
     public override RpcResult<TReply> Reduce(
         in RpcResult<TReply> result, string heldVersion, SentVersions sent, RpcEncoder<RpcResult<TReply>> write)
     {
-        // A result with a patch comes from the server that this one forwarded the read to.
-        if (result.Error is not null || result.Meta.Patch is not null) return result;
+        if (result.Error is not null) return result;
         IReadOnlyList<TRow> rows = rowsOf(result.Value);
         if (rows.Count == 0) return result;
         var held = sent.Find(heldVersion) as Snapshot;

@@ -118,6 +118,9 @@ public abstract class QueryRequest : IDatacenterRequest
         return this;
     }
 
+    /// <summary>Returns whether the server builds new rows for every read, so that a conditional read would never match.</summary>
+    internal virtual bool RebuildsRows() => false;
+
     /// <summary>Returns a shallow copy.</summary>
     internal QueryRequest Copy() => (QueryRequest)MemberwiseClone();
 

@@ -143,6 +143,8 @@ internal sealed class ServiceMethod<TRequest, TReply>(
         RpcResult<TReply> result = await running;
         if (mayBeLarge && result.Error is null && IsLarge!(result.Value) && Conditional?.IsHeld(result.Value, held, sent) != true)
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        return held.Length == 0 ? result : Conditional!.Reduce(result, held, sent, WriteReply);
+        // A forwarded read has its patch already, or consists of newly decoded rows that no later result would share.
+        if (held.Length == 0 || result.Meta.Origin == ResultOrigin.Remote) return result;
+        return Conditional!.Reduce(result, held, sent, WriteReply);
     }
 }

@@ -148,10 +148,7 @@ public sealed class ConditionalReadTests : IAsyncLifetime
     [Fact]
     public async Task Follower_relays_the_version_and_the_patch()
     {
-        await using TestServer follower = await TestServer.StartAsync(name: "n2");
-        follower.Raft.Role = RaftRole.Follower;
-        follower.Raft.LastContact = FakeConsensus.Ago(seconds: 0);
-        follower.Raft.KnownLeader = follower.Know("n1", _port.Address);
+        await using TestServer follower = await FollowAsync(_port);
         await using TestPort port = TestPort.Open(follower);
         await HoldAsync(Web, _leader.Manager);
 
@@ -163,8 +160,10 @@ public sealed class ConditionalReadTests : IAsyncLifetime
         Assert.Equal(1, _client.ReceivedRows);
     }
 
-    [Fact]
-    public async Task Server_without_conditional_reads_sends_complete_results()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Leader_without_conditional_reads_sends_complete_results(bool isForwarded)
     {
         var current = HealthMethods.ServiceNodes;
         var old = new ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>>(
@@ -175,9 +174,11 @@ public sealed class ConditionalReadTests : IAsyncLifetime
         };
         await using TestPort port = TestPort.Open(
             new MethodTable().Serve(old, request => _leader.Server.Services.CallAsync(current, request)));
+        await using TestServer follower = await FollowAsync(port);
+        await using TestPort followerPort = TestPort.Open(follower);
         await HoldAsync(Web, _leader.Manager);
 
-        _client.Server = port.Address;
+        _client.Server = isForwarded ? followerPort.Address : port.Address;
         await RegisterAsync("a2", status: "critical");
         await AssertSameAsync(Web, _leader.Manager);
         Assert.Null(_client.LastPatch);
@@ -187,14 +188,25 @@ public sealed class ConditionalReadTests : IAsyncLifetime
         Assert.Equal(1, _client.ReceivedRows);
     }
 
-    [Fact]
-    public async Task Blocking_queries_are_not_conditional()
+    [Theory]
+    [InlineData("?index=1")]
+    [InlineData("?merge-central-config")]
+    public async Task Blocking_and_merged_reads_are_not_conditional(string query)
     {
         for (int i = 0; i < 3; i++)
         {
-            await AssertSameAsync(Web + "?index=1", _leader.Manager);
+            await AssertSameAsync(Web + query, _leader.Manager);
             Assert.Null(_client.LastPatch);
         }
+    }
+
+    private static async Task<TestServer> FollowAsync(TestPort leader)
+    {
+        TestServer follower = await TestServer.StartAsync(name: "n2");
+        follower.Raft.Role = RaftRole.Follower;
+        follower.Raft.LastContact = FakeConsensus.Ago(seconds: 0);
+        follower.Raft.KnownLeader = follower.Know("n1", leader.Address);
+        return follower;
     }
 
     private Task<string> RegisterAsync(string node, string status = "passing", string tag = "v1", string address = "10.0.0.1") =>

@@ -145,7 +145,8 @@ public sealed class HeldResultsTests
                 },
                 StringComparer.Ordinal),
         };
-        RpcServices services = new MethodTable().Serve(method, _ => new(RpcResult<IReadOnlyList<string>>.Ok(_rows))).AsServices();
+        var meta = new QueryMeta { Origin = ResultOrigin.Local };
+        RpcServices services = new MethodTable().Serve(method, _ => new(RpcResult<IReadOnlyList<string>>.Ok(_rows, meta))).AsServices();
         var request = new NodeSpecificRequest { HeldVersion = ConditionalRead.NoVersion };
         request.HeldVersion = (await method.ServeAsync(request, services, _sent)).Meta.Patch!.Version;
         if (changes) _rows = ["a", "x", "c"];

@@ -56,6 +56,8 @@ public sealed class NodeSpecificRequest : QueryRequest
     /// <summary>Merges the central configuration into proxies and gateways.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool MergeCentralConfig { get; set; }
+
+    internal override bool RebuildsRows() => MergeCentralConfig;
 }
 
 /// <summary>Queries the instances of a service. If several selectors are set, their precedence depends on the RPC method.</summary>
@@ -103,6 +105,8 @@ public sealed class ServiceSpecificRequest : QueryRequest
 
     /// <summary>Whether the tag filter can exclude an instance. Connect queries ignore the tag filter.</summary>
     internal bool SelectsByTags => !Connect && RequiredTags is { Count: > 0 };
+
+    internal override bool RebuildsRows() => MergeCentralConfig;
 
     /// <summary>Returns whether an instance has all <see cref="RequiredTags"/>.</summary>
     internal bool HasRequiredTags(NodeService service) =>
