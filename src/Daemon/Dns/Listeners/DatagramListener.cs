@@ -96,7 +96,7 @@ internal sealed class DatagramListener : IAsyncDisposable
             try
             {
                 DatagramBatch answers = _answers ??= new(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, AnswerBytesMax);
-                for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
+                AnswerAll(questions, answers);
                 if (answers.Count > 0) await _endpoint.SendAsync(answers);
             }
             catch (Exception ex)
@@ -119,6 +119,13 @@ internal sealed class DatagramListener : IAsyncDisposable
         _nextLog = now + LogPeriodMs;
         DnsLog.Shedding(_logger, LocalEndPoint, _dropped);
         _dropped = 0;
+    }
+
+    /// <summary>Handles the queries as one <see cref="WorkBatch"/>, so that their RPCs are sent in one write.</summary>
+    private void AnswerAll(DatagramBatch questions, DatagramBatch answers)
+    {
+        using var batch = WorkBatch.Begin();
+        for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
     }
 
     private void Answer(DatagramBatch questions, int index, DatagramBatch answers)
