@@ -13,7 +13,7 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     private readonly bool _allNodes = rights.ReadsNodes;
     private readonly bool _allServices = rights.ReadsServices;
 
-    // Caches the last decision, because the rows of a service are adjacent and share one name string.
+    // Caches the last decision, because the rows of a service are adjacent.
     private string? _lastService;
     private bool _mayReadLast;
 
@@ -28,7 +28,7 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     public bool Service(string name)
     {
         if (_allServices || name.Length == 0) return true;
-        if (ReferenceEquals(name, _lastService)) return _mayReadLast;
+        if (name == _lastService) return _mayReadLast;
         _lastService = name;
         return _mayReadLast = MayRead(AccessResource.Service, name);
     }
