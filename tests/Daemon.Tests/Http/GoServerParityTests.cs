@@ -92,7 +92,7 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
             ("PUT /late HTTP/1.0\r\nContent-Length: 1\r\n\r\nx", ["x"]),
             ($"PUT /late{Http11}Transfer-Encoding: chunked\r\n\r\n1\r\ny\r\n0\r\n\r\n", ["y"]),
             ($"PUT /late{Http11}Content-Length: 200000\r\n\r\n{new string('z', 200_000)}", [new string('z', 200_000)]),
-            ($"PUT /late{Http11}\r\nPUT /echo{Http11}Content-Length: 1\r\n\r\n1PUT /echo{Http11}Content-Length: 1\r\n\r\n2", ["", "1", "2"]),
+            ($"PUT /late{KeepAlive10}\r\nPUT /echo{Http11}Content-Length: 1\r\n\r\n1PUT /echo{Http11}Content-Length: 1\r\n\r\n2", ["", "1", "2"]),
         ];
         foreach ((string request, string[] bodies) in cases) Assert.Equal(bodies, await ExchangeAsync(listener, request, halfCloses: true));
     }

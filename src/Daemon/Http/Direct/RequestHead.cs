@@ -109,9 +109,7 @@ internal sealed class RequestHead : HeaderLines
             position += lineLength + 2;
         }
 
-        // Let Kestrel decide whether a PUT or POST may omit Content-Length.
-        bool lacksLength = _contentLength is null && Method[0] == 'P';
-        return _hasHost && !lacksLength ? HeadKind.Plain : HeadKind.Special;
+        return _hasHost ? HeadKind.Plain : HeadKind.Special;
     }
 
     protected override KeyValuePair<string, StringValues> At(int index)

@@ -15,6 +15,7 @@ public sealed class RequestHeadTests
     [InlineData("PUT /v1/kv/a HTTP/1.1\r\nhost: [::1]:8500\r\ncontent-length: 5\r\n\r\nhello", "PUT", "/v1/kv/a", true, 5)]
     [InlineData("DELETE /v1/kv/%C3%A4 HTTP/1.1\r\nHost:a\r\nConnection: close\r\n\r\n", "DELETE", "/v1/kv/%C3%A4", false, 0)]
     [InlineData("GET /a HTTP/1.1\r\nHost:  a \t\r\nConnection: Keep-Alive\r\nAccept: */*\r\n\r\n", "GET", "/a", true, 0)]
+    [InlineData("PUT /a HTTP/1.1\r\nHost: a\r\n\r\n", "PUT", "/a", true, 0)]
     public void Plain_request_is_read(string text, string method, string target, bool keepsAlive, int bodyLength)
     {
         RequestHead head = Read(text, out HeadKind kind);
@@ -40,7 +41,6 @@ public sealed class RequestHeadTests
     [InlineData("GET / HTTP/1.1\r\nHost: a\r\nX: a\nb\r\n\r\n")]
     [InlineData("GET / HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\n\r\n")]
     [InlineData("GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\n\r\n")]
-    [InlineData("PUT / HTTP/1.1\r\nHost: a\r\n\r\n")]
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n")]
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n")]
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: -1\r\n\r\n")]
