@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Net;
@@ -20,6 +21,9 @@ internal sealed partial class LocalAgent
 
     /// <summary>Ensures that TTL results are queued for persistence in the order in which they took effect.</summary>
     private readonly Lock _ttlOrder = new();
+
+    /// <summary>The last write that was queued for each running TTL check. Guarded by <see cref="_ttlOrder"/>.</summary>
+    private readonly ConditionalWeakTable<TtlCheck, TtlWrite> _lastTtlWrites = [];
 
     /// <summary>Adds or replaces a node or service check. An existing check keeps its status and output.</summary>
     public string? AddCheck(CheckType definition, string token, DefinitionSource source, bool persist)
@@ -75,9 +79,9 @@ internal sealed partial class LocalAgent
                 if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
                 if (store is null) return null;
                 string serviceId = state.Check(checkId)?.ServiceId ?? "";
-                // The check may be deregistered while the write is queued; its file must not reappear then.
-                saved = _ttlWrites.RunAsync(() => checks.Ttl(checkId) is null && Volatile.Read(ref _reloads) == reloads
-                    ? null : Save(() => store.SaveTtl(checkId, serviceId, status, kept, ttl.Ttl)));
+                var result = new PersistedTtl(checkId, serviceId, kept, status, store.ComputeExpiry(ttl.Ttl));
+                saved = _lastTtlWrites.TryGetValue(ttl, out TtlWrite? last) && last.Covers(result)
+                    ? last.Saved : QueueTtlWrite(ttl, result, reloads);
             }
 
             return await saved is { } error ? $"failed persisting state for check {GoText.Quote(checkId)}: {error}" : null;
@@ -101,6 +105,15 @@ internal sealed partial class LocalAgent
 
             return reap;
         }
+    }
+
+    private Task<string?> QueueTtlWrite(TtlCheck ttl, PersistedTtl result, int reloads)
+    {
+        // The check may be deregistered while the write is queued; its file must not reappear then.
+        Task<string?> saved = _ttlWrites.RunAsync(() => checks.Ttl(result.CheckId) is null && Volatile.Read(ref _reloads) == reloads
+            ? null : Save(() => store?.SaveTtl(result)));
+        _lastTtlWrites.AddOrUpdate(ttl, new TtlWrite(result, saved));
+        return saved;
     }
 
     private string? CheckFault(CheckType definition, DefinitionSource source)

@@ -98,14 +98,20 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         }
     }
 
-    /// <param name="serviceId">The check's owner. The result does not apply to a check with the same ID and a different owner.</param>
-    public void SaveTtl(string checkId, string serviceId, string status, string output, TimeSpan ttl)
+    /// <summary>Returns the <see cref="PersistedTtl.Expires"/> value of a result that is reported now, rounded down.</summary>
+    public long ComputeExpiry(TimeSpan ttl) => (time.GetUtcNow() + ttl).ToUnixTimeSeconds();
+
+    public void SaveTtl(PersistedTtl result)
     {
-        long expires = (time.GetUtcNow() + ttl).ToUnixTimeSeconds();
-        lock (_ttls) _ttls.Write(checkId, PersistedJson.Write(new PersistedTtl(checkId, serviceId, output, status, expires)));
+        byte[] content = PersistedJson.Write(result);
+        lock (_ttls)
+        {
+            if (!_ttls.TryOverwrite(result.CheckId, content)) _ttls.Write(result.CheckId, content);
+        }
     }
 
     /// <summary>Returns a TTL check's last result if it is still valid. Otherwise deletes its file and returns null.</summary>
+    /// <param name="serviceId">The check's owner. The result does not apply to a check with the same ID and a different owner.</param>
     public PersistedTtl? LoadTtl(string checkId, string serviceId)
     {
         lock (_ttls)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Files;
 using Microsoft.Extensions.Logging;
+using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
@@ -14,11 +15,35 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    /// <summary>The smallest unit that a disk writes atomically.</summary>
+    private const int SectorBytes = 512;
+
     /// <summary>Replaces an ID's file. File system errors are thrown.</summary>
     public void Write(string id, ReadOnlySpan<byte> content)
     {
         using AtomicFile? file = Prepare(id, content);
         file?.Place();
+    }
+
+    /// <summary>
+    /// Overwrites an ID's file in place, which is much cheaper than replacing it. This is atomic only if the length stays the same and the
+    /// content fits in one sector. The write is not synced.
+    /// </summary>
+    /// <returns>False if nothing was written, and the caller must replace the file.</returns>
+    public bool TryOverwrite(string id, ReadOnlySpan<byte> content)
+    {
+        if (content.Length > SectorBytes) return false;
+        try
+        {
+            using SafeFileHandle file = File.OpenHandle(PathOf(id), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            if (RandomAccess.GetLength(file) != content.Length) return false;
+            RandomAccess.Write(file, content, fileOffset: 0);
+            return true;
+        }
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException)
+        {
+            return false;
+        }
     }
 
     /// <summary>

@@ -125,7 +125,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
 
     private async ValueTask SetAsync(HttpExchange exchange, Authorizer caller, string status, string output)
     {
-        await ConnectionThread.LeaveAsync();
+        // A new status runs the health watchers and starts a catalog write. A heartbeat that repeats the status does neither.
+        if (agent.State.Check(exchange.Argument)?.Status != status) await ConnectionThread.LeaveAsync();
         if (await exchange.RejectsUnknownCheckAsync(agent)) return;
         string? fault = LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
             ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
