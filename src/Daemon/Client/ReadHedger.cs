@@ -65,7 +65,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
     {
         RateLimiter budget = slow.Read.AllowStale ? _staleBudget : _leaderBudget;
         // Reads that still wait for a server that has been passed over need no budget: they must all move.
-        while (servers.Head == slow.Server && !budget.TryTake() && !cancellation.IsCancellationRequested)
+        while (servers.IsInUse(slow.Server) && !budget.TryTake() && !cancellation.IsCancellationRequested)
             await Task.Delay(Delay / 2, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         for (Attempt<TRequest, TReply> next = slow.Next(); next.Untried >= 0; next = next.Next())
         {

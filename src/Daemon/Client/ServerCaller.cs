@@ -5,7 +5,8 @@ namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
 /// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
-/// so that the next RPC uses another server. Reads that do not block are hedged. Thread safe.
+/// so that the next RPC uses another server. Reads that do not block are hedged, and a busy agent sends the first attempt
+/// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
@@ -18,6 +19,7 @@ internal sealed class ServerCaller(
     private static readonly TimeSpan s_holdTolerance = TimeSpan.FromMilliseconds(500);
 
     private readonly ReadHedger _hedger = new(pool, servers, limiter, timers);
+    private readonly LeaderShortcut _shortcut = new(pool, servers, timers);
     private long _timeoutTicks;
 
     /// <summary>How long each attempt of an RPC may take, unless it is a blocking query; zero for no limit.</summary>
@@ -37,7 +39,8 @@ internal sealed class ServerCaller(
         int unreached = 0;
         for (bool isFirst = true; ; isFirst = false)
         {
-            if (Choose(read?.Affinity, isFirst) is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
+            RpcServerAddress? leader = isFirst ? _shortcut.Choose(method, request) : null;
+            if ((leader ?? Choose(read?.Affinity, isFirst)) is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
             if (!limiter.TryStart()) return RpcResult<TReply>.Fail(RpcErrors.RateLimited);
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
@@ -49,13 +52,14 @@ internal sealed class ServerCaller(
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
+            _shortcut.NoteFailed(server, response.Outcome, error);
             if (timedOut) return RpcResult<TReply>.Fail(RpcDeadline.Error);
             bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
             bool canRetry = lostLeader || RpcErrors.IsRetryElsewhere(error)
                 || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
             if (cancellation.IsCancellationRequested || !canRetry) return RpcResult<TReply>.Fail(error);
             if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
-            bool isUnreachable = response.Outcome == RpcOutcome.NotSent && ++unreached >= servers.Count;
+            bool isUnreachable = response.Outcome == RpcOutcome.NotSent && leader is null && ++unreached >= servers.Count;
             if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return RpcResult<TReply>.Fail(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
             bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && read is { IsUrgent: true };

@@ -5,6 +5,7 @@ internal sealed class ServerList
 {
     private readonly Lock _gate = new();
     private volatile RpcServerAddress[] _servers = [];
+    private RpcServerAddress? _leader;
 
     /// <summary>Raised when servers are added, removed or reordered, but not when a server is rotated after a failed RPC.</summary>
     public event Action? Changed;
@@ -16,6 +17,22 @@ internal sealed class ServerList
 
     /// <summary>All servers, with the preferred server first.</summary>
     public IReadOnlyList<RpcServerAddress> All => _servers;
+
+    /// <summary>The leader that <see cref="LeaderShortcut"/> found last, or null. It may have lost leadership since.</summary>
+    public RpcServerAddress? Leader
+    {
+        get => Volatile.Read(ref _leader);
+        set => Volatile.Write(ref _leader, value);
+    }
+
+    /// <summary>Returns whether new RPCs are sent to a server.</summary>
+    public bool IsInUse(RpcServerAddress server) => Head == server || Leader == server;
+
+    /// <summary>Clears <see cref="Leader"/> if it is this server.</summary>
+    public void ForgetLeader(RpcServerAddress server)
+    {
+        if (Leader == server) Leader = null;
+    }
 
     /// <summary>Appends a server, or replaces the entry with the same node name.</summary>
     public void Add(RpcServerAddress server)
@@ -54,6 +71,7 @@ internal sealed class ServerList
     /// <summary>Moves an unresponsive server to the end of the list. Subscriptions then leave that server too.</summary>
     public void Demote(RpcServerAddress server)
     {
+        ForgetLeader(server);
         lock (_gate)
         {
             if (_servers.Contains(server)) _servers = [.. _servers.Where(other => other != server), server];
