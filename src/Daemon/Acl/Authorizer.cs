@@ -108,6 +108,9 @@ internal sealed class Authorizer
     /// </summary>
     public bool MayListKeys(ReadOnlySpan<byte> prefix) => MayKey(prefix, AccessLevel.List);
 
+    /// <summary>Returns whether all keys with the prefix are readable, so that a listing of the prefix needs no filtering.</summary>
+    public bool ReadsKeysBelow(ReadOnlySpan<byte> prefix) => ReadsKeys || (_keys?.GrantsBelow(prefix, AccessLevel.Read) ?? _isOpen);
+
     /// <summary>Returns whether all keys with the prefix are writable, including keys that do not exist.</summary>
     public bool MayWriteKeys(ReadOnlySpan<byte> prefix) =>
         Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write) || RefuseKey(prefix, AccessLevel.Write);

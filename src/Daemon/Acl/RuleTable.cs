@@ -41,6 +41,21 @@ internal sealed class RuleTable<T>
         return above;
     }
 
+    /// <summary>Returns whether access to all names with a prefix is granted.</summary>
+    /// <returns>Null if no prefix rule covers the prefix and no rule under it denies access.</returns>
+    public bool? GrantsBelow(ReadOnlySpan<T> prefix, AccessLevel wanted)
+    {
+        int at = LastUpTo(prefix);
+        int below = at >= 0 && prefix.SequenceEqual(_rows[at].Name) ? at : at + 1;
+        for (; below < _rows.Length && _rows[below].Name.AsSpan().StartsWith(prefix); below++)
+        {
+            if (!_rows[below].IsNoneOr(wanted)) return false;
+        }
+
+        AccessLevel above = PrefixLevel(PrefixRuleOf(prefix, at));
+        return above == AccessLevel.None ? null : above.Grants(wanted);
+    }
+
     /// <summary>Returns whether access to all names is granted: no rule denies it, and the empty-prefix rule grants it.</summary>
     /// <returns>Null if there is no empty-prefix rule and no rule denies access.</returns>
     public bool? GrantsAll(AccessLevel wanted)

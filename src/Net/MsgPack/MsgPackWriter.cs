@@ -129,6 +129,10 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
     /// <summary>Writes the header of a byte string. The caller then writes the bytes.</summary>
     public void WriteBytesHeader(int length) => WriteHeader(length, MsgPackCode.FixRaw, 31, MsgPackCode.Raw16);
 
+    /// <summary>Formats the header of a byte string into a span of at least 5 bytes, and returns the header's length.</summary>
+    public static int FormatBytesHeader(int length, Span<byte> span) =>
+        FormatHeader(length, MsgPackCode.FixRaw, 31, MsgPackCode.Raw16, span);
+
     /// <summary>Writes nil for a null array and an empty raw for an empty array, because replicas distinguish the two.</summary>
     public void WriteBytesOrNil(byte[]? value)
     {
@@ -182,26 +186,27 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
         _output.Advance(1);
     }
 
-    private void WriteHeader(int count, byte fixCode, int fixMax, byte code16)
+    private void WriteHeader(int count, byte fixCode, int fixMax, byte code16) =>
+        _output.Advance(FormatHeader(count, fixCode, fixMax, code16, _output.GetSpan(5)));
+
+    private static int FormatHeader(int count, byte fixCode, int fixMax, byte code16, Span<byte> span)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(count);
-        Span<byte> span = _output.GetSpan(5);
         if (count <= fixMax)
         {
             span[0] = (byte)(fixCode | count);
-            _output.Advance(1);
+            return 1;
         }
-        else if (count <= ushort.MaxValue)
+
+        if (count <= ushort.MaxValue)
         {
             span[0] = code16;
             BinaryPrimitives.WriteUInt16BigEndian(span[1..], (ushort)count);
-            _output.Advance(3);
+            return 3;
         }
-        else
-        {
-            span[0] = (byte)(code16 + 1);
-            BinaryPrimitives.WriteUInt32BigEndian(span[1..], (uint)count);
-            _output.Advance(5);
-        }
+
+        span[0] = (byte)(code16 + 1);
+        BinaryPrimitives.WriteUInt32BigEndian(span[1..], (uint)count);
+        return 5;
     }
 }

@@ -58,6 +58,7 @@ public sealed class KvReadAllocationTests
     public void Entry_written_directly_equals_the_ordinary_form()
     {
         var random = new Random(4);
+        List<DirEntry> entries = [];
         for (int length = 0; length < 70; length++)
         {
             var value = new byte[length];
@@ -77,6 +78,14 @@ public sealed class KvReadAllocationTests
             using var stream = new MemoryStream();
             using (var writer = new System.Text.Json.Utf8JsonWriter(stream, JsonLayout.Compact)) KvEntryJson.WriteList(writer, [entry]);
             Assert.Equal(Encoding.UTF8.GetString(stream.ToArray()), Encoding.UTF8.GetString(exact));
+
+            entries.Add(entry);
+            Assert.True(KvEntryJson.TryMeasure(entries, out int listLength));
+            var list = new byte[listLength];
+            KvEntryJson.Write(entries, list);
+            stream.SetLength(0);
+            using (var writer = new System.Text.Json.Utf8JsonWriter(stream, JsonLayout.Compact)) KvEntryJson.WriteList(writer, entries);
+            Assert.Equal(Encoding.UTF8.GetString(stream.ToArray()), Encoding.UTF8.GetString(list));
         }
     }
 

@@ -97,10 +97,9 @@ public sealed class KeyPageTests : IAsyncLifetime
                 request.After = page.Next;
             }
 
-            Assert.Equal(
-                KvKeys.Cut(_server.Store.Current.KvWalk(prefix, null), prefix.Length, request.Separator.Span, Authorizer.ManageAll, out _)
-                    .Select(static key => Convert.ToHexString(key.Span)),
-                found);
+            var whole = new KeyListRequest { Prefix = prefix, Separator = request.Separator };
+            KeyNames expected = KvKeys.List(_server.Store.Current, whole, Authorizer.ManageAll, null, out _).Value;
+            Assert.Equal(KeyNamesTests.Unpack(expected).Select(static key => Convert.ToHexString(key)), found);
         }
     }
 

@@ -146,10 +146,10 @@ public sealed class RpcReadTests : IAsyncLifetime
     {
         foreach (string key in new[] { "a/b", "a/c/d", "a/c/e", "b" })
             await _calls.CallAsync(KvsMethods.Apply, new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.UTF8.GetBytes(key) } });
-        RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>> keys = await _calls.CallAsync(KvsMethods.ListKeys,
+        RpcResult<KeyNames> keys = await _calls.CallAsync(KvsMethods.ListKeys,
             new KeyListRequest { Prefix = Encoding.UTF8.GetBytes(prefix), Separator = Encoding.UTF8.GetBytes(separator) });
-        Assert.Equal(expected, string.Join(' ', keys.Value.Select(static key => Encoding.UTF8.GetString(key.Span))));
-        Assert.Equal(expected.Length == 0, Unset.Is(keys.Value));
+        Assert.Equal(expected, string.Join(' ', KeyNamesTests.Unpack(keys.Value).Select(Encoding.UTF8.GetString)));
+        Assert.Equal(expected.Length == 0, keys.Value == KeyNames.None);
         Assert.True(keys.Meta.Index > 1);
     }
 

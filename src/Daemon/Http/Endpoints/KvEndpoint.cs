@@ -35,7 +35,7 @@ internal sealed class KvEndpoint
     private readonly JsonListCache<DirEntry> _lists;
     private readonly ReadRoute<KeyRequest, DirEntry?> _get;
     private readonly ReadRoute<KeyRequest, IReadOnlyList<DirEntry>> _list;
-    private readonly ReadRoute<KeyListRequest, IReadOnlyList<ReadOnlyMemory<byte>>> _listKeys;
+    private readonly ReadRoute<KeyListRequest, KeyNames> _listKeys;
 
     /// <param name="services">The RPC services that read and write keys.</param>
     /// <param name="memory">Limits the memory used by cached responses; null for a separate budget.</param>
@@ -87,7 +87,12 @@ internal sealed class KvEndpoint
     private ValueTask RenderEntriesAsync(ReadResponse response, KeyRequest request, IReadOnlyList<DirEntry> entries)
     {
         if (entries.Count == 0) return response.NotFoundAsync();
-        return IsLarge(entries) ? _lists.SendAsync(response, response.Path, entries) : response.JsonAsync(entries, KvEntryJson.WriteList);
+        if (IsLarge(entries)) return _lists.SendAsync(response, response.Path, entries);
+        if (response.IsPretty || !KvEntryJson.TryMeasure(entries, out int length))
+            return response.JsonAsync(entries, KvEntryJson.WriteList);
+        KvEntryJson.Write(entries, response.BeginBody(length, HttpExchange.JsonContentType, out IBufferWriter<byte> output));
+        output.Advance(length);
+        return default;
     }
 
     private static bool IsLarge(IReadOnlyList<DirEntry> entries)
@@ -106,8 +111,11 @@ internal sealed class KvEndpoint
     }
 
     /// <summary>An empty root yields an empty list, not a 404.</summary>
-    private static ValueTask RenderKeysAsync(ReadResponse response, KeyListRequest request, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
-        keys.Count == 0 && !request.Prefix.IsEmpty ? response.NotFoundAsync() : response.JsonListAsync(keys, WriteKeys);
+    private static async ValueTask RenderKeysAsync(ReadResponse response, KeyListRequest request, KeyNames keys)
+    {
+        if (keys.Count >= ConnectionThread.LongList && !Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+        await (keys.Count == 0 && !request.Prefix.IsEmpty ? response.NotFoundAsync() : response.JsonAsync(keys, WriteKeys));
+    }
 
     private async ValueTask PutAsync(HttpExchange exchange, KeyRequest request)
     {
@@ -203,10 +211,10 @@ internal sealed class KvEndpoint
             ? array
             : body.ToArray();
 
-    private static void WriteKeys(Utf8JsonWriter writer, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    private static void WriteKeys(Utf8JsonWriter writer, KeyNames keys)
     {
         writer.WriteStartArray();
-        for (int i = 0; i < keys.Count; i++) writer.WriteStringValue(keys[i].Span);
+        foreach (ReadOnlySpan<byte> key in keys) writer.WriteStringValue(key);
         writer.WriteEndArray();
     }
 }

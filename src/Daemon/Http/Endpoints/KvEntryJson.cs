@@ -8,8 +8,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// Encodes a single-entry list, the response to most KV reads, directly into the connection's buffer with a precomputed length. The output
-/// is identical to that of <see cref="RecordJson"/>.
+/// Encodes one entry or a short list, the response to most KV reads, directly into the connection's buffer with a precomputed length. The
+/// output is identical to that of <see cref="RecordJson"/>.
 /// </summary>
 internal static class KvEntryJson
 {
@@ -32,11 +32,52 @@ internal static class KvEntryJson
             + Digits(entry.CreateIndex) + Digits(entry.ModifyIndex);
     }
 
-    /// <summary>Encodes the entry into a span of exactly <see cref="Length"/> bytes.</summary>
+    /// <summary>Computes the length of a list that is not empty. Returns false if an entry cannot be written directly.</summary>
+    public static bool TryMeasure(IReadOnlyList<DirEntry> entries, out int length)
+    {
+        // The length of an entry includes two brackets. In a list, one separator precedes each entry and one bracket ends the list.
+        length = 1;
+        for (int i = 0; i < entries.Count; i++)
+        {
+            if (!IsDirect(entries[i])) return false;
+            length += Length(entries[i]) - 1;
+        }
+
+        return true;
+    }
+
+    /// <summary>Encodes the entry as a list, into a span of exactly <see cref="Length"/> bytes.</summary>
     public static void Write(DirEntry entry, Span<byte> output)
     {
         var writer = new Cursor(output);
-        writer.Append("[{\"LockIndex\":"u8);
+        writer.Append("["u8);
+        WriteObject(ref writer, entry);
+        writer.EndList();
+    }
+
+    /// <summary>Encodes the entries into a span of exactly the length that <see cref="TryMeasure"/> returned.</summary>
+    public static void Write(IReadOnlyList<DirEntry> entries, Span<byte> output)
+    {
+        var writer = new Cursor(output);
+        for (int i = 0; i < entries.Count; i++)
+        {
+            writer.Append(i == 0 ? "["u8 : ","u8);
+            WriteObject(ref writer, entries[i]);
+        }
+
+        writer.EndList();
+    }
+
+    public static void WriteList(Utf8JsonWriter writer, IReadOnlyList<DirEntry> entries)
+    {
+        writer.WriteStartArray();
+        for (int i = 0; i < entries.Count; i++) RecordJson.Write(writer, entries[i]);
+        writer.WriteEndArray();
+    }
+
+    private static void WriteObject(ref Cursor writer, DirEntry entry)
+    {
+        writer.Append("{\"LockIndex\":"u8);
         writer.Append(entry.LockIndex);
         writer.Append(",\"Key\":\""u8);
         writer.Append(entry.Key);
@@ -56,15 +97,7 @@ internal static class KvEntryJson
         writer.Append(entry.CreateIndex);
         writer.Append(",\"ModifyIndex\":"u8);
         writer.Append(entry.ModifyIndex);
-        writer.Append("}]"u8);
-        if (!writer.IsFull) throw new InvalidOperationException("the length of an entry was computed wrongly");
-    }
-
-    public static void WriteList(Utf8JsonWriter writer, IReadOnlyList<DirEntry> entries)
-    {
-        writer.WriteStartArray();
-        for (int i = 0; i < entries.Count; i++) RecordJson.Write(writer, entries[i]);
-        writer.WriteEndArray();
+        writer.Append("}"u8);
     }
 
     private static int Digits(ulong value)
@@ -78,7 +111,11 @@ internal static class KvEntryJson
     {
         private Span<byte> _rest = output;
 
-        public readonly bool IsFull => _rest.IsEmpty;
+        public void EndList()
+        {
+            Append("]"u8);
+            if (!_rest.IsEmpty) throw new InvalidOperationException("the length of an entry was computed wrongly");
+        }
 
         public void Append(ReadOnlySpan<byte> bytes)
         {

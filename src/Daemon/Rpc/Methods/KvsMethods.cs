@@ -37,11 +37,9 @@ internal static class KvsMethods
     };
 
     /// <summary>Lists keys in byte order. Keys truncated at the separator are deduplicated.</summary>
-    public static readonly ServiceMethod<KeyListRequest, IReadOnlyList<ReadOnlyMemory<byte>>> ListKeys = new(
+    public static readonly ServiceMethod<KeyListRequest, KeyNames> ListKeys = new(
         "KVS.ListKeys", MethodRoute.Read, RpcScheduling.ThreadPool,
-        KeyListRequestCodec.Write, KeyListRequestCodec.Read,
-        ReplyForm.List<ReadOnlyMemory<byte>>(
-            "Keys", static (writer, key) => writer.WriteBytes(key.Span), static (ref reader) => reader.ReadKey().ToArray()))
+        KeyListRequestCodec.Write, KeyListRequestCodec.Read, ReplyForm.Value("Keys", KeyNames.Write, KeyNames.Read, KeyNames.None))
     {
         Access = new("key:read, key:list") { IsByService = true },
     };

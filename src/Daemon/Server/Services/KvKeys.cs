@@ -1,6 +1,8 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
@@ -11,26 +13,31 @@ internal static class KvKeys
     /// Returns the distinct keys in byte order, each truncated after the first separator that follows the prefix. A folder is included if
     /// the caller can read any key in it.
     /// </summary>
-    public static List<ReadOnlyMemory<byte>> Cut(
-        KvRange entries, int prefixLength, ReadOnlySpan<byte> separator, Authorizer rights, out bool hasHidden)
+    public static QueryResult<KeyNames> List(
+        ClusterState state, KeyListRequest request, Authorizer rights, WatchSet? watches, out bool hasHidden)
     {
+        ReadOnlySpan<byte> prefix = request.Prefix.Span;
+        ReadOnlySpan<byte> separator = request.Separator.Span;
+        bool readsAll = rights.ReadsKeysBelow(prefix);
         hasHidden = false;
-        var keys = new List<ReadOnlyMemory<byte>>();
-        foreach (DirEntry entry in entries)
+        ulong latest = 0;
+        var names = new KeyNames();
+        foreach (DirEntry entry in state.KvWalk(prefix, watches))
         {
-            if (!rights.ReadsKeys && !rights.MayReadKey(entry.Key))
+            latest = Math.Max(latest, entry.ModifyIndex);
+            ReadOnlySpan<byte> key = entry.Key;
+            if (!readsAll && !rights.MayReadKey(key))
             {
                 hasHidden = true;
                 continue;
             }
 
-            ReadOnlyMemory<byte> key = entry.Key;
-            int at = separator.IsEmpty ? -1 : key.Span[prefixLength..].IndexOf(separator);
-            if (at >= 0) key = key[..(prefixLength + at + separator.Length)];
+            int at = separator.IsEmpty ? -1 : key[prefix.Length..].IndexOf(separator);
+            if (at >= 0) key = key[..(prefix.Length + at + separator.Length)];
             // Keys that truncate to the same folder are adjacent.
-            if (keys.Count == 0 || !keys[^1].Span.SequenceEqual(key.Span)) keys.Add(key);
+            if (at < 0 || !key.SequenceEqual(names.Last)) names.Add(key);
         }
 
-        return keys;
+        return new QueryResult<KeyNames>(state.KvListIndex(prefix, latest), names.Count == 0 ? KeyNames.None : names);
     }
 }

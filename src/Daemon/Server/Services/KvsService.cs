@@ -58,7 +58,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<DirEntry>> found = state.KvList(a.Request.Key.Span, watches);
-                IReadOnlyList<DirEntry> shown = a.Rights.ReadsKeys
+                IReadOnlyList<DirEntry> shown = a.Rights.ReadsKeysBelow(a.Request.Key.Span)
                     ? found.Value : [.. found.Value.Where(entry => a.Rights.MayReadKey(entry.Key))];
                 return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
                 {
@@ -68,23 +68,16 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
             static (state, a) => state.HasFewKeys(a.Request.Key.Span));
     }
 
-    private ValueTask<RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
+    private ValueTask<RpcResult<KeyNames>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
     {
-        if (RefuseList(caller, request.Prefix) is { } refusal)
-            return new(RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>.Fail(refusal));
+        if (RefuseList(caller, request.Prefix) is { } refusal) return new(RpcResult<KeyNames>.Fail(refusal));
         return queries.RunAsync(
             request,
             (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
-                ReadOnlyMemory<byte> prefix = a.Request.Prefix;
-                List<ReadOnlyMemory<byte>> keys =
-                    KvKeys.Cut(state.KvWalk(prefix.Span, watches), prefix.Length, a.Request.Separator.Span, a.Rights, out bool hasHidden);
-                return new QueryOutcome<IReadOnlyList<ReadOnlyMemory<byte>>>(
-                    state.KvPrefixIndex(prefix.Span), Unset.IfEmpty<ReadOnlyMemory<byte>>(keys))
-                {
-                    FilteredByAcls = a.IsTold && hasHidden,
-                };
+                QueryResult<KeyNames> found = KvKeys.List(state, a.Request, a.Rights, watches, out bool hasHidden);
+                return new QueryOutcome<KeyNames>(found.Index, found.Value) { FilteredByAcls = a.IsTold && hasHidden };
             },
             static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
     }

@@ -20,8 +20,14 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<DirEntry>> KvList(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         var entries = new List<DirEntry>();
-        foreach (DirEntry entry in KvWalk(prefix, watches)) entries.Add(entry);
-        return new QueryResult<IReadOnlyList<DirEntry>>(KvPrefixIndex(prefix), entries);
+        ulong latest = 0;
+        foreach (DirEntry entry in KvWalk(prefix, watches))
+        {
+            entries.Add(entry);
+            latest = Math.Max(latest, entry.ModifyIndex);
+        }
+
+        return new QueryResult<IReadOnlyList<DirEntry>>(KvListIndex(prefix, latest), entries);
     }
 
     /// <summary>Enumerates the entries of <see cref="KvList"/> without copying them. Does not allocate without a watch set.</summary>
@@ -45,8 +51,17 @@ public sealed partial class ClusterState
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix)
     {
         if (prefix.IsEmpty) return KvTableIndex;
-        ulong index = 0;
-        foreach (ByteMapEntry<DirEntry> entry in Tables.Kv.WithPrefix(prefix)) index = Math.Max(index, entry.Value.ModifyIndex);
+        ulong latest = 0;
+        foreach (ByteMapEntry<DirEntry> entry in Tables.Kv.WithPrefix(prefix)) latest = Math.Max(latest, entry.Value.ModifyIndex);
+        return KvListIndex(prefix, latest);
+    }
+
+    /// <summary>Returns <see cref="KvPrefixIndex(ReadOnlySpan{byte})"/> for a caller that has already walked the entries.</summary>
+    /// <param name="latest">The highest modify index of all entries with the prefix; 0 if there are none.</param>
+    public ulong KvListIndex(ReadOnlySpan<byte> prefix, ulong latest)
+    {
+        if (prefix.IsEmpty) return KvTableIndex;
+        ulong index = latest;
         foreach (ByteMapEntry<ulong> entry in Tables.Tombstones.WithPrefix(prefix)) index = Math.Max(index, entry.Value);
         return index == 0 ? KvTableIndex : index;
     }
