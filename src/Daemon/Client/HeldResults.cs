@@ -38,8 +38,13 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
 
     /// <summary>Wraps the function that sends a method's RPCs. Returns it unchanged if the method has no conditional reads.</summary>
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Wrap<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> send) =>
-        method.Conditional is null ? send : request => CallAsync(method, request, send);
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
+    {
+        if (method.Conditional is null) return send;
+        Func<TRequest, ValueTask<RpcResult<TReply>>> conditional = request => CallAsync(method, request, send);
+        return method.ConditionalIfLarge is { } rule
+            ? new LargeResultReads<TRequest, TReply>(rule, send, conditional).CallAsync : conditional;
+    }
 
     private static ulong HashOf<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {

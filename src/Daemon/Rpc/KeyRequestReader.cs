@@ -37,6 +37,7 @@ internal static class KeyRequestReader
     {
         if (key.SequenceEqual("AllowNotModifiedResponse"u8)) target.AllowNotModified = reader.ReadBool();
         else if (key.SequenceEqual("AllowStale"u8)) target.AllowStale = reader.ReadBool();
+        else if (key.SequenceEqual("HeldVersion"u8)) target.HeldVersion = reader.ReadString();
         else if (key.SequenceEqual("MaxAge"u8)) target.MaxAge = GoDuration.ToTimeSpan(reader.ReadInt64());
         else if (key.SequenceEqual("MaxQueryTime"u8)) target.MaxQueryTime = GoDuration.ToTimeSpan(reader.ReadInt64());
         else if (key.SequenceEqual("MaxStaleDuration"u8)) target.MaxStale = GoDuration.ToTimeSpan(reader.ReadInt64());

@@ -95,6 +95,9 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// </summary>
     public Func<TRequest, PrimaryRouting, RpcResult<TRequest>>? Place { get; init; }
 
+    /// <summary>Limits <see cref="Conditional"/> to large results. Null if all results are worth holding.</summary>
+    public LargeResultRule<TRequest, TReply>? ConditionalIfLarge { get; init; }
+
     /// <summary>Whether the method has side effects, even though it is routed like a read.</summary>
     public bool HasEffect { get; init; }
 

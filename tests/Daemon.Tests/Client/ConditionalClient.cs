@@ -34,6 +34,8 @@ internal sealed class ConditionalClient : IMethodBinder, IAsyncDisposable
 
     public RpcServices Services { get; }
 
+    public HttpClient Http => _http.Client;
+
     public RowPatch? LastPatch { get; private set; }
 
     public bool WasUnchanged => LastPatch is { Runs.Count: 0 };
@@ -49,6 +51,7 @@ internal sealed class ConditionalClient : IMethodBinder, IAsyncDisposable
             {
                 var memory = new ResponseCacheBudget();
                 new CatalogEndpoint(client.Services, client._cache, memory).Map(routes);
+                new KvEndpoint(client.Services, memory).Map(routes);
                 new HealthEndpoint(client.Services, client._cache, views: null, memory).Map(routes);
             },
             new HttpOptions { Node = new() { Name = "c1", Datacenter = "dc1" } });

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -33,6 +34,11 @@ internal sealed class KvEndpoint
 
     private readonly RpcServices _services;
     private readonly JsonListCache<DirEntry> _lists;
+    private readonly JsonListCache<KeyNames> _keyLists;
+
+    /// <summary>Gives each large entry one list object, because the JSON of a held result is cached with its list.</summary>
+    private readonly ConditionalWeakTable<DirEntry, DirEntry[]> _singleEntries = [];
+
     private readonly ReadRoute<KeyRequest, DirEntry?> _get;
     private readonly ReadRoute<KeyRequest, IReadOnlyList<DirEntry>> _list;
     private readonly ReadRoute<KeyListRequest, KeyNames> _listKeys;
@@ -42,7 +48,9 @@ internal sealed class KvEndpoint
     public KvEndpoint(RpcServices services, ResponseCacheBudget? memory = null)
     {
         _services = services;
-        _lists = new(memory ?? new ResponseCacheBudget(), KvEntryJson.WriteList, ReferenceEquals);
+        memory ??= new ResponseCacheBudget();
+        _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
+        _keyLists = new(memory, static (writer, rows) => WriteKeys(writer, rows[0]), KeyNames.ContentComparer.Equals);
         _get = ReadRoute.Create(services.Fetch(KvsMethods.Get), s_style with { Headers = MetaHeaders.None }, render: RenderEntryAsync);
         _list = ReadRoute.Create(services.Fetch(KvsMethods.List), s_style, render: RenderEntriesAsync);
         _listKeys = ReadRoute.Create(services.Fetch(KvsMethods.ListKeys), s_style, parse: ParseKeyList, render: RenderKeysAsync);
@@ -66,7 +74,7 @@ internal sealed class KvEndpoint
         return exchange.RequireArgument(MissingKey) ? _get.ServeAsync(exchange, request) : default;
     }
 
-    private static ValueTask RenderEntryAsync(ReadResponse response, KeyRequest request, DirEntry? entry)
+    private ValueTask RenderEntryAsync(ReadResponse response, KeyRequest request, DirEntry? entry)
     {
         if (entry is null) return response.WithMeta().NotFoundAsync();
         response.WithMeta(entry.ModifyIndexText);
@@ -74,6 +82,13 @@ internal sealed class KvEndpoint
         {
             return response.WithHeader(HeaderNames.XContentTypeOptions, "nosniff").WithHeader(HeaderNames.ContentSecurityPolicy, "sandbox")
                 .BytesAsync(RawContentType, entry.Value);
+        }
+
+        // Base64 is about as fast as a copy, so only the compressed form is worth caching.
+        if (entry.Value is { Length: >= KvsMethods.HeldValueMin } value && response.Compresses(value.Length)
+            && response.Meta.Origin != ResultOrigin.Remote)
+        {
+            return _lists.SendAsync(response, response.Path, _singleEntries.GetValue(entry, static row => [row]));
         }
 
         if (response.IsPretty || !KvEntryJson.IsDirect(entry))
@@ -87,7 +102,7 @@ internal sealed class KvEndpoint
     private ValueTask RenderEntriesAsync(ReadResponse response, KeyRequest request, IReadOnlyList<DirEntry> entries)
     {
         if (entries.Count == 0) return response.NotFoundAsync();
-        if (IsLarge(entries)) return _lists.SendAsync(response, response.Path, entries);
+        if (response.Meta.Origin == ResultOrigin.Held || IsLarge(entries)) return _lists.SendAsync(response, response.Path, entries);
         if (response.IsPretty || !KvEntryJson.TryMeasure(entries, out int length))
             return response.JsonAsync(entries, KvEntryJson.WriteList);
         KvEntryJson.Write(entries, response.BeginBody(length, HttpExchange.JsonContentType, out IBufferWriter<byte> output));
@@ -111,10 +126,12 @@ internal sealed class KvEndpoint
     }
 
     /// <summary>An empty root yields an empty list, not a 404.</summary>
-    private static async ValueTask RenderKeysAsync(ReadResponse response, KeyListRequest request, KeyNames keys)
+    private async ValueTask RenderKeysAsync(ReadResponse response, KeyListRequest request, KeyNames keys)
     {
-        if (keys.Count >= ConnectionThread.LongList && !Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
-        await (keys.Count == 0 && !request.Prefix.IsEmpty ? response.NotFoundAsync() : response.JsonAsync(keys, WriteKeys));
+        bool isLong = keys.Count >= ConnectionThread.LongList;
+        if (isLong && !Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+        if (keys.Count == 0 && !request.Prefix.IsEmpty) await response.NotFoundAsync();
+        else await _keyLists.SendAsync(response, isLong ? response.Path : null, keys.AsRow);
     }
 
     private async ValueTask PutAsync(HttpExchange exchange, KeyRequest request)

@@ -11,6 +11,10 @@ internal sealed class KeyNames
     /// <summary>The result of a listing that found nothing, which is encoded as nil. Keys must not be added to it.</summary>
     public static readonly KeyNames None = new();
 
+    /// <summary>Equates lists with the same keys. The keys alone determine where pages end.</summary>
+    public static readonly EqualityComparer<KeyNames> ContentComparer =
+        EqualityComparer<KeyNames>.Create(HaveSameKeys, static names => names.HashKeys());
+
     private const int FirstPageBytes = 256;
     private const int MaxPageBytes = 64 * 1024;
     private const int MaxHeaderBytes = 5;
@@ -21,6 +25,9 @@ internal sealed class KeyNames
     private int _lastLength;
 
     public int Count { get; private set; }
+
+    /// <summary>This list as the only row of a result. Always the same object, so caches can be keyed by it.</summary>
+    public IReadOnlyList<KeyNames> AsRow => field ??= [this];
 
     /// <summary>The key that was added last; empty if there is none.</summary>
     public ReadOnlySpan<byte> Last => _page.AsSpan(_used - _lastLength, _lastLength);
@@ -57,6 +64,25 @@ internal sealed class KeyNames
     }
 
     public Enumerator GetEnumerator() => new(this);
+
+    private static bool HaveSameKeys(KeyNames? one, KeyNames? other)
+    {
+        if (one == other) return true;
+        if (one is null || other is null || one._fullPages.Count != other._fullPages.Count) return false;
+        for (int i = 0; i <= one._fullPages.Count; i++)
+        {
+            if (!one.GetPage(i).SequenceEqual(other.GetPage(i))) return false;
+        }
+
+        return true;
+    }
+
+    private int HashKeys()
+    {
+        var hash = default(HashCode);
+        for (int i = 0; i <= _fullPages.Count; i++) hash.AddBytes(GetPage(i));
+        return hash.ToHashCode();
+    }
 
     private ReadOnlySpan<byte> GetPage(int index) => index < _fullPages.Count ? _fullPages[index].Span : _page.AsSpan(0, _used);
 

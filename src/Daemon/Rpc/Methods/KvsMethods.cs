@@ -7,6 +7,15 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>KVS</c> RPC service.</summary>
 internal static class KvsMethods
 {
+    /// <summary>A smaller value costs less to send again than a conditional read does.</summary>
+    internal const int HeldValueMin = 8 * 1024;
+
+    /// <summary>The size of a list that a connection's read loop may encode without delaying its other streams.</summary>
+    private const int InlineListBytes = 32 * 1024;
+
+    /// <summary>The approximate size of an encoded entry, excluding its key and value.</summary>
+    private const int EntryBytes = 80;
+
     /// <summary>Applies a KV write. Returns whether a conditional operation succeeded, and false for all other operations.</summary>
     public static readonly ServiceMethod<KvsRequest, bool> Apply = new(
         "KVS.Apply", MethodRoute.Write, RpcScheduling.Inline,
@@ -26,14 +35,20 @@ internal static class KvsMethods
     {
         Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
         Special = static answer => new KeyReadMethod("KVS.Get", answer),
+        Conditional = ConditionalRead.Rows<DirEntry?, DirEntry>(
+            static entry => HasLargeValue(entry) ? [entry!] : [], static (_, rows) => rows.Count == 0 ? null : rows[0],
+            ReferenceEqualityComparer.Instance),
+        ConditionalIfLarge = new(HashKey, HasLargeValue),
     };
 
     /// <summary>Lists the entries under a prefix, in byte order.</summary>
     public static readonly ServiceMethod<KeyRequest, IReadOnlyList<DirEntry>> List = new(
-        "KVS.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        "KVS.List", MethodRoute.Read, RpcScheduling.Inline,
         KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
     {
         Access = new("key:read, key:list") { IsByService = true },
+        Conditional = ConditionalRead.List<DirEntry>(),
+        IsLarge = IsLargeList,
     };
 
     /// <summary>Lists keys in byte order. Keys truncated at the separator are deduplicated.</summary>
@@ -42,5 +57,26 @@ internal static class KvsMethods
         KeyListRequestCodec.Write, KeyListRequestCodec.Read, ReplyForm.Value("Keys", KeyNames.Write, KeyNames.Read, KeyNames.None))
     {
         Access = new("key:read, key:list") { IsByService = true },
+        Conditional = ConditionalRead.Rows<KeyNames, KeyNames>(
+            static names => names.Count == 0 ? [] : names.AsRow, static (_, rows) => rows.Count == 0 ? KeyNames.None : rows[0],
+            KeyNames.ContentComparer),
     };
+
+    private static bool HasLargeValue(DirEntry? entry) => entry?.Value?.Length >= HeldValueMin;
+
+    private static int HashKey(KeyRequest request)
+    {
+        var hash = default(HashCode);
+        hash.AddBytes(request.Key.Span);
+        hash.Add(request.Datacenter);
+        return hash.ToHashCode();
+    }
+
+    private static bool IsLargeList(IReadOnlyList<DirEntry> entries)
+    {
+        long bytes = 0;
+        for (int i = 0; i < entries.Count && bytes <= InlineListBytes; i++)
+            bytes += EntryBytes + entries[i].Key.Length + (entries[i].Value?.Length ?? 0);
+        return bytes > InlineListBytes;
+    }
 }
