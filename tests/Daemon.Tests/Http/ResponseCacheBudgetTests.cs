@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Http;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
