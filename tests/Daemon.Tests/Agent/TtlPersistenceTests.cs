@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
