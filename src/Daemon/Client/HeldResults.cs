@@ -74,9 +74,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
     private async ValueTask<RpcResult<TReply>> OfferAsync<TRequest, TReply>(
         ConditionalRead<TReply> form, QueryRequest request, QueryKey key, Query query, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
     {
-        string offered = query.Version;
-        object? held = _rowsByVersion.Find(offered);
-        request.HeldVersion = held is null ? ConditionalRead.NoVersion : offered;
+        (request.HeldVersion, object? held) = ChooseOffer(key, query);
         RpcResult<TReply> reply = await send((TRequest)(object)request);
         if (reply.Error is not null) return reply;
 
@@ -98,8 +96,21 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         // Other tokens may still offer the previous version of a filtered result.
         if (isNew && isShared && query.Version != patch.Version) _rowsByVersion.Remove(query.Version);
         if (isNew || !isShared) query.Version = patch.Version;
+        if (isNew && isHeld && !isShared) FindOrAdd(key.ForAllTokens).FilteredVersion = patch.Version;
         return RpcResult<TReply>.Ok(
             form.Complete(reply.Value, rows), reply.Meta with { Patch = null, Origin = isHeld ? ResultOrigin.Held : ResultOrigin.Remote });
+    }
+
+    /// <summary>
+    /// Returns the version to offer and its rows. The filtered results of many tokens may not all fit within the limit, but they have most
+    /// rows in common, so another token's version is the next best offer.
+    /// </summary>
+    private (string Version, object? Rows) ChooseOffer(QueryKey key, Query query)
+    {
+        string own = query.Version;
+        if (_rowsByVersion.Find(own) is { } rows) return (own, rows);
+        return _queries.Find(key.ForAllTokens)?.FilteredVersion is { } other && _rowsByVersion.Find(other) is { } similar
+            ? (other, similar) : (ConditionalRead.NoVersion, null);
     }
 
     private bool TryHold(RowPatch patch, object rows)
@@ -135,6 +146,9 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         private int _ordinaryReads;
 
         public string Version { get; set; } = ConditionalRead.NoVersion;
+
+        /// <summary>In the entry for all tokens, the latest version from which ACLs removed rows.</summary>
+        public string? FilteredVersion { get; set; }
 
         public void BackOff() => _ordinaryReads = BackoffReads;
 

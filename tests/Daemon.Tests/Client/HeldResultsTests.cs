@@ -20,6 +20,7 @@ public sealed class HeldResultsTests
     private SentVersions _sent = new(new FakeTimeProvider());
     private IReadOnlyList<string> _rows = ["a", "b", "c"];
     private RpcResult<IReadOnlyList<string>> _lastReply;
+    private bool _isFiltered;
 
     [Theory]
     [InlineData(1 << 24, 1 << 24)]
@@ -40,7 +41,8 @@ public sealed class HeldResultsTests
             }
 
             _rows = random.Next(10) == 0 ? [.. rows.OrderBy(_ => random.Next())] : rows;
-            Assert.Equal(_rows, (await ReadAsync(held, $"n{random.Next(4)}")).Value);
+            _isFiltered = random.Next(2) == 0;
+            Assert.Equal(_rows, (await ReadAsync(held, $"n{random.Next(4)}", $"token{random.Next(5)}")).Value);
         }
     }
 
@@ -80,6 +82,17 @@ public sealed class HeldResultsTests
         _rows = [new string('x', 30_000)];
         await HoldAsync(held, "large");
         Assert.Equal(ResultOrigin.Remote, (await ReadAsync(held, "large")).Meta.Origin);
+    }
+
+    [Fact]
+    public async Task Token_without_a_held_version_receives_only_the_rows_that_another_token_lacks()
+    {
+        var held = new HeldResults(_time);
+        _isFiltered = true;
+        await HoldAsync(held);
+        _rows = ["a", "c", "d"];
+        Assert.Equal(_rows, (await ReadAsync(held, token: "other")).Value);
+        Assert.Equal(["d"], _lastReply.Value);
     }
 
     [Fact]
@@ -130,7 +143,7 @@ public sealed class HeldResultsTests
     [InlineData(2, false, false)]
     public async Task Only_a_large_result_that_the_caller_lacks_leaves_the_read_loop(int rowsMax, bool changes, bool leaves)
     {
-        Thread? reducer = null;
+        bool? isOnPool = null;
         var method = new ServiceMethod<NodeSpecificRequest, IReadOnlyList<string>>(
             s_method.Name, MethodRoute.Read, RpcScheduling.Inline, s_method.WriteRequest, s_method.ReadRequest, ReplyForm.Texts)
         {
@@ -140,7 +153,7 @@ public sealed class HeldResultsTests
                 static rows => rows,
                 (_, rows) =>
                 {
-                    reducer = Thread.CurrentThread;
+                    isOnPool = Thread.CurrentThread.IsThreadPoolThread;
                     return rows;
                 },
                 StringComparer.Ordinal),
@@ -154,7 +167,7 @@ public sealed class HeldResultsTests
         RpcResult<IReadOnlyList<string>> reply = await Task.Factory.StartNew(
             () => method.ServeAsync(request, services, _sent).AsTask(), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default).Unwrap();
-        Assert.Equal((changes ? 1 : 0, leaves), (reply.Value.Count, reducer!.IsThreadPoolThread));
+        Assert.Equal((changes ? 1 : 0, leaves), (reply.Value.Count, isOnPool!.Value));
     }
 
     private async Task HoldAsync(HeldResults held, string node = "n")
@@ -162,12 +175,12 @@ public sealed class HeldResultsTests
         for (int i = 0; i < 2; i++) Assert.Equal(_rows, (await ReadAsync(held, node)).Value);
     }
 
-    private ValueTask<RpcResult<IReadOnlyList<string>>> ReadAsync(HeldResults held, string node = "n") =>
-        held.Wrap(s_method, Serve)(new NodeSpecificRequest { Node = node, Token = "secret" });
+    private ValueTask<RpcResult<IReadOnlyList<string>>> ReadAsync(HeldResults held, string node = "n", string token = "secret") =>
+        held.Wrap(s_method, Serve)(new NodeSpecificRequest { Node = node, Token = token });
 
     private ValueTask<RpcResult<IReadOnlyList<string>>> Serve(NodeSpecificRequest request)
     {
-        var result = RpcResult<IReadOnlyList<string>>.Ok(_rows);
+        var result = RpcResult<IReadOnlyList<string>>.Ok(_rows, new QueryMeta { FilteredByAcls = _isFiltered });
         _lastReply = request.HeldVersion.Length == 0
             ? result : s_method.Conditional!.Reduce(result, request.HeldVersion, _sent, s_method.WriteReply);
         return new(_lastReply);
