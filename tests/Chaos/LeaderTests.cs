@@ -49,7 +49,8 @@ public sealed class LeaderTests(ITestOutputHelper output)
         var diary = new Diary(output, "follower-restarted");
         await diary.Tell(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary);
+            // While one follower is down, the leader steps down if the other is slow for a whole lease.
+            using LabCluster cluster = await LabCluster.StartAsync(3, diary, raftMultiplier: 3);
             using var load = new ClientLoad(cluster.Servers, diary, Seed);
             LabServer leader = await cluster.WaitForLeader();
             long term = (await leader.RaftAsync())!.Term;

@@ -51,7 +51,8 @@ public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAge
             (await _agent.Api.Send(HttpMethod.Put, path, new Zeros(200 * Megabyte, chunked: true))).Expect(413);
         }
 
-        Assert.InRange(PeakMemory() - before, 0, 64 * Megabyte);
+        // The kernel's figure is approximate, and can decrease slightly.
+        Assert.InRange(PeakMemory(), 1, before + (64 * Megabyte));
     }
 
     private long PeakMemory()

@@ -67,6 +67,7 @@ public sealed class ClusterTests : IDisposable
         await client.KillAsync();
         await Cluster.Sees(server, "c1", status: 4);
         client.Start();
+        await Cluster.Running(client);
         await Cluster.Sees(server, "c1", status: 1);
         await Cluster.Sees(client, "s1", status: 1);
         await Cluster.Health(client, "c1", "passing");

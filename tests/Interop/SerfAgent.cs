@@ -65,6 +65,9 @@ internal sealed class SerfAgent : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the flags that join a member. With <c>-join</c>, the agent would exit if one attempt timed out.</summary>
+    public static string[] Joining(string address) => [$"-retry-join={address}", "-retry-interval=1s"];
+
     public bool SawEvent(string name) => File.Exists(EventFile) && File.ReadAllText(EventFile).Contains(name, StringComparison.Ordinal);
 
     /// <summary>Runs a Serf CLI command against the agent.</summary>

@@ -95,7 +95,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         Task<SerfAgent>[] agents =
         [
             .. Enumerable.Range(0, Theirs).Select(i => SerfAgent.StartAsync(
-                $"s{i}", new IPEndPoint(_lab.Address(101 + i), Port), islands[i / PerIsland], $"-join={_lab.Address(1)}:{Port}")),
+                $"s{i}", new IPEndPoint(_lab.Address(101 + i), Port), islands[i / PerIsland], SerfAgent.Joining($"{_lab.Address(1)}:{Port}"))),
         ];
         foreach (Task<SerfAgent> agent in agents) _agents.Add(await agent);
         for (int i = 1; i < Ours; i++)

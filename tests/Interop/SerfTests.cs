@@ -30,7 +30,7 @@ public sealed class SerfTests(ITestOutputHelper output)
         GossipKey key = GossipKey.Generate();
         await using GossipNode node = await StartAsync(encrypted ? new Keyring(key) : null);
         string[] encrypt = encrypted ? [$"-encrypt={key.ToBase64()}"] : [];
-        string[] join = theyJoin ? [$"-join={node.Advertised}"] : [];
+        string[] join = theyJoin ? SerfAgent.Joining($"{node.Advertised}") : [];
         await using SerfAgent serf = await SerfAgent.StartAsync("theirs", [.. encrypt, .. join]);
         if (!theyJoin) Assert.Equal(1, (await node.JoinAsync([new JoinAddress(serf.Address)]).WaitAsync(Until.Deadline)).Joined);
         await Until.True(() => StatusOf(node) == MemberStatus.Alive, "serf is seen");

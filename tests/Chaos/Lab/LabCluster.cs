@@ -29,7 +29,7 @@ internal sealed class LabCluster : IDisposable
 
     /// <summary>Starts a new cluster and waits until it has a leader and all servers are voters.</summary>
     /// <param name="config">Additional JSON configuration keys, without the enclosing braces.</param>
-    public static async Task<LabCluster> StartAsync(int servers, Diary diary, string config = "")
+    public static async Task<LabCluster> StartAsync(int servers, Diary diary, string config = "", int raftMultiplier = 1)
     {
         LabMachine.Require();
         Sweep.DeadRuns();
@@ -37,7 +37,7 @@ internal sealed class LabCluster : IDisposable
         AppDomain.CurrentDomain.ProcessExit += (_, _) => cluster.Dispose();
         try
         {
-            string text = cluster.Config(servers, config);
+            string text = cluster.Config(servers, config, raftMultiplier);
             for (int index = 0; index < servers; index++)
             {
                 cluster._servers.Add(new LabServer(index, cluster.Network, text, DiskMegabytes));
@@ -131,11 +131,12 @@ internal sealed class LabCluster : IDisposable
         _network.Dispose();
     }
 
-    private string Config(int servers, string more)
+    private string Config(int servers, string more, int raftMultiplier)
     {
         IEnumerable<string> addresses = Enumerable.Range(0, servers).Select(index => $"\"{Network.Address(index)}\"");
         string own = $"\"server\":true,\"bootstrap_expect\":{servers},\"retry_join\":[{string.Join(',', addresses)}],\"retry_interval\":\"1s\","
-            + "\"performance\":{\"raft_multiplier\":1,\"rpc_hold_timeout\":\"2s\"},\"disable_update_check\":true,\"log_level\":\"debug\","
+            + $"\"performance\":{{\"raft_multiplier\":{raftMultiplier},\"rpc_hold_timeout\":\"2s\"}},"
+            + "\"disable_update_check\":true,\"log_level\":\"debug\","
             + $"\"telemetry\":{{\"statsite_address\":\"{_silent.Address}\"}},"
             + $"\"checks\":[{{\"name\":\"silent\",\"http\":\"http://{_silent.Address}/\",\"interval\":\"1s\",\"timeout\":\"30s\"}}]";
         return more.Length == 0 ? $"{{{own}}}" : $"{{{own},{more}}}";
