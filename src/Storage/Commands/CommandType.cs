@@ -38,4 +38,11 @@ public enum CommandType : byte
     ServiceVirtualIp = 32,
     FreeVirtualIp = 33,
     ManualVirtualIps = 43,
+
+    // Consul has none of the following types. They need state level 2.
+    Envelope = 56,
+    WriteResult = 57,
+    KvExpiry = 58,
+    KvHistoryRule = 59,
+    KvVersion = 60,
 }

@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -10,6 +11,9 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal sealed partial class StateEdit(StateTables tables)
 {
+    /// <summary>The capacity that <see cref="KvChanges"/> retains after a large batch.</summary>
+    private const int RetainedKvChanges = 4096;
+
     public ByteMapEdit<DirEntry> Kv { get; } = new(tables.Kv);
 
     public ByteMapEdit<byte[]> KvBySession { get; } = new(tables.KvBySession);
@@ -49,6 +53,12 @@ internal sealed partial class StateEdit(StateTables tables)
 
     /// <summary>The current command's config entry kind; used only for metrics.</summary>
     public string EntryKind { get; set; } = "";
+
+    /// <summary>The current command's origin; null if the command has no envelope.</summary>
+    public CommandOrigin? Origin { get; set; }
+
+    /// <summary>The keys that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
+    public List<KvChange> KvChanges { get; } = [];
 
     /// <summary>What changed since the last <see cref="NextBatch"/>.</summary>
     public ChangeSet Changes { get; } = new();
@@ -101,12 +111,13 @@ internal sealed partial class StateEdit(StateTables tables)
         Autopilot = version.Autopilot;
     }
 
-    public Savepoint Save() => new(Freeze(), Changes.Count, LockDelays.Count);
+    public Savepoint Save() => new(Freeze(), Changes.Count, KvChanges.Count, LockDelays.Count);
 
     public void Rollback(Savepoint savepoint)
     {
         Reset(savepoint.Tables);
         Changes.Truncate(savepoint.ChangeCount);
+        KvChanges.RemoveRange(savepoint.KvChangeCount, KvChanges.Count - savepoint.KvChangeCount);
         LockDelays.RemoveRange(savepoint.LockDelayCount, LockDelays.Count - savepoint.LockDelayCount);
     }
 
@@ -114,10 +125,12 @@ internal sealed partial class StateEdit(StateTables tables)
     public void NextBatch()
     {
         Changes.Clear();
+        KvChanges.Clear();
+        if (KvChanges.Capacity > RetainedKvChanges) KvChanges.Capacity = RetainedKvChanges;
         LockDelays.Clear();
         _batch++;
     }
 
     /// <summary>The state that a failed command rolls back to.</summary>
-    public readonly record struct Savepoint(StateTables Tables, int ChangeCount, int LockDelayCount);
+    public readonly record struct Savepoint(StateTables Tables, int ChangeCount, int KvChangeCount, int LockDelayCount);
 }

@@ -66,6 +66,7 @@ internal static class KvWriter
         edit.SetIndex(IndexNames.Tombstones, index);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, existing.Key);
+        edit.KvChanges.Add(new KvChange(index, existing, After: null));
     }
 
     /// <returns>True if the key was deleted or did not exist; false if its modify index does not match.</returns>
@@ -81,7 +82,12 @@ internal static class KvWriter
     /// <summary>Deletes all keys with a prefix and leaves one tombstone for the prefix, unless the prefix is empty.</summary>
     public static void DeleteTree(StateEdit edit, ulong index, ReadOnlySpan<byte> prefix)
     {
-        foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(prefix)) MoveLock(edit, entry.Key, entry.Value.Session, "");
+        foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(prefix))
+        {
+            MoveLock(edit, entry.Key, entry.Value.Session, "");
+            edit.KvChanges.Add(new KvChange(index, entry.Value, After: null));
+        }
+
         if (edit.Kv.RemovePrefix(prefix) == 0) return;
         byte[] range = prefix.ToArray();
         if (range.Length > 0)
@@ -129,6 +135,7 @@ internal static class KvWriter
         MoveLock(edit, key, existing?.Session ?? "", session);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, key);
+        edit.KvChanges.Add(new KvChange(index, existing, stored));
         return stored;
     }
 
