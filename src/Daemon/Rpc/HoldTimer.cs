@@ -58,6 +58,9 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time)
         return (TRequest)(object)retry;
     }
 
+    /// <summary>Returns a copy of a blocking query that ends its wait immediately.</summary>
+    public static TRequest WithoutWait<TRequest>(TRequest request) => WithRemainingWait(request, TimeSpan.MaxValue);
+
     /// <summary>
     /// Backs off before the next attempt, without exceeding the hold timeout. Returns early, without throwing, if canceled.
     /// </summary>

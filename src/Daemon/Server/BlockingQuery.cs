@@ -46,6 +46,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     /// <summary>An <c>isShort</c> callback for reads of a single row, or of one node's rows.</summary>
     public static bool AlwaysShort<TArgument>(ClusterState state, TArgument argument) => true;
 
+    public static TimeSpan AddJitter(TimeSpan wait) => wait + (wait / JitterFraction * Random.Shared.NextDouble());
+
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
         QueryRequest request,
         TArgument argument,
@@ -53,7 +55,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         Func<ClusterState, TArgument, bool>? isShort)
     {
         ulong minimum = request.MinQueryIndex;
-        TimeSpan limit = WaitLimit(request);
+        TimeSpan limit = AddJitter(server.Config.Server.LimitQueryTime(request.MaxQueryTime));
         long start = server.Time.GetTimestamp();
         bool wasNotFound = false;
         QueryOutcome<T>? before = null;
@@ -136,13 +138,6 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             FilteredByAcls = outcome.FilteredByAcls,
             Origin = ResultOrigin.Local,
         });
-
-    private TimeSpan WaitLimit(QueryRequest request)
-    {
-        TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : server.Config.Server.DefaultQueryTime;
-        if (limit > server.Config.Server.MaxQueryTime) limit = server.Config.Server.MaxQueryTime;
-        return limit + (limit / JitterFraction * Random.Shared.NextDouble());
-    }
 }
 
 /// <summary>The result of one evaluation of a read.</summary>

@@ -1,7 +1,7 @@
 namespace Consul.Fast.Storage.Watches;
 
 /// <summary>Compares byte arrays as dictionary keys, with alternate lookup by span.</summary>
-internal sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
+public sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly BytesComparer Instance = new();
 

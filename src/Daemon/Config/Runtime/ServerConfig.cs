@@ -32,6 +32,13 @@ internal sealed record ServerConfig
     /// <summary>The maximum wait time of a blocking query.</summary>
     public TimeSpan MaxQueryTime { get; init; } = KeyDefaults.Duration("max_query_time");
 
+    /// <summary>Returns the wait time of a blocking query, without jitter. A requested time of zero selects the default.</summary>
+    public TimeSpan LimitQueryTime(TimeSpan requested)
+    {
+        TimeSpan wait = requested > TimeSpan.Zero ? requested : DefaultQueryTime;
+        return wait < MaxQueryTime ? wait : MaxQueryTime;
+    }
+
     /// <summary>The longest downtime after which a server starts on its existing data; zero for no limit.</summary>
     public TimeSpan RejoinAgeMax { get; init; }
 

@@ -17,6 +17,11 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     private volatile Found? _found;
     private long _loggedAt = long.MinValue;
 
+    public TimeProvider Time => server.Time;
+
+    /// <inheritdoc cref="Config.Runtime.ServerConfig.LimitQueryTime"/>
+    public TimeSpan LimitQueryTime(TimeSpan requested) => server.Config.Server.LimitQueryTime(requested);
+
     /// <summary>Returns whether an RPC targets this server's datacenter.</summary>
     public bool IsOwn(string datacenter) => datacenter.Length == 0 || datacenter == server.Datacenter;
 

@@ -21,6 +21,7 @@ internal sealed class RoutedMethods(
         DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
     {
         private readonly RequestClass _class = RequestLimiter.Classify(method);
+        private SharedBlockingQueries<TRequest, TReply>? _shared;
 
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {
@@ -36,11 +37,19 @@ internal sealed class RoutedMethods(
             }
 
             string datacenter = method.DatacenterOf(request);
-            bool isOwn = leader.Route.IsOwn(datacenter);
-            if (isOwn && RunsHereNow(request)) return answer(request);
+            if (leader.Route.IsOwn(datacenter) && RunsHereNow(request)) return answer(request);
             if (method.Route == MethodRoute.Write && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
-            return isOwn ? leader.CallAsync(method, request, answer) : others.CallAsync(method, request, datacenter);
+            // This agent's own callers may cancel their queries and modify the results, so they share nothing.
+            if (limiter is not null) return Forward(request);
+            return (_shared ??= new(method, Forward, leader.Route.LimitQueryTime, leader.Route.Time)).ForwardAsync(request);
+        }
+
+        private ValueTask<RpcResult<TReply>> Forward(TRequest request)
+        {
+            string datacenter = method.DatacenterOf(request);
+            return leader.Route.IsOwn(datacenter)
+                ? leader.CallAsync(method, request, answer) : others.CallAsync(method, request, datacenter);
         }
 
         private bool RunsHereNow(TRequest request) => method.Route switch

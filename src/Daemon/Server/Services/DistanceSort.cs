@@ -19,32 +19,35 @@ internal static class DistanceSort
     {
         if (source.Node.Length == 0 || source.Datacenter != datacenter || rows.Count == 0) return rows;
         IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
-        return from.Count == 0 ? rows : Sort(rows, from, state, nodeOf);
+        return from.Count == 0 ? rows : Sort(rows, nodeOf, node => Measure(from, node, state), out _);
     }
 
-    private static T[] Sort<T>(IReadOnlyList<T> rows, IReadOnlyList<Coordinate> from, ClusterState state, Func<T, string> nodeOf)
+    /// <summary>Sorts rows by their node's distance. The sort is stable.</summary>
+    /// <param name="keys">The distance and the original position of each sorted row.</param>
+    public static T[] Sort<T>(
+        IReadOnlyList<T> rows, Func<T, string> nodeOf, Func<string, double> measure, out (double Distance, int Position)[] keys)
     {
-        var keys = new (double Distance, int Position)[rows.Count];
-        var sorted = new T[rows.Count];
+        keys = new (double, int)[rows.Count];
+        T[] sorted = [.. rows];
         string? node = null;
         double distance = 0;
-        for (int i = 0; i < rows.Count; i++)
+        for (int i = 0; i < sorted.Length; i++)
         {
             // Rows are ordered by node, so the distance is computed once per node.
-            sorted[i] = rows[i];
-            if (nodeOf(rows[i]) is var name && name != node)
-            {
-                node = name;
-                (CoordinatePoint? here, CoordinatePoint? there) =
-                    CoordinateDistance.Intersect(from, state.NodeCoordinates(name, null).Value);
-                distance = CoordinateDistance.Seconds(here, there);
-            }
-
+            if (nodeOf(sorted[i]) is var name && name != node) (node, distance) = (name, measure(name));
             keys[i] = (distance, i);
         }
 
         // Including the position in the key makes the sort stable.
         Array.Sort(keys, sorted);
         return sorted;
+    }
+
+    /// <summary>Returns the estimated round-trip time to a node in seconds; infinite if either side has no coordinate.</summary>
+    public static double Measure(IReadOnlyList<Coordinate> from, string node, ClusterState state)
+    {
+        if (from.Count == 0) return double.PositiveInfinity;
+        (CoordinatePoint? here, CoordinatePoint? there) = CoordinateDistance.Intersect(from, state.NodeCoordinates(node, null).Value);
+        return CoordinateDistance.Seconds(here, there);
     }
 }

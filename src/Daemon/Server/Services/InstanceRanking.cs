@@ -16,16 +16,10 @@ internal readonly record struct InstanceRanking(IReadOnlyList<CheckServiceNode> 
     {
         if (source.Node.Length == 0 || source.Datacenter != datacenter) return new(found, [found.Count]);
         IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
-        CheckServiceNode[] sorted = [.. found];
-        var keys = new (double Distance, int Position)[sorted.Length];
-        for (int i = 0; i < sorted.Length; i++)
-        {
-            string node = sorted[i].Node.Name;
-            keys[i] = (node == source.Node ? double.NegativeInfinity : MeasureDistance(from, node, state), i);
-        }
-
-        // Including the position in the key makes the sort stable.
-        Array.Sort(keys, sorted);
+        CheckServiceNode[] sorted = DistanceSort.Sort(
+            found, static instance => instance.Node.Name,
+            node => node == source.Node ? double.NegativeInfinity : DistanceSort.Measure(from, node, state),
+            out (double Distance, int Position)[] keys);
         var ends = new List<int>();
         for (int end = 1; end <= keys.Length; end++)
         {
@@ -33,12 +27,5 @@ internal readonly record struct InstanceRanking(IReadOnlyList<CheckServiceNode> 
         }
 
         return new(sorted, [.. ends]);
-    }
-
-    private static double MeasureDistance(IReadOnlyList<Coordinate> from, string node, ClusterState state)
-    {
-        if (from.Count == 0) return double.PositiveInfinity;
-        (CoordinatePoint? here, CoordinatePoint? there) = CoordinateDistance.Intersect(from, state.NodeCoordinates(node, null).Value);
-        return CoordinateDistance.Seconds(here, there);
     }
 }

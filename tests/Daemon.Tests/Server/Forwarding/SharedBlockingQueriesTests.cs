@@ -1,0 +1,133 @@
+using System.Threading.Channels;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
+
+/// <summary>Tests which forwarded blocking queries share an RPC, and which reply each of them receives.</summary>
+public sealed class SharedBlockingQueriesTests
+{
+    private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(160);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly Channel<SentRpc> _sent = Channel.CreateUnbounded<SentRpc>();
+    private readonly SharedBlockingQueries<KeyRequest, DirEntry?> _queries;
+
+    public SharedBlockingQueriesTests() => _queries = new(KvsMethods.Get, Forward, static _ => s_wait, _time);
+
+    [Fact]
+    public async Task Queries_that_join_receive_a_reply_that_was_requested_after_they_arrived()
+    {
+        Task<RpcResult<DirEntry?>> first = Query();
+        Task<RpcResult<DirEntry?>>[] others = [.. Enumerable.Range(0, 100).Select(_ => Query())];
+        Assert.Equal(1, _sent.Reader.Count);
+
+        (await NextAsync()).Reply(index: 8);
+        Assert.Equal(8UL, (await first).Meta.Index);
+        SentRpc second = await NextAsync();
+        Assert.Equal((7UL, TimeSpan.FromMilliseconds(1)), (second.Request.MinQueryIndex, second.Request.MaxQueryTime));
+
+        // A query that arrives after the second RPC was sent must not receive its reply.
+        Task<RpcResult<DirEntry?>> late = Query();
+        second.Reply(index: 9);
+        Assert.All(await Task.WhenAll(others), static result => Assert.Equal(9UL, result.Meta.Index));
+        (await NextAsync()).Reply(index: 10);
+        Assert.Equal(10UL, (await late).Meta.Index);
+        Assert.Equal(0, _sent.Reader.Count);
+    }
+
+    [Fact]
+    public async Task A_token_that_is_revoked_before_a_query_joins_gets_no_data()
+    {
+        _ = Query();
+        Task<RpcResult<DirEntry?>> joined = Query();
+        (await NextAsync()).Reply(index: 8);
+        (await NextAsync()).Result.SetResult(RpcResult<DirEntry?>.Fail("ACL not found"));
+        Assert.Equal("ACL not found", (await joined).Error);
+    }
+
+    [Fact]
+    public void Only_identical_blocking_queries_without_the_consistent_mode_are_shared()
+    {
+        Action<KeyRequest>[] variations =
+        [
+            static _ => { },
+            static request => request.Token = "other",
+            static request => request.Key = "other"u8.ToArray(),
+            static request => request.Datacenter = "dc2",
+            static request => request.MinQueryIndex = 6,
+            static request => request.MaxQueryTime = TimeSpan.FromSeconds(1),
+            static request => request.MinQueryIndex = 0,
+            static request => request.MinQueryIndex = 0,
+            static request => request.RequireConsistent = true,
+            static request => request.RequireConsistent = true,
+        ];
+        foreach (Action<KeyRequest> vary in variations) _ = Query(vary);
+        Assert.Equal(variations.Length, _sent.Reader.Count);
+    }
+
+    [Fact]
+    public async Task A_query_that_outlasts_its_round_waits_for_the_rest_of_its_own_time()
+    {
+        _ = Query();
+        _time.Advance(s_wait / 2);
+        Task<RpcResult<DirEntry?>> joined = Query();
+        _time.Advance(s_wait / 2);
+        (await NextAsync()).Reply(index: 7);
+        (await NextAsync()).Reply(index: 7);
+
+        Assert.Equal(TimeSpan.Zero, (await NextAsync()).Request.MaxQueryTime);
+        Assert.False(joined.IsCompleted);
+        await Until.True(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(10));
+            return _sent.Reader.Count > 0;
+        }, static () => "the query's own RPC");
+        SentRpc own = await NextAsync();
+        Assert.Equal(TimeSpan.FromMilliseconds(1), own.Request.MaxQueryTime);
+        own.Reply(index: 7);
+        Assert.Equal(7UL, (await joined).Meta.Index);
+    }
+
+    [Fact]
+    public async Task An_early_reply_with_the_same_index_ends_every_wait()
+    {
+        _ = Query();
+        Task<RpcResult<DirEntry?>> joined = Query();
+        (await NextAsync()).Reply(index: 7);
+        (await NextAsync()).Reply(index: 7);
+        Assert.Equal(7UL, (await joined.WaitAsync(Until.Deadline)).Meta.Index);
+    }
+
+    [Fact]
+    public async Task An_exception_reaches_every_query()
+    {
+        Task<RpcResult<DirEntry?>>[] queries = [Query(), Query()];
+        (await NextAsync()).Result.SetCanceled();
+        (await NextAsync()).Result.SetCanceled();
+        foreach (Task query in queries) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => query);
+    }
+
+    private Task<RpcResult<DirEntry?>> Query(Action<KeyRequest>? vary = null)
+    {
+        var request = new KeyRequest { Key = "key"u8.ToArray(), Token = "token", MinQueryIndex = 7 };
+        vary?.Invoke(request);
+        return _queries.ForwardAsync(request).AsTask();
+    }
+
+    private ValueTask<RpcResult<DirEntry?>> Forward(KeyRequest request)
+    {
+        var rpc = new SentRpc(request, new());
+        Assert.True(_sent.Writer.TryWrite(rpc));
+        return new(rpc.Result.Task);
+    }
+
+    private Task<SentRpc> NextAsync() => _sent.Reader.ReadAsync().AsTask().WaitAsync(Until.Deadline);
+
+    private sealed record SentRpc(KeyRequest Request, TaskCompletionSource<RpcResult<DirEntry?>> Result)
+    {
+        public void Reply(ulong index) => Result.SetResult(RpcResult<DirEntry?>.Ok(null, new QueryMeta(index, 0, KnownLeader: true)));
+    }
+}
