@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -41,6 +42,12 @@ internal static partial class RecordJson
         if (entry.Value is { Length: > 0 } value) writer.WriteBase64String("Value"u8, value);
         else writer.WriteNull("Value"u8);
         if (entry.Session.Length > 0) writer.WriteString("Session"u8, entry.Session);
+        if (entry.Expiry is { } expiry)
+        {
+            writer.WriteString("TTL"u8, GoDuration.Format(expiry.TtlNs));
+            writer.WriteString("ExpiresAt"u8, expiry.ExpiresAt.ToString());
+        }
+
         writer.WriteNumber("CreateIndex"u8, entry.CreateIndex);
         writer.WriteNumber("ModifyIndex"u8, entry.ModifyIndex);
         writer.WriteEndObject();

@@ -113,6 +113,7 @@ internal sealed class ServerGauges : IDisposable
         _services.Record(counts.Services);
         _instances.Record(counts.Instances);
         _kvEntries.Record(counts.KvEntries);
+        _metrics.SetGauge("kvs.ttl.active", state.KvTtlCount);
         _billable.Record(state.Usage(watches: null).Value.BillableServiceInstances);
         // Cluster peering is not supported, but dashboards expect the gauge.
         _peerings.Record(0);

@@ -1,7 +1,7 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>An entry in the KV store. Keys are compared as raw bytes.</summary>
-public sealed class DirEntry
+public class DirEntry
 {
     public static readonly DirEntry None = new() { Key = [] };
 
@@ -26,4 +26,24 @@ public sealed class DirEntry
 
     /// <summary>The modify index as a header value, cached because every read of the entry needs it.</summary>
     public string ModifyIndexText => _modifyIndexText ??= ModifyIndex.ToString();
+
+    /// <summary>The TTL, or null. A subclass stores it, so that other entries need no memory for it.</summary>
+    public virtual KvExpiry? Expiry => null;
+
+    /// <summary>Gives a TTL to an entry. Returns a copy, or this entry if <paramref name="expiry"/> is null.</summary>
+    public DirEntry With(KvExpiry? expiry) => expiry is null ? this : new Expiring(expiry)
+    {
+        Key = Key,
+        Value = Value,
+        Flags = Flags,
+        LockIndex = LockIndex,
+        Session = Session,
+        CreateIndex = CreateIndex,
+        ModifyIndex = ModifyIndex,
+    };
+
+    private sealed class Expiring(KvExpiry expiry) : DirEntry
+    {
+        public override KvExpiry Expiry => expiry;
+    }
 }

@@ -13,7 +13,9 @@ public static class DirEntryCodec
             return;
         }
 
-        writer.WriteMapHeader(7);
+        KvExpiry? expiry = entry.Expiry;
+        if (expiry is not null && LevelBuffer.Omits(writer, KvExpiry.Feature, describes: false)) expiry = null;
+        writer.WriteMapHeader(expiry is null ? 7 : 9);
         writer.WriteKey("CreateIndex"u8);
         writer.WriteUInt64(entry.CreateIndex);
         writer.WriteKey("Flags"u8);
@@ -28,6 +30,11 @@ public static class DirEntryCodec
         writer.WriteString(entry.Session);
         writer.WriteKey("Value"u8);
         writer.WriteBytesOrNil(entry.Value);
+        if (expiry is null) return;
+        writer.WriteKey("TTL"u8);
+        writer.WriteInt64(expiry.TtlNs);
+        writer.WriteKey("ExpiresAt"u8);
+        writer.WriteInt64(expiry.UnixMilliseconds);
     }
 
     public static DirEntry Read(ref MsgPackReader reader) => ReadView(ref reader).ToEntry();
@@ -37,6 +44,7 @@ public static class DirEntryCodec
     {
         var view = default(DirEntryView);
         view.Session = "";
+        long ttlNs = 0, expiresAt = 0;
         int count = reader.ReadMapHeader();
         for (int i = 0; i < count && !reader.Failed; i++)
         {
@@ -48,9 +56,12 @@ public static class DirEntryCodec
             else if (key.SequenceEqual("ModifyIndex"u8)) view.ModifyIndex = reader.ReadUInt64();
             else if (key.SequenceEqual("Session"u8)) view.Session = reader.ReadString();
             else if (key.SequenceEqual("Value"u8)) view.Value = reader.ReadBytesInPlace(out _);
+            else if (key.SequenceEqual("TTL"u8)) ttlNs = reader.ReadInt64();
+            else if (key.SequenceEqual("ExpiresAt"u8)) expiresAt = reader.ReadInt64();
             else reader.Skip();
         }
 
+        if (ttlNs != 0) view.Expiry = new KvExpiry(ttlNs, expiresAt);
         return view;
     }
 }
@@ -65,9 +76,10 @@ internal ref struct DirEntryView
     public ulong LockIndex;
     public ulong CreateIndex;
     public ulong ModifyIndex;
+    public KvExpiry? Expiry;
 
     /// <summary>Returns a copy that does not reference the buffer.</summary>
-    public readonly DirEntry ToEntry() => new()
+    public readonly DirEntry ToEntry() => new DirEntry
     {
         Key = Key.ToArray(),
         Value = Value.IsEmpty ? null : Value.ToArray(),
@@ -76,12 +88,12 @@ internal ref struct DirEntryView
         Session = Session,
         CreateIndex = CreateIndex,
         ModifyIndex = ModifyIndex,
-    };
+    }.With(Expiry);
 
     /// <summary>Returns whether all fields equal those of the given entry.</summary>
     public readonly bool IsSame(DirEntry entry) =>
         ModifyIndex == entry.ModifyIndex && CreateIndex == entry.CreateIndex && Flags == entry.Flags && LockIndex == entry.LockIndex
-        && Session == entry.Session && Key.SequenceEqual(entry.Key) && Value.SequenceEqual(entry.Value);
+        && Session == entry.Session && Key.SequenceEqual(entry.Key) && Value.SequenceEqual(entry.Value) && Expiry == entry.Expiry;
 
     public static DirEntryView Of(DirEntry entry) => new()
     {
@@ -92,5 +104,6 @@ internal ref struct DirEntryView
         LockIndex = entry.LockIndex,
         CreateIndex = entry.CreateIndex,
         ModifyIndex = entry.ModifyIndex,
+        Expiry = entry.Expiry,
     };
 }

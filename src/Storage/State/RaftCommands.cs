@@ -40,6 +40,8 @@ internal static class RaftCommands
                 return SessionCommands.TryApply(edit, index, body, out result);
             case CommandType.Tombstone:
                 return TombstoneCommands.TryApply(edit, body, out result);
+            case CommandType.KvExpiry:
+                return KvDeadlines.TryApply(edit, index, body, out result);
             case CommandType.Txn:
                 return TxnCommands.TryApply(edit, index, body, out result);
             case CommandType.CoordinateBatch:

@@ -8,7 +8,7 @@ internal sealed partial class StateEdit
 {
     private RareTablesEdit Rare { get; } = new(tables.Rare);
 
-    /// <summary>Returns a table for reading. Writes must go through <see cref="Set"/> and <see cref="Remove"/>.</summary>
+    /// <summary>Returns a table. Only writes through <see cref="Set"/> and <see cref="Remove"/> notify watches.</summary>
     public ByteMapEdit<TRow> Rows<TRow>(GenericTable<TRow> table) => Rare.Of(table);
 
     public TRow? Get<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> key) => Rare.Of(table).Get(key);

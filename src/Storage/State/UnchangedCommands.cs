@@ -124,7 +124,7 @@ public static class UnchangedCommands
     }
 
     private static bool IsSame(DirEntry entry, DirEntry request) =>
-        entry.Flags == request.Flags && entry.Value.AsSpan().SequenceEqual(request.Value);
+        entry.Expiry is null && request.Expiry is null && entry.Flags == request.Flags && entry.Value.AsSpan().SequenceEqual(request.Value);
 
     private static byte[] KeyOf(string node, string id)
     {

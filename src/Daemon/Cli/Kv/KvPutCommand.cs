@@ -15,6 +15,7 @@ internal sealed class KvPutCommand : KvCommand
     private readonly Flag<ulong> _modifyIndex;
     private readonly Flag<bool> _release;
     private readonly Flag<string> _session;
+    private readonly Flag<string> _ttl;
 
     public KvPutCommand()
     {
@@ -25,6 +26,7 @@ internal sealed class KvPutCommand : KvCommand
         _modifyIndex = Flags.UInt("modify-index", "Unsigned integer representing the ModifyIndex of the key, for -cas.");
         _release = Flags.Bool("release", "Forfeit the lock on the key. The -session flag is then required.");
         _session = Flags.String("session", "User-defined identifier of the session that holds the lock.");
+        _ttl = Flags.String("ttl", "Delete the key after this duration, such as 30s, unless it is written again.");
     }
 
     public override string Name => "kv put";
@@ -56,6 +58,7 @@ internal sealed class KvPutCommand : KvCommand
         if (Conflict() is { } conflict) return context.Fail(conflict);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
+        if (_ttl.Value.Length > 0 && await CheckTtlSupportAsync(client) is { } unsupported) return context.Fail(unsupported);
         Reply reply = key.StartsWith('/')
             ? Reply.Unreachable($"Invalid key. Key must not begin with a '/': {key}")
             : await client.PutAsync(PathOf(key), Query(), new ByteArrayContent(data));
@@ -75,9 +78,23 @@ internal sealed class KvPutCommand : KvCommand
         return kinds > 1 ? "Error! Only one of -cas, -acquire and -release may be given" : null;
     }
 
+    /// <summary>An older agent would ignore the <c>ttl</c> parameter, but it rejects the unknown field in a transaction.</summary>
+    private static async Task<string?> CheckTtlSupportAsync(ConsulClient client)
+    {
+        byte[] probe = """[{"KV":{"Verb":"check-not-exists","Key":"ttl","TTL":""}}]"""u8.ToArray();
+        Reply reply = await client.PutAsync("/v1/txn", new QueryText(), new ByteArrayContent(probe));
+        return reply.Status switch
+        {
+            200 or 409 => null,
+            400 => "Error! The agent does not support -ttl; upgrade it",
+            _ => $"Error! Failed writing data: {reply.Error}",
+        };
+    }
+
     private QueryText Query()
     {
         var query = new QueryText().AddIf(_flags.Value != 0, "flags", _flags.Value.ToString());
+        query.AddIf(_ttl.Value.Length > 0, "ttl", _ttl.Value);
         if (_cas.Value) return query.Add("cas", _modifyIndex.Value.ToString());
         if (_acquire.Value) return query.Add("acquire", _session.Value);
         return query.AddIf(_release.Value, "release", _session.Value);

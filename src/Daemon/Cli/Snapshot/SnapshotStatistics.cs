@@ -106,6 +106,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
     public static string NameOf(CommandType type) => type switch
     {
         CommandType.Kvs => "KVS",
+        CommandType.KvExpiry => "KVExpiry",
         CommandType.AclLegacy => "ACL",
         CommandType.CoordinateBatch => "CoordinateBatchUpdate",
         CommandType.AclBootstrap => "ACLBootstrap",

@@ -141,6 +141,7 @@ internal sealed class KvEndpoint
         string op = KvsOp.Set;
         string session = "";
         ulong flags = 0, index = 0;
+        KvExpiry? expiry = null;
         if (query.Count > 0)
         {
             if (query.Has("flags") && !TryParse(exchange, "flags", out flags)) return;
@@ -152,6 +153,11 @@ internal sealed class KvEndpoint
 
             if (query.Get("acquire") is { } acquire) (op, session) = (KvsOp.Lock, acquire);
             if (query.Get("release") is { } release) (op, session) = (KvsOp.Unlock, release);
+            if (query.Has("ttl") && KvTtl.Parse(op, query.Get("ttl") ?? "", out expiry) is { } invalid)
+            {
+                exchange.Text(StatusCodes.Status400BadRequest, invalid);
+                return;
+            }
         }
 
         var limit = new BodyLimit(exchange.Options.Limits.KvMaxValueSize, "kv_max_value_size");
@@ -164,7 +170,7 @@ internal sealed class KvEndpoint
             Session = session,
             ModifyIndex = index
         };
-        await ApplyAsync(exchange, request, op, entry, isVerdict: op != KvsOp.Set);
+        await ApplyAsync(exchange, request, op, entry.With(expiry), isVerdict: op != KvsOp.Set);
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange, KeyRequest request)

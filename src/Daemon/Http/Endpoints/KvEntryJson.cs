@@ -19,9 +19,9 @@ internal static class KvEntryJson
     private static readonly SearchValues<byte> Plain = SearchValues.Create(
         [.. Enumerable.Range(0x20, 0x5f).Select(static c => (byte)c).Except("\"\\<>&"u8.ToArray())]);
 
-    /// <summary>Returns true if the entry can be written directly, without any escaping.</summary>
+    /// <summary>Returns true if the entry can be written directly: it has no TTL and needs no escaping.</summary>
     public static bool IsDirect(DirEntry entry) =>
-        (entry.Value?.Length ?? 0) <= MaxDirectValue && !entry.Key.AsSpan().ContainsAnyExcept(Plain);
+        entry.Expiry is null && (entry.Value?.Length ?? 0) <= MaxDirectValue && !entry.Key.AsSpan().ContainsAnyExcept(Plain);
 
     public static int Length(DirEntry entry)
     {

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -14,8 +15,11 @@ internal static class TxnRecordInput
     public static TxnKvOp Kv(JsonFields fields)
     {
         _ = fields.String("Namespace");
+        string verb = fields.String("Verb");
+        KvExpiry? expiry = null;
+        if (fields.String("TTL") is { Length: > 0 } ttl && KvTtl.Parse(verb, ttl, out expiry) is { } invalid) fields.Fail(invalid, "TTL");
         return new TxnKvOp(
-            fields.String("Verb"),
+            verb,
             new DirEntry
             {
                 Key = Encoding.UTF8.GetBytes(fields.String("Key")),
@@ -23,7 +27,7 @@ internal static class TxnRecordInput
                 Flags = fields.UInt64("Flags"),
                 Session = fields.String("Session"),
                 ModifyIndex = fields.UInt64("Index"),
-            });
+            }.With(expiry));
     }
 
     public static TxnNodeOp Node(JsonFields fields) =>

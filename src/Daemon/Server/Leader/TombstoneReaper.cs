@@ -17,6 +17,12 @@ internal sealed class TombstoneReaper(
     public static readonly TimeSpan Granularity = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Ttl = TimeSpan.FromMinutes(15);
 
+    /// <summary>Many tombstones are reaped in steps of at least this size, so that other writes do not wait for all of them.</summary>
+    private const int StepSizeMin = 512;
+
+    /// <summary>Limits the number of steps, because each one scans all tombstones.</summary>
+    private const int StepsMax = 256;
+
     private readonly Queue<(long Added, ulong Index)> _bins = new();
     private ulong _newestIndex;
 
@@ -36,9 +42,23 @@ internal sealed class TombstoneReaper(
         while (_bins.TryPeek(out (long Added, ulong Index) bin) && time.GetElapsedTime(bin.Added) >= Ttl) reapIndex = _bins.Dequeue().Index;
         if (reapIndex == 0) return;
         long start = Stopwatch.GetTimestamp();
-        ProposalResult result = await commands.ProposeAsync(new TombstoneRequest { ReapIndex = reapIndex });
+        foreach (ulong step in PlanSteps(reapIndex))
+        {
+            ProposalResult result = await commands.ProposeAsync(new TombstoneRequest { ReapIndex = step });
+            if (result.Error is null) continue;
+            ServerLog.ReapFailed(logger, step, result.Error);
+            break;
+        }
+
         metrics?.MeasureSince("leader.reapTombstones", start);
-        if (result.Error is not null) ServerLog.ReapFailed(logger, reapIndex, result.Error);
+    }
+
+    /// <summary>Returns ascending indexes up to <paramref name="reapIndex"/>, with similar numbers of tombstones between them.</summary>
+    private IEnumerable<ulong> PlanSteps(ulong reapIndex)
+    {
+        List<ulong> indexes = store.Current.TombstoneIndexes(reapIndex);
+        int size = Math.Max(StepSizeMin, indexes.Count / StepsMax);
+        return indexes.Where((_, position) => position % size == size - 1).Append(reapIndex).Distinct();
     }
 
     private void Add(ulong index)

@@ -39,6 +39,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
         long start = Stopwatch.GetTimestamp();
         if (Check(server.Store, request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
         if (IsDelayed(server.Store, request.Op, request.DirEnt)) return RpcResult<bool>.Ok(false);
+        if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
         return ProposalError.Of(result) is { } error
@@ -92,6 +93,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     {
         if (entry.Key.Length > MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock && store.Current.KvGet(entry.Key, null) is null)
             return KeyTooLong;
+        if (entry.Expiry is { } expiry && KvTtl.Check(op, expiry) is { } invalid) return invalid;
         // Only a tree deletion may have an empty key, which selects the whole tree.
         return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;
     }

@@ -105,7 +105,12 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     /// <summary>Validates and normalizes one operation before it is proposed. Catalog reads are left unchanged.</summary>
     private string? Prepare(ref TxnOp op)
     {
-        if (op.Kv is { } kv) return Check(kv);
+        if (op.Kv is { } kv)
+        {
+            if (kv.DirEnt.Expiry is not null) op = op with { Kv = kv with { DirEnt = KvTtl.Stamp(kv.DirEnt, server.Time) } };
+            return Check(kv);
+        }
+
         if (op.Node is { Verb: not KvsOp.Get } node) return RegistrationRules.CheckNode(node.Node.Name, node.Node.Id);
         if (op.Service is { Verb: not KvsOp.Get } service)
         {

@@ -108,6 +108,8 @@ internal static class KnownMetrics
         new(Counter, "health.service.query-tags", "Queries for healthy instances with a list of tags", ServerOnly: true),
         new(Sample, "intention.apply", "Milliseconds to handle an intention update"),
         new(Sample, "kvs.apply", "Milliseconds to handle a KV update"),
+        new(Gauge, "kvs.ttl.active", "Keys with a TTL", ServerOnly: true),
+        new(Counter, "kvs.ttl.expired", "Keys deleted because their TTL expired", ServerOnly: true),
         new(Sample, "leader.barrier", "Milliseconds a new leader waited for all earlier log entries to be applied"),
         new(Sample, "leader.reapTombstones", "Milliseconds for the leader to reap tombstones"),
         new(Sample, "leader.reconcile", "Milliseconds to reconcile all gossip members with the catalog"),

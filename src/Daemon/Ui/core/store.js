@@ -56,14 +56,15 @@ export async function read(dc, key, signal) {
 export const readTree = async (dc, prefix, signal) => await transact(dc, [{ Verb: 'get-tree', Key: prefix }], signal) ?? [];
 
 /** Resolves to the entry's new indexes, or to null if it has changed since `index`. Index 0 writes only if the key does not exist. */
-export async function write(dc, key, value, flags, index) {
-  if (value.length < mostBytes) return (await transact(dc, [{ Verb: 'cas', Key: key, Value: value, Flags: flags, Index: index }]))?.[0] ?? null;
+export async function write(dc, key, value, flags, index, ttl) {
+  const expiry = ttl && { TTL: ttl };
+  if (value.length < mostBytes) return (await transact(dc, [{ Verb: 'cas', Key: key, Value: value, Flags: flags, Index: index, ...expiry }]))?.[0] ?? null;
   const body = Uint8Array.from(atob(value), letter => letter.charCodeAt(0));
-  const reply = await call(keyPath(key), { method: 'PUT', query: { dc, cas: index, flags }, body });
+  const reply = await call(keyPath(key), { method: 'PUT', query: { dc, cas: index, flags, ...ttl && { ttl } }, body });
   if (!reply.data) return null;
   // This endpoint returns no index. If another client has written since, return an obsolete index so that its write is not mistaken for ours.
   const now = await read(dc, key);
-  return now?.Value === value ? now : { Key: key, Flags: flags, ModifyIndex: 1 };
+  return now?.Value === value ? now : { Key: key, Flags: flags, ModifyIndex: 1, ...expiry };
 }
 
 export const remove = async (dc, key, index) => await transact(dc, [{ Verb: 'delete-cas', Key: key, Index: index }]) !== null;

@@ -41,7 +41,7 @@ export async function deleteKeys(dc, keys, folder) {
   if (!sure) return;
   if (entries.length > undoable) exported(entries, folder);
   const done = await changeAll(dc, entries.map(({ Key, ModifyIndex }) => ({ Verb: 'delete-cas', Key, Index: ModifyIndex })));
-  const back = entries.slice(0, done.length).map(({ Key, Value, Flags }) => ({ Verb: 'cas', Key, Value: Value ?? '', Flags, Index: 0 }));
+  const back = entries.slice(0, done.length).map(({ Key, Value, Flags, TTL }) => ({ Verb: 'cas', Key, Value: Value ?? '', Flags, Index: 0, ...TTL && { TTL } }));
   changed(
     done.length === entries.length ? `Deleted ${number}` : `Deleted ${done.length} of ${number}: stopped because another client changed a key`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, back)).length === back.length : undefined);
@@ -72,7 +72,7 @@ export async function importKeys(dc, file) {
   if (!chosen) return;
   const done = await changeAll(dc, chosen.map(entry => ({ Verb: 'cas', ...entry, Index: known.get(entry.Key)?.ModifyIndex ?? 0 })));
   const undo = done.map(({ Key, ModifyIndex }) => known.has(Key)
-    ? { Verb: 'cas', Key, Value: known.get(Key).Value ?? '', Flags: known.get(Key).Flags, Index: ModifyIndex }
+    ? { Verb: 'cas', Key, Value: known.get(Key).Value ?? '', Flags: known.get(Key).Flags, TTL: known.get(Key).TTL, Index: ModifyIndex }
     : { Verb: 'delete-cas', Key, Index: ModifyIndex });
   changed(done.length === chosen.length ? `Imported ${many(done.length, 'key')}` : `Imported ${done.length} of ${many(chosen.length, 'key')}: stopped because another client changed a key`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, undo)).length === undo.length : undefined);

@@ -87,14 +87,14 @@ export function keyValue({ dc, signal, draw }) {
     const draft = draftOf(dc, key), before = entry, saved = key;
     if (!draft || busy || theirs || writing(dc, 'key', key).disabled || (draft.text === before.text && !before.gone)) return;
     const value = valueOf(draft.text, before.ends), flags = before.Flags ?? 0;
-    const now = await attempt(() => write(dc, saved, value, flags, before.ModifyIndex ?? 0));
+    const now = await attempt(() => write(dc, saved, value, flags, before.ModifyIndex ?? 0, before.TTL));
     if (now) {
       // Text typed while the write was in flight becomes the next draft.
       const typed = draftOf(dc, saved)?.text, written = open({ ...now, Value: value });
       if (typed === undefined || typed === draft.text) dropDraft(dc, saved);
       else keepDraft(dc, saved, { text: typed, entry: written });
       if (key === saved) entry = written;
-      changed(`${before.gone ? 'Created' : 'Saved'} ${nameOf(saved)}`, async () => before.gone ? remove(dc, saved, now.ModifyIndex) : !!await write(dc, saved, before.Value ?? '', flags, now.ModifyIndex));
+      changed(`${before.gone ? 'Created' : 'Saved'} ${nameOf(saved)}`, async () => before.gone ? remove(dc, saved, now.ModifyIndex) : !!await write(dc, saved, before.Value ?? '', flags, now.ModifyIndex, before.TTL));
     }
     draw();
     if (key === saved) await look();
@@ -107,7 +107,7 @@ export function keyValue({ dc, signal, draw }) {
       if (gone === false) changed(`${nameOf(before.Key)} was changed concurrently: nothing was deleted`);
       return key === before.Key && look();
     }
-    changed(`Deleted ${nameOf(before.Key)}`, async () => !!await write(dc, before.Key, before.Value ?? '', before.Flags, 0));
+    changed(`Deleted ${nameOf(before.Key)}`, async () => !!await write(dc, before.Key, before.Value ?? '', before.Flags, 0, before.TTL));
     if (key === before.Key && !signal.aborted) go(keyLink(dc, folderOf(before.Key)));
   }
 
@@ -149,6 +149,7 @@ export function keyValue({ dc, signal, draw }) {
         theirs.text !== null && h('button', { onclick: rebase }, 'Compare my text with theirs')),
       differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'Changes to save'), diff(entry.text ?? '', draft.text)),
       !entry.gone && facts([bytes(entry.bytes.length), entry.ends === '\r\n' && 'Windows line endings preserved', json(draft?.text ?? entry.text), entry.Flags && `flags ${entry.Flags}`,
+        entry.TTL && `TTL ${entry.TTL}`,
         entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `modified at index ${count(entry.ModifyIndex)}`]));
   }
 

@@ -33,6 +33,7 @@ internal sealed class RecordDowngrade(int level)
     {
         CommandType.Kvs or CommandType.Tombstone => UnknownFields.Find(record, s_emptyKvEntry).Any
             ? Convert(record, "keys", DirEntryCodec.Read, DirEntryCodec.Write) : record,
+        CommandType.KvExpiry => Convert(record, "key expiry records", KvDeadlineCodec.Read, KvDeadlineCodec.Write),
         CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
         CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
         CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),

@@ -10,7 +10,7 @@ internal static class KvWriter
 {
     public const string MissingSession = "missing session";
 
-    /// <summary>Stores the value and flags. Preserves the lock holder and takes the lock index from the request.</summary>
+    /// <summary>Stores the value, flags and TTL. Preserves the lock holder and takes the lock index from the request.</summary>
     /// <returns>The stored entry; the existing one if nothing changed.</returns>
     public static DirEntry Set(StateEdit edit, ulong index, in DirEntryView request)
     {
@@ -61,7 +61,7 @@ internal static class KvWriter
         DirEntry? existing = edit.Kv.Get(key);
         if (existing is null) return;
         edit.Kv.Remove(key);
-        MoveLock(edit, existing.Key, existing.Session, "");
+        Unlink(edit, existing);
         edit.Tombstones.Set(existing.Key, index);
         edit.SetIndex(IndexNames.Tombstones, index);
         edit.KvIndex = index;
@@ -84,7 +84,7 @@ internal static class KvWriter
     {
         foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(prefix))
         {
-            MoveLock(edit, entry.Key, entry.Value.Session, "");
+            Unlink(edit, entry.Value);
             edit.KvChanges.Add(new KvChange(index, entry.Value, After: null));
         }
 
@@ -100,11 +100,11 @@ internal static class KvWriter
         edit.Changes.AddRange(WatchTable.Kv, range);
     }
 
-    /// <summary>Releases a session's lock on a key, leaving the rest of the entry unchanged.</summary>
+    /// <summary>Releases a session's lock on a key, leaving the rest of the entry and its deadline unchanged.</summary>
     public static void Release(StateEdit edit, ulong index, DirEntry held)
     {
         DirEntryView view = DirEntryView.Of(held);
-        Store(edit, index, view, held, "", held.LockIndex);
+        Replace(edit, index, view, held, "", held.LockIndex);
     }
 
     /// <summary>Restores an entry from a snapshot, unmodified.</summary>
@@ -112,16 +112,27 @@ internal static class KvWriter
     {
         edit.Kv.Set(entry.Key, entry);
         MoveLock(edit, entry.Key, "", entry.Session);
+        if (entry.Expiry is not null) KvDeadlines.Add(edit, entry.Key);
         edit.RaiseIndex(IndexNames.Kvs, entry.ModifyIndex);
     }
 
+    /// <summary>Stores a client's write, unless it changes nothing. A write with a TTL is always a change, because it renews.</summary>
     private static DirEntry Store(
         StateEdit edit, ulong index, in DirEntryView request, DirEntry? existing, string session, ulong lockIndex)
     {
-        if (existing is not null && existing.LockIndex == lockIndex && existing.Flags == request.Flags && existing.Session == session
-            && existing.Value.AsSpan().SequenceEqual(request.Value)) return existing;
+        if (existing is { Expiry: null } && request.Expiry is null && existing.LockIndex == lockIndex && existing.Flags == request.Flags
+            && existing.Session == session && existing.Value.AsSpan().SequenceEqual(request.Value)) return existing;
+        DirEntry stored = Replace(edit, index, request, existing, session, lockIndex);
+        if (existing?.Expiry is not null) KvDeadlines.Remove(edit, stored.Key);
+        if (request.Expiry is not null) KvDeadlines.Add(edit, stored.Key);
+        return stored;
+    }
+
+    private static DirEntry Replace(
+        StateEdit edit, ulong index, in DirEntryView request, DirEntry? existing, string session, ulong lockIndex)
+    {
         byte[] key = existing?.Key ?? request.Key.ToArray();
-        var stored = new DirEntry
+        DirEntry stored = new DirEntry
         {
             Key = key,
             Value = request.Value.IsEmpty ? null : request.Value.ToArray(),
@@ -130,13 +141,20 @@ internal static class KvWriter
             Session = session,
             CreateIndex = existing?.CreateIndex ?? index,
             ModifyIndex = index,
-        };
+        }.With(request.Expiry);
         edit.Kv.Set(key, stored);
         MoveLock(edit, key, existing?.Session ?? "", session);
         edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, key);
         edit.KvChanges.Add(new KvChange(index, existing, stored));
         return stored;
+    }
+
+    /// <summary>Removes a deleted entry from the tables of locks and deadlines.</summary>
+    private static void Unlink(StateEdit edit, DirEntry entry)
+    {
+        MoveLock(edit, entry.Key, entry.Session, "");
+        if (entry.Expiry is not null) KvDeadlines.Remove(edit, entry.Key);
     }
 
     private static void MoveLock(StateEdit edit, byte[] key, string from, string to)

@@ -92,7 +92,7 @@ internal static class TxnKv
                 Session = entry.Session,
                 CreateIndex = entry.CreateIndex,
                 ModifyIndex = entry.ModifyIndex,
-            },
+            }.With(entry.Expiry),
         });
         return null;
     }

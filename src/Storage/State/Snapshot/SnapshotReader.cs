@@ -75,6 +75,9 @@ internal sealed class SnapshotReader
             case CommandType.Kvs:
                 ReadKey(ref reader);
                 break;
+            case CommandType.KvExpiry:
+                fault = Restore<KvDeadline>(ref reader, KvDeadlineCodec.Read, KvDeadlines.Restore);
+                break;
             case CommandType.Tombstone:
                 ReadTombstone(ref reader);
                 break;

@@ -52,6 +52,12 @@ internal static class SnapshotTables
         visitor.Visit(new SnapshotTable<DirEntry>(
             CommandType.Kvs, ("key", "keys"), static t => t.Kv, static (key, _) => Text(key),
             static (writer, _, entry) => DirEntryCodec.Write(writer, entry), IsSecret: true));
+        visitor.Visit(new SnapshotTable<long>(
+            CommandType.KvExpiry, ("key deadline", "key deadlines"), static t => t.Rare.Of(KvDeadlines.ByKey), static (key, _) => Text(key),
+            static (writer, key, deadline) => KvDeadlineCodec.Write(writer, new KvDeadline { Key = key, Nanoseconds = deadline })));
+        visitor.Visit(new SnapshotTable<long>(
+            CommandType.KvExpiry, ("TTL clock", "TTL clocks"), static t => t.Rare.Of(KvDeadlines.Clock), static (_, _) => "",
+            static (writer, _, clock) => KvDeadlineCodec.Write(writer, new KvDeadline { Nanoseconds = clock })));
         visitor.Visit(new SnapshotTable<ulong>(
             CommandType.Tombstone, ("tombstone", "tombstones"), static t => t.Tombstones, static (key, _) => Text(key),
             static (writer, key, index) => DirEntryCodec.Write(writer, new DirEntry { Key = key, ModifyIndex = index })));

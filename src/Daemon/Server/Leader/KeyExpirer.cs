@@ -1,0 +1,87 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Leader;
+
+/// <summary>
+/// Expires keys with a TTL: advances the replicated TTL clock with this server's monotonic clock, and proposes a
+/// <see cref="KvExpiryRequest"/> whenever a key is new or due. Proposes nothing while no key has a TTL.
+/// </summary>
+internal sealed partial class KeyExpirer(IServerContext server, CommandProposer commands, ILogger logger) : ILeaderRoutine
+{
+    /// <summary>Keys per command. Only one command is in flight, so other writes wait for at most this many deletes.</summary>
+    internal const int BatchSize = 256;
+
+    /// <summary>How often the clock is persisted without other work. A leader change delays expiry by at most this much.</summary>
+    private const long CheckpointNs = 5 * GoDuration.Second;
+
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_idleWait = TimeSpan.FromMinutes(10);
+
+    private readonly BackgroundTask _task = new("key expiry", server.Time, logger);
+
+    /// <inheritdoc/>
+    public ValueTask<string?> StartAsync(CancellationToken leadership)
+    {
+        _task.StartOnThreadPool(RunAsync, leadership);
+        return default;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask StopAsync() => _task.StopAsync();
+
+    private async Task RunAsync(CancellationToken leadership)
+    {
+        var watches = new WatchSet();
+        (long Clock, long Timestamp)? last = null;
+        while (!leadership.IsCancellationRequested)
+        {
+            // Read the state before the time, so that all of the state's writes precede the timestamp.
+            ClusterState state = server.Store.Current;
+            long timestamp = server.Time.GetTimestamp();
+            watches.Clear();
+            if (state.KvNextDeadline(watches) is not { } deadline)
+            {
+                await server.Store.Watches.WaitAsync(watches, state.Version, s_idleWait, leadership);
+                continue;
+            }
+
+            // Resume from the persisted clock if this loop did not set it, as after an election or a restore.
+            long from = state.KvTtlClock;
+            if (last?.Clock != from) last = (from, timestamp);
+            long now = from + GoDuration.ToNanoseconds(server.Time.GetElapsedTime(last.Value.Timestamp, timestamp));
+            TimeSpan pause = s_pollInterval;
+            if (deadline <= now || now - from >= CheckpointNs)
+            {
+                last = (now, timestamp);
+                pause = await ProposeAsync(new() { From = from, Now = now, WriteIndex = state.KvTableIndex, Limit = BatchSize });
+            }
+
+            await Task.Delay(pause, server.Time, leadership);
+        }
+    }
+
+    /// <returns>How long to wait before the next command.</returns>
+    private async ValueTask<TimeSpan> ProposeAsync(KvExpiryRequest request)
+    {
+        ProposalResult result = await commands.ProposeAsync(request, KvExpiryRequest.Encode);
+        if (ProposalError.Of(result) is { } error)
+        {
+            LogFailed(logger, error);
+            return s_retryInterval;
+        }
+
+        if (result.Value is not KvExpiryResult done) return s_pollInterval;
+        if (done.Expired > 0) server.Metrics.IncrCounter("kvs.ttl.expired", done.Expired);
+        return Math.Max(done.Started, done.Expired) == BatchSize ? TimeSpan.Zero : s_pollInterval;
+    }
+
+    [LoggerMessage(5585, LogLevel.Warning, "failed to expire keys (will retry if still leader): error=\"{Error}\"")]
+    private static partial void LogFailed(ILogger logger, string error);
+}

@@ -1,0 +1,26 @@
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Storage.Records;
+
+/// <summary>The TTL of a KV entry. Each write with a TTL has its own instance.</summary>
+/// <param name="UnixMilliseconds">The leader's wall clock at the write plus the TTL. Informational; expiry ignores it.</param>
+public sealed record KvExpiry(long TtlNs, long UnixMilliseconds = 0)
+{
+    public const long MinTtlNs = GoDuration.Second;
+    public const long MaxTtlNs = 365 * 24 * GoDuration.Hour;
+
+    public static readonly StateFeature Feature = new(2, "key TTLs");
+
+    public GoTime ExpiresAt => GoTime.Of(DateTime.UnixEpoch.AddMilliseconds(UnixMilliseconds));
+}
+
+/// <summary>A snapshot record with a key's deadline on the TTL clock. The record without a key holds the clock itself.</summary>
+[ConsulStruct]
+public sealed record KvDeadline : ILeveled
+{
+    public byte[]? Key { get; init; }
+
+    public long Nanoseconds { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature => KvExpiry.Feature;
+}
