@@ -37,9 +37,11 @@ internal sealed class ClientNode : IAsyncDisposable
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
+        WriteIds = new WriteIdSupport(Outdated, config.Node.Datacenter);
         _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time)
         {
             Timeout = config.Limits.RpcClientTimeout,
+            WriteIds = WriteIds,
         };
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
@@ -54,6 +56,8 @@ internal sealed class ClientNode : IAsyncDisposable
     public ServerList Servers { get; } = new();
 
     public OutdatedServers Outdated { get; } = new();
+
+    public WriteIdSupport WriteIds { get; }
 
     public RpcServices Services { get; }
 

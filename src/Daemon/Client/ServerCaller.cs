@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Client;
 
@@ -29,19 +30,25 @@ internal sealed class ServerCaller(
         set => Volatile.Write(ref _timeoutTicks, value.Ticks);
     }
 
+    /// <summary>Decides which writes get an ID; null to add none.</summary>
+    public WriteIdSupport? WriteIds { get; init; }
+
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         QueryRequest? read = method.AsRead(request);
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
         bool isRepeatable = method.IsRepeatable(request);
-        var held = new HoldTimer(hold, time);
+        if (read is null && request is IIdentifiedWrite write && WriteIds?.NeedsId(write) == true)
+            request = WriteRetry.AddId<TRequest>(write);
+        var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
+        HoldTimer held = retry.StartHold(hold);
         int unreached = 0;
-        for (bool isFirst = true; ; isFirst = false)
+        for (bool isFirst = true; ; isFirst = false, request = retry.Renew(request))
         {
             RpcServerAddress? leader = isFirst ? _shortcut.Choose(method, request) : null;
-            if ((leader ?? Choose(read?.Affinity, isFirst)) is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
-            if (!limiter.TryStart()) return RpcResult<TReply>.Fail(RpcErrors.RateLimited);
+            if ((leader ?? Choose(read?.Affinity, isFirst)) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
+            if (!limiter.TryStart()) return retry.Fail<TReply>(RpcErrors.RateLimited);
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
             CancellationToken attempt = deadline?.Token ?? cancellation;
@@ -53,17 +60,19 @@ internal sealed class ServerCaller(
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
             _shortcut.NoteFailed(server, response.Outcome, error);
-            if (timedOut) return RpcResult<TReply>.Fail(RpcDeadline.Error);
+            if (timedOut) return retry.Fail<TReply>(RpcDeadline.Error);
             bool lostLeader = isRepeatable && LostLeaderWhileBlocked(read!, error, sentAt);
-            bool canRetry = lostLeader || RpcErrors.IsRetryElsewhere(error)
+            bool canRetry = retry.Allows(response.Outcome, error) || lostLeader || RpcErrors.IsRetryElsewhere(error)
                 || RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error);
-            if (cancellation.IsCancellationRequested || !canRetry) return RpcResult<TReply>.Fail(error);
+            if (cancellation.IsCancellationRequested || !canRetry) return retry.Fail<TReply>(error);
             if (lostLeader || RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             bool isUnreachable = response.Outcome == RpcOutcome.NotSent && leader is null && ++unreached >= servers.Count;
-            if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return RpcResult<TReply>.Fail(error);
+            if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return retry.Fail<TReply>(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
             bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && read is { IsUrgent: true };
             if (!retriesNow) await held.PauseAsync(cancellation);
+            // A server that has joined since the first attempt could drop the ID.
+            if (retry.HasId && WriteIds is { IsForwarded: false }) return retry.Fail<TReply>(error);
         }
     }
 

@@ -246,12 +246,14 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _pools.LanEvents.MemberChanged += _server.OnMemberEvent;
             _pools.WanEvents.MemberChanged += _server.OnWanEvent;
             _server.Elected += _pools.AnnounceLeader;
+            _server.LevelReached += _pools.AnnounceLevel;
         }
         else
         {
             var finder = new ServerFinder(_client!.Servers, _config.Node.Datacenter, _context.Logging.CreateLogger("agent.client"));
             finder.ServerUp += _local.Agent.Syncer.TriggerFull;
             _pools.LanEvents.MemberChanged += _client.Outdated.OnMemberEvent;
+            _pools.LanEvents.MemberChanged += _client.WriteIds.OnMemberEvent;
             _pools.LanEvents.MemberChanged += finder.OnMemberEvent;
         }
 

@@ -98,6 +98,7 @@ internal static class CommandList
         new OperatorAutopilotStateCommand(),
         Group("operator raft", "Provides tools for the Raft subsystem", "Tools for the state of Consul's Raft subsystem."),
         new OperatorRaftListPeersCommand(),
+        new OperatorRaftRaiseLevelCommand(),
         new OperatorRaftRecoverCommand(),
         new OperatorRaftRemovePeerCommand(),
         new OperatorRaftTransferLeaderCommand(),

@@ -131,7 +131,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
 
         if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
-        return IsAdmitted(exchange, route) ? route.Handler(exchange) : default;
+        return IsAdmitted(exchange, route) && !exchange.RejectsIdempotencyKey(route) ? route.Handler(exchange) : default;
     }
 
     /// <summary>Runs the checks between routing and the handler. Returns false if a check has set the response.</summary>

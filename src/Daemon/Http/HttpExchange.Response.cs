@@ -96,6 +96,10 @@ internal sealed partial class HttpExchange
         {
             Text(StatusCodes.Status400BadRequest, error);
         }
+        else if (RpcErrors.IsKeyReused(error))
+        {
+            Text(StatusCodes.Status422UnprocessableEntity, RpcErrors.KeyReused);
+        }
         else if (RpcErrors.IsRetryLater(error))
         {
             Text(StatusCodes.Status503ServiceUnavailable, error);

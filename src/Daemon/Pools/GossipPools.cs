@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
@@ -26,6 +27,8 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ILogger _lanLogger;
     private readonly ILogger _wanLogger;
+    private readonly Lock _announcing = new();
+    private string _clusterLevel = "";
 
     /// <exception cref="ConfigException">The encryption key or a keyring file is unusable.</exception>
     public GossipPools(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
@@ -116,11 +119,26 @@ internal sealed class GossipPools : IAsyncDisposable
         }
     }
 
+    /// <summary>Announces the cluster's state level in the LAN pool. Does not wait for the broadcast.</summary>
+    public void AnnounceLevel(int level)
+    {
+        lock (_announcing) _clusterLevel = level.ToString(CultureInfo.InvariantCulture);
+        AnnounceCluster(_lan);
+    }
+
     private async void AnnounceCluster(OwnPool pool)
     {
         try
         {
-            if (!await pool.UpdateTagsAsync(WithCluster(pool.Local.Tags, Cluster.Id))) PoolLog.ClusterNotAnnounced(_logger, Cluster.Id);
+            Task<bool> announced;
+            // Each update carries both tags, so that a concurrent update cannot undo the other.
+            lock (_announcing)
+            {
+                string level = pool == _lan ? _clusterLevel : "";
+                announced = pool.UpdateTagsAsync(WithTag(WithCluster(pool.Local.Tags, Cluster.Id), ServerTags.ClusterLevelTag, level));
+            }
+
+            if (!await announced) PoolLog.ClusterNotAnnounced(_logger, Cluster.Id);
         }
         catch (OperationCanceledException)
         {

@@ -33,27 +33,29 @@ internal sealed class OutdatedServers
         }
     }
 
-    /// <summary>Returns an error if a server of the datacenter would drop a field of the request that does not merely describe.</summary>
-    public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter)
+    /// <summary>Returns whether all live servers of the datacenter keep content of the level.</summary>
+    public bool AllAccept(int level, string datacenter)
     {
-        ServerTags[] servers = _servers;
-        foreach (ServerTags server in servers)
+        foreach (ServerTags server in _servers)
         {
-            if (server.Datacenter == datacenter) return Check(request, encode, datacenter, servers);
+            if (server.Datacenter == datacenter && !server.Accepts(level)) return false;
         }
 
-        return null;
+        return true;
     }
 
-    private static string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, ServerTags[] servers)
+    /// <summary>Returns an error if a server of the datacenter would drop a field of the request that does not merely describe.</summary>
+    /// <param name="safeLevel">A level that the receiving server is known to support.</param>
+    public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, int safeLevel = 0)
     {
+        if (AllAccept(StateFeature.SupportedLevel, datacenter)) return null;
         var encoded = new LevelBuffer();
         encode(new(encoded), request);
         StateFeature feature = encoded.Required;
-        if (feature.Level == 0) return null;
+        if (feature.Level <= safeLevel) return null;
         string[] unable =
         [
-            .. servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature.Level))
+            .. _servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature.Level))
                 .Select(static server => server.NameAndVersion),
         ];
         return unable.Length == 0 ? null : FormatError(feature, unable);

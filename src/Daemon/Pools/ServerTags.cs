@@ -18,6 +18,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds the highest state level that the server can apply. Consul servers do not set it.</summary>
     public const string LevelTag = "cf_level";
 
+    /// <summary>The tag that holds <see cref="ClusterLevel"/>.</summary>
+    public const string ClusterLevelTag = "cf_state";
+
     /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
     public const string RestoreTag = "cf_restore";
 
@@ -67,6 +70,9 @@ internal sealed record ServerTags
 
     /// <summary>The highest state level that the server can apply; 0 for Consul and for releases without state levels.</summary>
     public int Level { get; init; }
+
+    /// <summary>The state level that the server's cluster has reached; 0 below level 2, which is not advertised.</summary>
+    public int ClusterLevel { get; init; }
 
     /// <summary>The Consul.Fast version; empty for Consul and for releases that do not advertise it.</summary>
     public string Product { get; init; } = "";
@@ -129,6 +135,7 @@ internal sealed record ServerTags
             UseTls = Has(member, "use_tls"),
             Cluster = member.Tag(ClusterTag),
             Level = TryNumber(member, LevelTag, out int level) ? level : 0,
+            ClusterLevel = TryNumber(member, ClusterLevelTag, out int clusterLevel) ? clusterLevel : 0,
             Product = member.Tag(LocalMember.ProductTag),
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
             KnowsIntentionEntries = Has(member, "ft_si"),

@@ -4,7 +4,8 @@ namespace Consul.Fast.Daemon.Rpc;
 /// Tracks the RPC hold timeout, during which an RPC that cannot be served yet is retried. The timer starts on construction; each RPC has
 /// its own.
 /// </summary>
-internal struct HoldTimer(TimeSpan hold, TimeProvider time)
+/// <param name="extension">Lengthens the timeout, but not the backoff.</param>
+internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension = default)
 {
     /// <summary>
     /// The backoff is a random duration of up to the hold timeout divided by this value, so that callers do not retry in lockstep.
@@ -29,7 +30,7 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time)
 
     public readonly bool IsOver => Left <= TimeSpan.Zero;
 
-    private readonly TimeSpan Left => hold + _blocked - time.GetElapsedTime(_start);
+    private readonly TimeSpan Left => hold + extension + _blocked - time.GetElapsedTime(_start);
 
     /// <summary>
     /// Prepares the retry of an interrupted RPC. A blocking query's wait does not count against the hold timeout, unless the query is

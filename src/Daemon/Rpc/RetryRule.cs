@@ -1,6 +1,11 @@
+using Consul.Fast.Consensus;
+
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Decides whether a failed RPC is retried. An RPC with side effects is retried only if it certainly did not run.</summary>
+/// <summary>
+/// Decides whether a failed RPC is retried. An RPC with side effects is retried only if it certainly did not run, or if it has a write ID
+/// (<see cref="WriteRetry"/>).
+/// </summary>
 internal static class RetryRule
 {
     /// <summary>For an RPC to a server or to the leader of the local datacenter, which is also retried while there is no leader.</summary>
@@ -25,4 +30,19 @@ internal static class RetryRule
     /// <summary>Returns whether a server's error means that it has no route to the leader. Other servers may still have one.</summary>
     public static bool IsServerSpecific(string error) =>
         RpcErrors.IsNoLeader(error) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
+
+    /// <summary>Returns whether a write failed because of a lost connection or a leader change, and may have been applied.</summary>
+    public static bool IsOutcomeUnknown(RpcOutcome outcome, string error) =>
+        IsInterrupted(outcome, error) || (outcome == RpcOutcome.Refused && IsLeaderChange(error));
+
+    /// <summary>Returns whether callers take the error to mean that the RPC did not run, and may be repeated.</summary>
+    public static bool ImpliesNoEffect(string error) =>
+        RpcErrors.CanRetry(isRead: false, error) || RpcErrors.NeverArrived(error) || RpcErrors.IsRateLimited(error)
+        || RpcErrors.IsRetryElsewhere(error) || error == RpcErrors.NoServers;
+
+    private static bool IsLeaderChange(string error) =>
+        error.EndsWith(RaftErrors.LeadershipLost, StringComparison.Ordinal)
+        || error.EndsWith(RaftErrors.NotLeader, StringComparison.Ordinal)
+        || error.EndsWith(RaftErrors.TransferInProgress, StringComparison.Ordinal)
+        || error.EndsWith(RaftErrors.Shutdown, StringComparison.Ordinal);
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
@@ -10,7 +11,9 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>Encodes a command once, in the format shared by the wire and the log, and proposes it to Raft. Thread safe.</summary>
 /// <param name="unchanged">Completes no-op writes without a log entry; null to log every write.</param>
 /// <param name="levels">Decides on commands that need a state level; null if this proposer is only used for commands of level 0.</param>
-internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unchanged = null, StateLevelGate? levels = null)
+/// <param name="envelopes">Null if this proposer is only used for commands that have no write ID and change no keys.</param>
+internal sealed class CommandProposer(
+    IConsensus consensus, UnchangedWrites? unchanged = null, StateLevelGate? levels = null, CommandEnvelopes? envelopes = null)
 {
     /// <summary>A per-thread scratch buffer is discarded if it grows beyond this size.</summary>
     private const int KeptScratch = 1 << 20;
@@ -47,22 +50,32 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
     public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode) =>
         ProposeAsync(request, encode, isLikelyUnchanged: false);
 
+    /// <summary>
+    /// Returns the result of an earlier attempt of a write, or null. A service needs this only if it would reject the retry because of what
+    /// has happened since; proposing a retry also returns the first result.
+    /// </summary>
+    public ProposalResult? FindResult(IIdentifiedWrite request) => request.WriteId is { } id ? envelopes?.FindResult(id) : null;
+
     private ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, bool isLikelyUnchanged)
     {
+        var write = new Submission((request as IIdentifiedWrite)?.WriteId, (request as IDatacenterRequest)?.Token ?? "", isLikelyUnchanged);
+        // The ID moves to the envelope.
+        if (write.Id is not null) request = (T)((IIdentifiedWrite)request!).WithWriteId(null);
         LevelBuffer scratch = _scratch ??= new LevelBuffer();
         scratch.Reset();
         encode(request, scratch);
         if (scratch.Capacity > KeptScratch) _scratch = null;
         // The log entry retains its bytes, so copy them once into an array of the exact size.
         byte[] command = scratch.WrittenSpan.ToArray();
-        return scratch.Highest.Level == 0 ? SubmitAsync(command, isLikelyUnchanged)
-            : ProposeGatedAsync(request, encode, command, scratch.Required, scratch.Described, isLikelyUnchanged);
+        // Only a client's key raises the level; an ID that an agent added never does.
+        StateFeature required = write.Id is { HasKey: true } ? scratch.Required.Max(WriteId.Feature) : scratch.Required;
+        return required.Max(scratch.Described).Level == 0 ? SubmitAsync(command, write)
+            : ProposeGatedAsync(request, encode, command, required, scratch.Described, write);
     }
 
     /// <summary>Proposes a command that needs a state level. If only describing fields need it, the command may go without them.</summary>
     private async ValueTask<ProposalResult> ProposeGatedAsync<T>(
-        T request, Action<T, IBufferWriter<byte>> encode, byte[] command, StateFeature required, StateFeature described,
-        bool isLikelyUnchanged)
+        T request, Action<T, IBufferWriter<byte>> encode, byte[] command, StateFeature required, StateFeature described, Submission write)
     {
         if (levels is null) throw new InvalidOperationException($"{required.Max(described).Name} must pass the state level gate.");
         if (await levels.RequireAsync(required.Max(described), IsReplicated(request)) is { } error)
@@ -76,14 +89,30 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
             command = trimmed.WrittenSpan.ToArray();
         }
 
-        return await SubmitAsync(command, isLikelyUnchanged);
+        return await SubmitAsync(command, write);
     }
 
-    private ValueTask<ProposalResult> SubmitAsync(byte[] command, bool isLikelyUnchanged) =>
+    private ValueTask<ProposalResult> SubmitAsync(byte[] command, Submission write) =>
+        write.Id is not null || envelopes?.IsRecordedInHistory(command) == true
+            ? WrapAndAppendAsync(command, write) : AppendAsync(command, write.IsLikelyUnchanged);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ProposalResult> WrapAndAppendAsync(byte[] command, Submission write)
+    {
+        if (envelopes is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
+        // Other agents can learn of the level before a new leader has applied it. They retry this error.
+        if (!envelopes.IsAvailable) return new ProposalResult(0, null, RpcErrors.NoLeader);
+        return await AppendAsync(await envelopes.WrapAsync(command, write.Id, write.Token), write.IsLikelyUnchanged);
+    }
+
+    private ValueTask<ProposalResult> AppendAsync(byte[] command, bool isLikelyUnchanged) =>
         isLikelyUnchanged ? unchanged!.ProposeAsync(command) : consensus.ProposeAsync(command);
 
     /// <summary>Returns whether secondary datacenters replicate what the command stores.</summary>
     private static bool IsReplicated<T>(T request) =>
         request is AclTokenSetRequest or AclRoleSetRequest or AclPolicySetRequest or IntentionRequest
             or ConfigEntryRequest { Op: ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas };
+
+    /// <summary>What is known about a command besides its bytes.</summary>
+    private readonly record struct Submission(WriteId? Id, string Token, bool IsLikelyUnchanged);
 }

@@ -24,6 +24,7 @@ using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
@@ -124,6 +125,9 @@ internal sealed class ServerNode : IAsyncDisposable
         remove => _leadership.Loop.Elected -= value;
     }
 
+    /// <summary>Raised with the cluster's state level once client agents depend on it: at startup, and when it rises.</summary>
+    public event Action<int>? LevelReached;
+
     public StateStore Store => _server.Store;
 
     public IConsensus Consensus => _server.Consensus;
@@ -177,6 +181,8 @@ internal sealed class ServerNode : IAsyncDisposable
     public async Task StartAsync()
     {
         Raft.Fence.Raised += EndOpenQueries;
+        Raft.Storage.LevelRaised += AnnounceLevel;
+        AnnounceLevel();
         Network.Servers.Refresh(_server.Agent.Lan);
         if (_server.Agent.Wan is { } wan) Network.Datacenters.Start(wan);
         _leadership.Loop.Start();
@@ -193,6 +199,11 @@ internal sealed class ServerNode : IAsyncDisposable
         _restore?.Start();
         _leadership.Guard.Start();
         _schedule.Start();
+    }
+
+    private void AnnounceLevel()
+    {
+        if (Raft.Storage.Level >= WriteId.Level) LevelReached?.Invoke(Raft.Storage.Level);
     }
 
     /// <summary>Handles a LAN member event. Does not block.</summary>

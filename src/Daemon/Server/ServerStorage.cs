@@ -39,6 +39,9 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>The highest state level that this server has applied. It is known before the log is replayed.</summary>
     public int Level => _level;
 
+    /// <summary>Raised by the apply loop when <see cref="Level"/> has risen. Handlers must not block.</summary>
+    public event Action? LevelRaised;
+
     /// <summary>Returns the path of a file in the Raft directory, or null in dev mode.</summary>
     public static string? FilePath(AgentConfig config, string name) => IsOnDisk(config) ? Path.Combine(RaftDirectory(config), name) : null;
 
@@ -87,6 +90,7 @@ internal sealed class ServerStorage : IDisposable
         if (level <= _level) return;
         if (_directory is not null) FormatVersion.WriteLevel(_directory, level);
         _level = level;
+        LevelRaised?.Invoke();
     }
 
     public void Dispose()

@@ -74,6 +74,13 @@ internal sealed class StateLevelGate(
 
     private async ValueTask<string?> RaiseAsync(StateFeature feature)
     {
+        // A new leader may not have applied an earlier raise yet, and must not overwrite a higher level.
+        if (feature.Level < StateFeature.SupportedLevel)
+        {
+            if ((await consensus.BarrierAsync()).Error is { } failed) return failed;
+            if (feature.Level <= Level) return null;
+        }
+
         var raise = new SystemMetadataRequest
         {
             Op = SystemMetadataRequest.Upsert,

@@ -45,6 +45,10 @@ public static class RpcErrors
     /// <summary>Follows the name of a feature that needs a state level which some server does not support.</summary>
     public const string NeedNewerServers = " need newer servers: ";
 
+    public const string KeyReused = "the idempotency key was already used for a different request";
+    public const string ResultNotRetained = "the write was already processed, but its result was too large to retain";
+    public const string RetryTooOld = "the outcome of the write is unknown, because it is older than the retained write results";
+
     /// <summary>The error for a cancelled RPC.</summary>
     public const string Canceled = "context canceled";
 
@@ -112,6 +116,8 @@ public static class RpcErrors
 
     /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
     public static bool IsStateLevel(string error) => error.Contains(NeedNewerServers, StringComparison.Ordinal);
+
+    public static bool IsKeyReused(string error) => error.EndsWith(KeyReused, StringComparison.Ordinal);
 
     public static bool IsRetryElsewhere(string error) => error.EndsWith(RetryElsewhere, StringComparison.Ordinal);
 

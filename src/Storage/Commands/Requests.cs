@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Catalog.Register: a node, and optionally a service and checks on it.</summary>
 [ConsulStruct]
-public sealed record RegisterRequest : IDatacenterRequest
+public sealed record RegisterRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -32,6 +32,9 @@ public sealed record RegisterRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
     [Field(Internal = true)]
     public bool NamesPeer { get; init; }
@@ -42,11 +45,13 @@ public sealed record RegisterRequest : IDatacenterRequest
     public ulong ModifyIndex { get; init; }
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Catalog.Deregister: a service, a check, or (with neither) the whole node.</summary>
 [ConsulStruct]
-public sealed record DeregisterRequest : IDatacenterRequest
+public sealed record DeregisterRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -64,12 +69,17 @@ public sealed record DeregisterRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>KVS.Apply.</summary>
 [ConsulStruct]
-public sealed record KvsRequest : IDatacenterRequest
+public sealed record KvsRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -80,7 +90,12 @@ public sealed record KvsRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 public static class KvsOp
@@ -104,7 +119,7 @@ public static class KvsOp
 
 /// <summary>Session.Apply.</summary>
 [ConsulStruct]
-public sealed record SessionRequest : IDatacenterRequest
+public sealed record SessionRequest : IIdentifiedWrite
 {
     public const string Create = "create";
     public const string Destroy = "destroy";
@@ -117,7 +132,12 @@ public sealed record SessionRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Operator.AutopilotSetConfiguration.</summary>

@@ -4,13 +4,16 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Txn.Apply and Txn.Read: operations that are applied atomically.</summary>
 [ConsulStruct]
-public sealed record TxnRequest : IDatacenterRequest, ILeveled
+public sealed record TxnRequest : IIdentifiedWrite, ILeveled
 {
     public string Datacenter { get; init; } = "";
 
     public IReadOnlyList<TxnOp> Ops { get; init; } = [];
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
 
     /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
     [Field(Internal = true)]
@@ -20,6 +23,8 @@ public sealed record TxnRequest : IDatacenterRequest, ILeveled
         ? new StateFeature(1, "transactions that write and use get-or-empty") : null;
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>One operation; exactly one member is set.</summary>

@@ -85,7 +85,7 @@ public static class RawRecordJson
                 var address = new IPAddress(bytes);
                 json.WriteStringValue((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString());
                 break;
-            case (CommandType.Kvs, "Value") or (CommandType.ChunkingState, "Data") or (_, ""):
+            case (CommandType.Kvs or CommandType.WriteResult, "Value") or (CommandType.ChunkingState, "Data") or (_, ""):
                 json.WriteBase64StringValue(bytes);
                 break;
             default:

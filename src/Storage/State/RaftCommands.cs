@@ -15,7 +15,8 @@ internal static class RaftCommands
         CommandType type = TypeOf(data);
         ReadOnlySpan<byte> body = data[1..];
         if (TryApply(edit, index, type, body, out object? result, out bool known)) return result;
-        if (known) throw new FatalApplyException(index, type, "it cannot be decoded");
+        // The caller opens envelopes, so this one is malformed or nested.
+        if (known || type == CommandType.Envelope) throw new FatalApplyException(index, type, "it cannot be decoded");
         if (type == LogVerification) return null;
         if ((data[0] & CommandCodec.IgnoreUnknown) != 0) return new UnknownCommand(type);
         throw new FatalApplyException(index, type, "this server does not know the command");

@@ -32,6 +32,8 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
 
     public WatchHub Watches { get; } = watches;
 
+    public WriteResults WriteResults { get; } = new(metrics ?? NoMetrics.Instance);
+
     /// <summary>Called with a state's level before the state is published, if the level may have changed. May block or throw.</summary>
     public Action<int>? LevelApplying { get; init; }
 
@@ -51,6 +53,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         {
             _edit.Reset(_current.Tables);
             _edit.NextBatch();
+            WriteResults.Load(_current.Tables);
             if (_chunksBefore is { } before) _chunks.Restore(before);
             _chunksBefore = null;
             throw;
@@ -85,6 +88,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         _edit.NextBatch();
         _chunks.Restore(chunks);
         _lockDelays.Clear();
+        WriteResults.Load(tables);
         Volatile.Write(ref _current, new ClusterState(tables, _current.Version + 1, previous: null));
         Watches.Abandon(_current.Version);
     }
@@ -105,7 +109,19 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         return new ChunkedResult(Apply(entry.Index, entry.Data.Span));
     }
 
-    private object? Apply(ulong index, ReadOnlySpan<byte> command)
+    /// <summary>Applies a command, unless its envelope identifies a write that was applied before.</summary>
+    private object? Apply(ulong index, ReadOnlySpan<byte> data)
+    {
+        ReadOnlySpan<byte> command = CommandEnvelope.Open(data, out CommandOrigin? origin);
+        _edit.Origin = origin;
+        if (origin?.WriteId is not { } id) return Execute(index, command);
+        if (WriteResults.TryAnswer(id, origin.Clock, out object? result)) return result;
+        result = Execute(index, command);
+        WriteResults.Add(_edit, id, origin.Clock, result);
+        return result;
+    }
+
+    private object? Execute(ulong index, ReadOnlySpan<byte> command)
     {
         long start = Stopwatch.GetTimestamp();
         _edit.Operation = "";
@@ -139,6 +155,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current);
         Volatile.Write(ref _current, state);
         Watches.Publish(_edit.Changes, state.Version);
+        WriteResults.ReportSizes();
         _edit.NextBatch();
     }
 }

@@ -113,6 +113,7 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Of(OperatorMethods.ServerHealth),
         Of(OperatorMethods.AutopilotState),
         Of(OperatorMethods.RaftTransferLeader),
+        Of(OperatorMethods.RaftRaiseLevel),
         Of(OperatorMethods.ServerReport),
         Of(OperatorMethods.Servers),
         Of(OperatorMethods.RaftRecover),

@@ -18,11 +18,18 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     private static readonly TimeSpan MonitorPause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _released = new();
+    private readonly TaskCompletionSource _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HeldSession? _session;
     private volatile string? _monitorLoss;
 
     /// <summary>The blocking query that watches the lock. Completes when it finds the lock lost, or after the release.</summary>
     public Task Monitor { get; private set; } = Task.CompletedTask;
+
+    /// <summary>
+    /// The Raft index of the lock's key, or of the semaphore's prefix, in the consistent read that first confirmed this holder. A later
+    /// holder must change that key to acquire it, so its index is greater, even if the key was deleted in between.
+    /// </summary>
+    public ulong FencingToken { get; private set; }
 
     /// <summary>The time until the session may expire, unless it is renewed.</summary>
     public TimeSpan TimeLeft => _session!.TimeLeft;
@@ -47,6 +54,8 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
         }
 
         Monitor = MonitorAsync();
+        // The caller checks for a loss and for an interrupt before it uses the token.
+        await ((Task)Task.WhenAny(_confirmed.Task, Monitor)).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return true;
     }
 
@@ -103,6 +112,8 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
                 {
                     (bool held, ulong seen) = await LookAsync(new KeyWait(index, Consistent: true), _released.Token);
                     if (!held) return "the session no longer holds it";
+                    if (!_confirmed.Task.IsCompleted) FencingToken = seen;
+                    _confirmed.TrySetResult();
                     // Reset the index if it goes backwards, as it does after a restore. Blocking on the old index would hang.
                     index = seen < index ? 0 : seen;
                     retries = options.MonitorRetries;

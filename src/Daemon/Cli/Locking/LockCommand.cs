@@ -51,6 +51,9 @@ internal sealed class LockCommand : ClientCommand
 
           If -n is greater than 1, up to that many commands can run concurrently. All
           users of the prefix must use the same limit. The prefix must be writable.
+
+          The command receives CONSUL_LOCK_FENCING_TOKEN, a number that is greater than
+          that of every holder whose command started before this lock was acquired.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

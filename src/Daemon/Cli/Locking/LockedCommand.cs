@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli.Children;
 
@@ -30,7 +31,11 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
         var launch = new ProcessLaunch(shell ? ScriptCommand.InShell(string.Join(' ', words), context.Environment("SHELL")) : words)
         {
             Input = passInput ? 0 : null,
-            Variables = new Dictionary<string, string> { ["CONSUL_LOCK_HELD"] = "true" },
+            Variables = new Dictionary<string, string>
+            {
+                ["CONSUL_LOCK_HELD"] = "true",
+                ["CONSUL_LOCK_FENCING_TOKEN"] = holding.FencingToken.ToString(CultureInfo.InvariantCulture),
+            },
         };
         using Watchdog? watchdog = Watchdog.TryCreate(out string error);
         if (watchdog is null) context.Error.WriteLine($"Warning, the child will keep running if this process is stopped: {error}");

@@ -88,7 +88,8 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
     private async ValueTask RegisterAsync(HttpExchange exchange)
     {
         if (exchange.RejectsPartitionOrPeer()) return;
-        if (!CatalogInput.TryReadRegister(await exchange.ReadBodyAsync(), out RegisterRequest request, out string error))
+        ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
+        if (!CatalogInput.TryReadRegister(body, out RegisterRequest request, out string error))
         {
             exchange.Text(StatusCodes.Status400BadRequest, DecodeFailed + error);
             return;
@@ -98,13 +99,15 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(body.Span),
         }));
     }
 
     private async ValueTask DeregisterAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace()) return;
-        if (!CatalogInput.TryReadDeregister(await exchange.ReadBodyAsync(), out DeregisterRequest request, out string error))
+        ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
+        if (!CatalogInput.TryReadDeregister(body, out DeregisterRequest request, out string error))
         {
             exchange.Text(StatusCodes.Status400BadRequest, DecodeFailed + error);
             return;
@@ -114,6 +117,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(body.Span),
         }));
     }
 

@@ -199,7 +199,8 @@ internal sealed class KvEndpoint
             Datacenter = datacenter,
             Op = op,
             DirEnt = entry,
-            Token = request.Token
+            Token = request.Token,
+            WriteId = exchange.IdentifyWrite(entry.Value),
         });
         if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
         else if (KvsService.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);

@@ -1,9 +1,11 @@
+using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
@@ -18,6 +20,7 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
         routes.Add("/v1/operator/raft/configuration", "GET", ConfigurationAsync);
         routes.Add("/v1/operator/raft/peer", "DELETE", RemovePeerAsync);
         routes.Add("/v1/operator/raft/recover", "PUT", RecoverAsync);
+        routes.Add("/v1/operator/raft/state-level", "PUT", RaiseLevelAsync);
         routes.Add("/v1/operator/raft/transfer-leader", "POST", TransferLeaderAsync);
         routes.Add("/v1/operator/servers", "GET", ServersAsync);
     }
@@ -30,6 +33,22 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
         RpcResult<IReadOnlyList<ServerCondition>> result = await services.CallAsync(OperatorMethods.Servers, request);
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(result.Value, s_writeServers);
+    }
+
+    private async ValueTask RaiseLevelAsync(HttpExchange exchange)
+    {
+        if (!int.TryParse(exchange.Query.Get("level"), NumberStyles.None, CultureInfo.InvariantCulture, out int level)
+            || level is < 1 or > StateFeature.SupportedLevel)
+        {
+            exchange.BadRequest($"Invalid level: it must be between 1 and {StateFeature.SupportedLevel}");
+            return;
+        }
+
+        var request = new RaftRaiseLevelRequest(exchange.Datacenter(), level, exchange.Token());
+        RpcResult<bool> result = await services.CallAsync(OperatorMethods.RaftRaiseLevel, request);
+        if (result.Error is { } error && RpcErrors.IsUnknownMethod(error))
+            exchange.BadRequest($"State level {level} needs newer servers: {error}");
+        else exchange.RespondTrue(result);
     }
 
     private async ValueTask TransferLeaderAsync(HttpExchange exchange)

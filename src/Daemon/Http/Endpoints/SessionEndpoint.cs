@@ -40,9 +40,10 @@ internal sealed class SessionEndpoint(RpcServices services)
         if (exchange.RejectsNamespace()) return;
         Session session = SessionInput.Default(exchange.Options.Node.Name);
         // The body is read only if the request has a Content-Length.
+        ReadOnlyMemory<byte> body = default;
         if (exchange.ContentLength > 0)
         {
-            ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
+            body = await exchange.ReadBodyAsync();
             if (!SessionInput.TryRead(body, session, out session, out string error))
             {
                 exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + error);
@@ -50,7 +51,7 @@ internal sealed class SessionEndpoint(RpcServices services)
             }
         }
 
-        SessionRequest request = Request(exchange, SessionRequest.Create, session);
+        SessionRequest request = Request(exchange, SessionRequest.Create, session, body.Span);
         exchange.Respond(await services.CallAsync(SessionMethods.Apply, request), JsonParts.WriteId);
     }
 
@@ -77,6 +78,12 @@ internal sealed class SessionEndpoint(RpcServices services)
         return exchange.RequireArgument(MissingSession);
     }
 
-    private static SessionRequest Request(HttpExchange exchange, string op, Session session) =>
-        new() { Datacenter = exchange.TargetDatacenter(), Op = op, Session = session, Token = exchange.Token() };
+    private static SessionRequest Request(HttpExchange exchange, string op, Session session, ReadOnlySpan<byte> body = default) => new()
+    {
+        Datacenter = exchange.TargetDatacenter(),
+        Op = op,
+        Session = session,
+        Token = exchange.Token(),
+        WriteId = exchange.IdentifyWrite(body),
+    };
 }

@@ -33,7 +33,8 @@ internal sealed class TxnEndpoint(RpcServices services)
             return;
         }
 
-        var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token() };
+        WriteId? id = exchange.IdentifyWrite(body.Span);
+        var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token(), WriteId = id };
         Answer(exchange, await services.CallAsync(TxnMethods.Apply, request), readOnly: false);
     }
 

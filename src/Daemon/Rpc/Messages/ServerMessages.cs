@@ -89,6 +89,13 @@ public sealed record ServerCondition
     public ServerReport Report { get; init; } = new();
 }
 
+/// <summary>Requests that the cluster has at least the given state level.</summary>
+[ConsulStruct]
+public sealed record RaftRaiseLevelRequest(string Datacenter, int Level, string Token) : IDatacenterRequest
+{
+    IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+}
+
 /// <summary>Requests a leadership transfer.</summary>
 /// <param name="Id">The ID of the target server; empty to choose the most up-to-date server.</param>
 [ConsulStruct]

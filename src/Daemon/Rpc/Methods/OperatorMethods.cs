@@ -68,6 +68,14 @@ internal static class OperatorMethods
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
     };
 
+    /// <summary>Raises the cluster's state level. Succeeds without effect if the cluster has that level or a higher one.</summary>
+    public static readonly ServiceMethod<RaftRaiseLevelRequest, bool> RaftRaiseLevel = new(
+        "Operator.RaftRaiseLevel", MethodRoute.Write, RpcScheduling.ThreadPool,
+        RaftRaiseLevelRequestCodec.Write, RaftRaiseLevelRequestCodec.Read, ReplyForm.Empty)
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+    };
+
     /// <summary>Returns the status of the responding server.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, ServerReport> ServerReport = new(
         "Operator.ServerReport", MethodRoute.Anywhere, RpcScheduling.ThreadPool,

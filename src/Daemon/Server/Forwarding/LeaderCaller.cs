@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
@@ -25,23 +26,30 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         bool isRead = read is not null;
         bool isRepeatable = method.IsRepeatable(request);
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
-        var held = new HoldTimer(hold, time);
-        while (true)
+        var retry = new WriteRetry((request as IIdentifiedWrite)?.WriteId, time);
+        HoldTimer held = retry.StartHold(hold);
+        for (; ; request = retry.Renew(request))
         {
             RouteStep step = route.Next(isRead);
-            if (step.IsHere) return await answer(request);
             string? error = step.Error;
-            if (step.Leader is { } leader)
+            if (step.IsHere)
+            {
+                RpcResult<TReply> result = await answer(request);
+                if ((error = result.Error) is null || !retry.HasId) return result;
+                if (!retry.Allows(RpcOutcome.Refused, error)) return retry.Fail<TReply>(error);
+            }
+            else if (step.Leader is { } leader)
             {
                 long sentAt = time.GetTimestamp();
                 RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, cancellation);
                 if (response.IsSuccess) return response.Value;
                 error = response.Error!;
-                if (!RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)) return RpcResult<TReply>.Fail(error);
+                if (!retry.Allows(response.Outcome, error) && !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
+                    return retry.Fail<TReply>(error);
                 if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             }
 
-            if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return RpcResult<TReply>.Fail(error!);
+            if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return retry.Fail<TReply>(error!);
         }
     }
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -28,9 +29,14 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     /// <summary>Returns an error if forwarding a write to a datacenter's servers could drop a part of it.</summary>
     public string? CheckForwarding<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter)
     {
-        if (IsOwn(datacenter)) datacenter = server.Datacenter;
-        return server.FindOutdated(datacenter)?.Check(request, encode, datacenter);
+        // The leader supports the cluster's level, whichever other servers are in the pool.
+        int safeLevel = 0;
+        if (IsOwn(datacenter)) (datacenter, safeLevel) = (server.Datacenter, server.Store.Current.Level);
+        return server.FindOutdated(datacenter)?.Check(request, encode, datacenter, safeLevel);
     }
+
+    /// <summary>Whether every leader of this cluster applies a write with an ID at most once.</summary>
+    public bool RetainsWriteResults => server.Store.Current.Level >= WriteId.Level;
 
     /// <inheritdoc cref="IServerContext.FenceReason"/>
     public string? FenceReason => server.FenceReason;

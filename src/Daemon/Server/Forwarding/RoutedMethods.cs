@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
@@ -37,7 +38,11 @@ internal sealed class RoutedMethods(
             }
 
             string datacenter = method.DatacenterOf(request);
-            if (leader.Route.IsOwn(datacenter) && RunsHereNow(request)) return answer(request);
+            bool isOwn = leader.Route.IsOwn(datacenter);
+            // With an ID, even the leader's own write is retried if leadership is lost.
+            if (isOwn && method.Route == MethodRoute.Write && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
+                return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, answer);
+            if (isOwn && RunsHereNow(request)) return answer(request);
             if (method.Route == MethodRoute.Write && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
             // This agent's own callers may cancel their queries and modify the results, so they share nothing.

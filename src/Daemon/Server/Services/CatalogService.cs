@@ -84,7 +84,12 @@ internal sealed class CatalogService
         long start = Stopwatch.GetTimestamp();
         if (request.Node.Length == 0) return RpcResult<bool>.Fail(NodeMissing);
         if (CatalogAuthorization.Refuse(caller.Authorizer, request, _server.Store.Current) is { } refused)
-            return RpcResult<bool>.Fail(refused);
+        {
+            // The service or check is unknown to a retry whose first attempt removed it.
+            return !RpcErrors.IsPermissionDenied(refused) && _commands.FindResult(request) is { } first
+                ? Outcome(first) : RpcResult<bool>.Fail(refused);
+        }
+
         ProposalResult result = await _commands.ProposeAsync(request);
         _deregistered.RecordSince(start);
         return Outcome(result);

@@ -38,14 +38,16 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     {
         long start = Stopwatch.GetTimestamp();
         if (Check(server.Store, request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
-        if (IsDelayed(server.Store, request.Op, request.DirEnt)) return RpcResult<bool>.Ok(false);
+        if (IsDelayed(server.Store, request.Op, request.DirEnt))
+            return commands.FindResult(request) is { } first ? ToReply(first) : RpcResult<bool>.Ok(false);
         if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
-        return ProposalError.Of(result) is { } error
-            ? RpcResult<bool>.Fail(ApplyPrefix + error)
-            : RpcResult<bool>.Ok(result.Value is true);
+        return ToReply(result);
     }
+
+    private static RpcResult<bool> ToReply(in ProposalResult result) =>
+        ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(ApplyPrefix + error) : RpcResult<bool>.Ok(result.Value is true);
 
     private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
         queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);

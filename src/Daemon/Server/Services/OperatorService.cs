@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
@@ -17,6 +18,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
         .Serve(OperatorMethods.RaftRemovePeerByAddress, RaftRemovePeerByAddressAsync)
         .Serve(OperatorMethods.RaftRemovePeerById, RaftRemovePeerByIdAsync)
         .Serve(OperatorMethods.RaftTransferLeader, RaftTransferLeaderAsync)
+        .Serve(OperatorMethods.RaftRaiseLevel, RaftRaiseLevelAsync)
         .Serve(OperatorMethods.AutopilotGetConfiguration, AutopilotGetConfigurationAsync)
         .Serve(OperatorMethods.AutopilotSetConfiguration, AutopilotSetConfigurationAsync)
         .Serve(OperatorMethods.ServerHealth, ServerHealthAsync)
@@ -65,6 +67,13 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
         if (request.Id.Length > 0 && Find(member => member.Id == request.Id && member.Suffrage == Suffrage.Voter) is null)
             return RpcResult<bool>.Fail($"id {GoText.Quote(request.Id)} is not a voter in the Raft configuration");
         string? error = await server.Consensus.TransferLeadershipAsync(request.Id.Length > 0 ? request.Id : null);
+        return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
+    }
+
+    private async ValueTask<RpcResult<bool>> RaftRaiseLevelAsync(RaftRaiseLevelRequest request)
+    {
+        var feature = new StateFeature(request.Level, $"the features of state level {request.Level}");
+        string? error = await commands.Levels!.RequireAsync(feature, isReplicated: false);
         return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
     }
 

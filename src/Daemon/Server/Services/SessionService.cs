@@ -53,8 +53,10 @@ internal sealed class SessionService(
             return RpcResult<string>.Ok("");
         }
 
-        timers.Reset(request.Session);
-        return RpcResult<string>.Ok(request.Session.Id);
+        // A retry receives the session of its first attempt, which may have ended since.
+        string id = (string)result.Value!;
+        if (server.Store.Current.Session(id, watches: null).Value is { } session) timers.Reset(session);
+        return RpcResult<string>.Ok(id);
     }
 
     private ValueTask<RpcResult<Session?>> GetAsync(SessionSpecificRequest request) =>

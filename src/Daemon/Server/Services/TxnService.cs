@@ -31,8 +31,15 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     private async ValueTask<RpcResult<TxnResponse>> ApplyAsync(TxnRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } faults) return RpcResult<TxnResponse>.Ok(faults);
-        ProposalResult result = await commands.ProposeAsync(request with { Ops = ops });
+        ProposalResult? first = null;
+        if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } faults)
+        {
+            // A lock delay that began after the first attempt does not change the result of a retry.
+            if (!faults.Errors!.Any(static each => RpcErrors.IsPermissionDenied(each.What))) first = commands.FindResult(request);
+            if (first is null) return RpcResult<TxnResponse>.Ok(faults);
+        }
+
+        ProposalResult result = first ?? await commands.ProposeAsync(request with { Ops = ops });
         _applied.RecordSince(start);
         if (ProposalError.Of(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
         if (result.Value is not TxnResponse response)

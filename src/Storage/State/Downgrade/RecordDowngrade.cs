@@ -43,6 +43,7 @@ internal sealed class RecordDowngrade(int level)
             static (writer, batch) => MsgPackCollections.WriteList(writer, batch, CoordinateCodec.Write)),
         CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
         CommandType.SystemMetadata => ConvertMetadata(record),
+        CommandType.WriteResult => ConvertWriteResult(record),
         CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),
         CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write, Restrict),
         CommandType.AclPolicySet => ConvertPolicy(record),
@@ -66,6 +67,9 @@ internal sealed class RecordDowngrade(int level)
 
     /// <summary>Whether known content may have to be left out. If not, a record without unknown fields passes byte for byte.</summary>
     private bool IsLowering => level < StateFeature.SupportedLevel;
+
+    /// <summary>Whether the result is for servers that maintain neither virtual IPs nor session checks.</summary>
+    private bool IsLevelZero => level == 0;
 
     /// <param name="kind">The kind of record, in the plural.</param>
     /// <param name="restrict">Rewrites a record that may lose fields, or returns null to leave the record out.</param>
@@ -102,11 +106,28 @@ internal sealed class RecordDowngrade(int level)
         if (!reader.Failed && key is SystemMetadataEntry.VirtualIps or SystemMetadataEntry.GatewayVirtualIps)
         {
             // Consul sets these switches in every cluster. They can be dropped, because the leader sets them again at the first need.
-            if (IsLowering) return default;
+            if (IsLevelZero) return default;
             Level = Level.Add(ServiceVirtualIp.Feature, required: default, isReplicated: false);
         }
 
         return Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write);
+    }
+
+    /// <summary>Keeps idempotency keys if the level allows it. The results of agents' own IDs are of no use after a restore.</summary>
+    private ReadOnlySpan<byte> ConvertWriteResult(ReadOnlySpan<byte> record)
+    {
+        var reader = new MsgPackReader(record);
+        WriteResult row = WriteResultCodec.Read(ref reader);
+        if (reader.Failed) return record;
+        if (row.Fingerprint == 0) return default;
+        if (level < WriteId.Level)
+        {
+            _newer.Skip($"skipped {{count}} {WriteId.FeatureName} that need state level {WriteId.Level}");
+            return default;
+        }
+
+        Level = Level.Add(WriteId.Feature, required: default, isReplicated: false);
+        return record;
     }
 
     private ReadOnlySpan<byte> ConvertPolicy(ReadOnlySpan<byte> record)
@@ -161,7 +182,7 @@ internal sealed class RecordDowngrade(int level)
             return default;
         }
 
-        if (!unknown.Any && !IsLowering) return Keep(record, request.Entry);
+        if (!unknown.Any && !IsLevelZero) return Keep(record, request.Entry);
         return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } kept
             ? Keep(Encode(_scratch, request with { Entry = kept }, ConfigEntryRequestCodec.Write), kept) : default;
     }
@@ -169,14 +190,14 @@ internal sealed class RecordDowngrade(int level)
     /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
     private RegisterRequest? Restrict(RegisterRequest request, UnknownFields unknown)
     {
-        if (!unknown.Any && !IsLowering) return request;
+        if (!unknown.Any && !IsLevelZero) return request;
         if (unknown.AllNames.Contains("PeerName"))
         {
             _report.AddChange("registrations", "removed services and checks that were imported from peers", ["PeerName"]);
             return null;
         }
 
-        if (IsLowering) request = Lower(request);
+        if (IsLevelZero) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
         var kept = new List<ProxyUpstream>();
         for (int i = 0; i < upstreams.Count; i++)

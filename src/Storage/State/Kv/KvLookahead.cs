@@ -33,6 +33,6 @@ internal sealed class KvLookahead
 
     /// <summary>Returns the key of a KV command; empty for other commands.</summary>
     private static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> command) =>
-        command.Span is [(byte)CommandType.Kvs, .. var body] && KvsCommand.TryDecode(body, out KvsCommand kvs)
+        CommandEnvelope.Skip(command.Span) is [(byte)CommandType.Kvs, .. var body] && KvsCommand.TryDecode(body, out KvsCommand kvs)
         && command.Span.Overlaps(kvs.DirEnt.Key, out int start) ? command.Slice(start, kvs.DirEnt.Key.Length) : default;
 }

@@ -97,6 +97,9 @@ internal sealed class SnapshotReader
                 or CommandType.AclBindingRuleSet or CommandType.AclAuthMethodSet:
                 fault = ReadAcl(type, ref reader);
                 break;
+            case CommandType.WriteResult:
+                Restore(ref reader, WriteResultCodec.Read, WriteResults.Restore);
+                break;
             case CommandType.Autopilot:
                 _edit.Autopilot = AutopilotConfigurationCodec.Read(ref reader);
                 break;

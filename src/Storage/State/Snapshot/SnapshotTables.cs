@@ -68,6 +68,8 @@ internal static class SnapshotTables
             CommandType.Autopilot, ("configuration of autopilot", "configurations of autopilot"), static t => OnlyRow(t.Autopilot),
             static (_, _) => "", static (writer, _, autopilot) => AutopilotConfigurationCodec.Write(writer, autopilot)));
         VisitMesh(visitor);
+        VisitWriteResults(visitor, WriteResults.KeyedTable, ("idempotency key", "idempotency keys"));
+        VisitWriteResults(visitor, WriteResults.AutomaticTable, ("write result", "write results"));
         visitor.Visit(new SnapshotTable<SystemMetadataEntry>(
             CommandType.SystemMetadata, ("system metadata", "system metadata"), static t => t.Rare.Of(SystemMetadataCommands.Table),
             static (_, entry) => entry.Key, static (writer, _, entry) => SystemMetadataEntryCodec.Write(writer, entry)));
@@ -75,6 +77,11 @@ internal static class SnapshotTables
             CommandType.Index, ("index", "indexes"), static t => t.Index, static (_, row) => row.Name,
             static (writer, _, row) => WriteIndexRow(writer, row)));
     }
+
+    private static void VisitWriteResults(ISnapshotTableVisitor visitor, GenericTable<WriteResult> table, (string, string) noun) =>
+        visitor.Visit(new SnapshotTable<WriteResult>(
+            CommandType.WriteResult, noun, t => t.Rare.Of(table), static (key, _) => Convert.ToHexStringLower(key),
+            static (writer, _, row) => WriteResultCodec.Write(writer, row), IsSecret: true));
 
     private static void VisitAcl(ISnapshotTableVisitor visitor)
     {

@@ -1,0 +1,35 @@
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Gossip.Node;
+using Consul.Fast.Storage.Commands;
+
+namespace Consul.Fast.Daemon.Client;
+
+/// <summary>Tracks, from the servers' tags, whether the local datacenter applies a write with an ID at most once. Thread safe.</summary>
+internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter)
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>The live servers whose cluster has the required state level.</summary>
+    private readonly HashSet<string> _announcers = new(StringComparer.Ordinal);
+    private volatile bool _isAnnounced;
+
+    /// <summary>Whether no live server would drop the ID from a write that it forwards.</summary>
+    public bool IsForwarded => outdated.AllAccept(WriteId.Level, datacenter);
+
+    /// <summary>Returns whether this agent adds an ID to a write.</summary>
+    public bool NeedsId(IIdentifiedWrite write) =>
+        _isAnnounced && write.WriteId is null && (write.Datacenter.Length == 0 || write.Datacenter == datacenter) && IsForwarded;
+
+    /// <summary>Handles a LAN member event. Does not block.</summary>
+    public void OnMemberEvent(MemberEvent happened)
+    {
+        if (!ServerTags.TryRead(happened.Member, out ServerTags server) || server.Datacenter != datacenter) return;
+        lock (_gate)
+        {
+            if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update && server.ClusterLevel >= WriteId.Level)
+                _announcers.Add(server.Name);
+            else _announcers.Remove(server.Name);
+            _isAnnounced = _announcers.Count > 0;
+        }
+    }
+}

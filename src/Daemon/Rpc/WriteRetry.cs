@@ -1,0 +1,48 @@
+using System.Security.Cryptography;
+using Consul.Fast.Storage.Commands;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// Tracks the attempts of one RPC. If the RPC is a write with a <see cref="WriteId"/>, the servers apply it at most once, so it is retried
+/// even if its outcome is unknown. Other RPCs are unaffected.
+/// </summary>
+internal struct WriteRetry(WriteId? id, TimeProvider time)
+{
+    /// <summary>Distinguishes the IDs of this process from those of all others.</summary>
+    private static readonly Lazy<ulong> s_process = new(static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+
+    private static ulong s_count;
+
+    private readonly long _start = id is null ? 0 : time.GetTimestamp();
+    private string? _unknownOutcome;
+
+    public readonly bool HasId => id is not null;
+
+    /// <summary>Returns a copy of a write with a new ID.</summary>
+    public static TRequest AddId<TRequest>(IIdentifiedWrite write) =>
+        (TRequest)write.WithWriteId(new WriteId { High = s_process.Value, Low = Interlocked.Increment(ref s_count) });
+
+    /// <summary>Starts the hold timeout. A write with an ID gets three, because an election can take longer than one.</summary>
+    public readonly HoldTimer StartHold(TimeSpan hold) => new(hold, time, extension: HasId ? 2 * hold : TimeSpan.Zero);
+
+    /// <summary>Records a failed attempt. Returns whether the write's ID allows a retry.</summary>
+    public bool Allows(RpcOutcome outcome, string error)
+    {
+        if (!HasId) return false;
+        if (!RetryRule.IsOutcomeUnknown(outcome, error)) return outcome == RpcOutcome.Refused && RetryRule.IsServerSpecific(error);
+        _unknownOutcome ??= error;
+        return true;
+    }
+
+    /// <summary>Returns the request for the next attempt. Its age lets the servers reject a retry that they may not recognize.</summary>
+    public readonly TRequest Renew<TRequest>(TRequest request) => id is null ? request
+        : (TRequest)((IIdentifiedWrite)request!).WithWriteId(
+            id with { Age = id.Age + 1 + (long)time.GetElapsedTime(_start).TotalMilliseconds });
+
+    /// <summary>
+    /// Returns the final result. If an attempt may have been applied, the error must not tell the caller that repeating the write is safe.
+    /// </summary>
+    public readonly RpcResult<TReply> Fail<TReply>(string error) =>
+        RpcResult<TReply>.Fail(_unknownOutcome is not null && RetryRule.ImpliesNoEffect(error) ? _unknownOutcome : error);
+}
