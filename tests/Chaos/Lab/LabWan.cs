@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>WAN-federated datacenters with latency between them. Each has one or more servers and one client agent.</summary>
+/// <summary>WAN-federated datacenters with latency between them. Each has one or more servers and client agents.</summary>
 internal sealed class LabWan : IDisposable
 {
     /// <summary>Enough for hours of writes; unused space costs nothing.</summary>
@@ -12,12 +12,12 @@ internal sealed class LabWan : IDisposable
     private readonly List<LabServer> _agents = [];
     private bool _disposed;
 
-    private LabWan(int[] sizes, Diary diary)
+    private LabWan(int[] sizes, int clients, Diary diary)
     {
         Diary = diary;
         Datacenters = [.. sizes.Select(static (_, index) => string.Create(CultureInfo.InvariantCulture, $"dc{index + 1}"))];
         int[] servers = [.. sizes.SelectMany(static (size, datacenter) => Enumerable.Repeat(datacenter, size))];
-        int[] places = [.. servers, .. Enumerable.Range(0, sizes.Length)];
+        int[] places = [.. servers, .. Enumerable.Range(0, sizes.Length).SelectMany(datacenter => Enumerable.Repeat(datacenter, clients))];
         Network = LabNetwork.Create(diary.Lab, places.Length);
         try
         {
@@ -51,11 +51,12 @@ internal sealed class LabWan : IDisposable
     public IReadOnlyList<int> Places { get; }
 
     /// <param name="sizes">How many servers each datacenter has.</param>
-    public static async Task<LabWan> StartAsync(int[] sizes, Diary diary)
+    /// <param name="clients">How many client agents each datacenter has.</param>
+    public static async Task<LabWan> StartAsync(int[] sizes, Diary diary, int clients = 1)
     {
         LabMachine.Require();
         Sweep.DeadRuns();
-        var wan = new LabWan(sizes, diary);
+        var wan = new LabWan(sizes, clients, diary);
         AppDomain.CurrentDomain.ProcessExit += (_, _) => wan.Dispose();
         try
         {

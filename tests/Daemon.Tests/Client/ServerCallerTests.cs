@@ -1,8 +1,12 @@
 using Consul.Fast.Daemon.Client;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
@@ -193,6 +197,38 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         Assert.Equal(3, server.Calls);
     }
 
+    [Theory]
+    [InlineData("rpc error making call: EOF")]
+    [InlineData("raft apply failed: leadership lost while committing log")]
+    public async Task Write_with_an_unknown_outcome_is_retried_once_the_servers_announce_level_2(string error)
+    {
+        await using var server = new ScriptedServer("a", call => call < 4 ? RpcResult<string>.Fail(error) : "x");
+        _servers.Add(server.Address);
+        var outdated = new OutdatedServers();
+        var ids = new WriteIdSupport(outdated, "dc1");
+        ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(7), ids: ids);
+        Assert.NotNull((await Write(caller)).Error);
+
+        Member current = TestMembers.ServerMember("a", (ServerTags.LevelTag, "2"), (ServerTags.ClusterLevelTag, "2"));
+        ids.OnMemberEvent(new MemberEvent(MemberEventKind.Join, current));
+        outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember("old")));
+        Assert.NotNull((await Write(caller)).Error);
+
+        outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Leave, TestMembers.ServerMember("old")));
+        Assert.Null((await Write(caller)).Error);
+        Assert.Equal(4, server.Calls);
+    }
+
+    [Fact]
+    public void Error_after_an_unknown_outcome_does_not_invite_a_repeat()
+    {
+        var retry = new WriteRetry(new WriteId(), TimeProvider.System);
+        Assert.Equal(RpcErrors.NoLeader, retry.Fail<bool>(RpcErrors.NoLeader).Error);
+        Assert.True(retry.Allows(RpcOutcome.Broken, RpcErrors.EndOfFile));
+        Assert.Equal(RpcErrors.EndOfFile, retry.Fail<bool>(RpcErrors.NoLeader).Error);
+        Assert.Equal(RpcErrors.PermissionDenied, retry.Fail<bool>(RpcErrors.PermissionDenied).Error);
+    }
+
     [Fact]
     public async Task Cancelled_read_returns_immediately()
     {
@@ -216,9 +252,12 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         Assert.Equal("No known Consul servers", (await Read()).Error);
     }
 
-    private ServerCaller Caller(RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null) => new(
+    private ServerCaller Caller(RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null, WriteIdSupport? ids = null) => new(
         _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, _hedgeTimers,
-        time ?? new JumpingTime());
+        time ?? new JumpingTime())
+    {
+        WriteIds = ids,
+    };
 
     private ValueTask<RpcResult<string>> Read(ServerCaller? caller = null) =>
         (caller ?? Caller()).CallAsync(StatusMethods.Leader, new DcSpecificRequest());

@@ -99,6 +99,9 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
     public Action? Meanwhile { get; set; }
 
     /// <summary>Rebuilt only after a change, as in the real implementation, because every RPC reads it.</summary>
+    /// <summary>Replaces the result of the next proposal after it is applied, to simulate a leader that cannot confirm the commit.</summary>
+    public string? ErrorAfterCommit { get; set; }
+
     public RaftStatus Status => _status ??= new(
         _role, 1, _role == RaftRole.Leader ? LeaderAddress : _knownLeader, _role == RaftRole.Leader ? ServerId : "",
         _lastIndex, _lastIndex, _lastIndex, 1, 0, 0, LastContact)
@@ -125,7 +128,8 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
             Log[_lastIndex + 1] = command.ToArray();
             store.Apply([new LogEntry(++_lastIndex, 1, EntryType.Command, command)], results);
             _status = null;
-            return new(new ProposalResult(_lastIndex, results[0], null));
+            (string? error, ErrorAfterCommit) = (ErrorAfterCommit, null);
+            return new(new ProposalResult(_lastIndex, error is null ? results[0] : null, error));
         }
     }
 

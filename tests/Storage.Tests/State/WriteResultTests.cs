@@ -1,0 +1,167 @@
+using System.Buffers;
+using Consul.Fast.Consensus;
+using Consul.Fast.Net.Rpc;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.State.Downgrade;
+
+namespace Consul.Fast.Storage.Tests.State;
+
+/// <summary>Tests envelopes, and the results that the state machine retains for writes with an ID.</summary>
+public sealed class WriteResultTests : IDisposable
+{
+    private const long Minute = 60_000, Day = 24 * 60 * Minute;
+
+    private readonly StateTestBed _bed = new();
+
+    public void Dispose() => _bed.Dispose();
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(7)]
+    public void Retry_returns_the_first_result_also_from_a_snapshot(ulong fingerprint)
+    {
+        byte[] create = Wrap(Id(1, fingerprint), 0, Kv(KvsOp.Cas, "first"));
+        byte[] failing = Wrap(Id(2, fingerprint), 0, Kv("bogus", ""));
+        Assert.Equal(true, _bed.ApplyRaw(create));
+        object? error = Assert.IsType<ApplyError>(_bed.ApplyRaw(failing));
+        _bed.Kv(KvsOp.Delete, "k");
+
+        using var other = new StateTestBed();
+        other.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        foreach (StateTestBed bed in (StateTestBed[])[_bed, other])
+        {
+            Assert.Equal(true, bed.ApplyRaw(create));
+            Assert.Equal(error, bed.ApplyRaw(failing));
+            Assert.Null(bed.Get("k"));
+        }
+
+        Assert.Equal(_bed.Snapshot(), other.Snapshot());
+    }
+
+    [Fact]
+    public void Copies_in_one_batch_are_applied_once()
+    {
+        byte[] create = Wrap(Id(1), 0, Kv(KvsOp.Cas, "v"));
+        object?[] results = new object?[2];
+        _bed.Store.Apply([new LogEntry(1, 1, EntryType.Command, create), new LogEntry(2, 1, EntryType.Command, create)], results);
+        Assert.Equal([true, true], results);
+        Assert.Equal(1UL, _bed.Get("k")!.ModifyIndex);
+    }
+
+    [Fact]
+    public void Key_of_a_different_request_is_rejected()
+    {
+        _bed.ApplyRaw(Wrap(Id(1, fingerprint: 7), 0, Kv(KvsOp.Set, "a")));
+        Assert.Equal(new ApplyError(RpcErrors.KeyReused), _bed.ApplyRaw(Wrap(Id(1, fingerprint: 9), 0, Kv(KvsOp.Set, "b"))));
+        Assert.Equal("a"u8.ToArray(), _bed.Get("k")!.Value);
+    }
+
+    [Theory]
+    [InlineData(0, Minute)]
+    [InlineData(7, Day)]
+    public void Results_expire_after_their_retention(ulong fingerprint, long retention)
+    {
+        Write(Id(1, fingerprint), 0);
+        Write(Id(2, fingerprint), 0);
+        Write(Id(3), retention - 1);
+        Assert.True(IsRetained(Id(1, fingerprint)));
+        Write(Id(4), retention);
+        Assert.False(IsRetained(Id(1, fingerprint)));
+    }
+
+    [Fact]
+    public void Full_table_evicts_the_oldest_result_and_rejects_retries_that_it_cannot_recognize()
+    {
+        int count = WriteResults.KeyedLimits.Count;
+        byte[] command = Kv(KvsOp.Delete, "");
+        LogEntry[] batch =
+        [
+            .. Enumerable.Range(1, count + 1).Select(n => new LogEntry((ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7), n / 10, command))),
+        ];
+        _bed.Store.Apply(batch, new object?[batch.Length]);
+        _bed.Index = (ulong)batch.Length;
+        Assert.Equal((false, true), (IsRetained(Id(1, 7)), IsRetained(Id(2, 7))));
+
+        // The table now covers ten seconds.
+        Assert.Equal(new ApplyError(RpcErrors.RetryTooOld), Write(Id(1, 7) with { Age = 10_000 }, count / 10));
+        Assert.Null(_bed.Get("k"));
+        Assert.Null(Write(Id(999_999, 7) with { Age = 1000 }, count / 10));
+        Assert.NotNull(_bed.Get("k"));
+    }
+
+    [Fact]
+    public void Results_are_bounded_in_size()
+    {
+        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateTestBed.Entry("k")) }] });
+        _bed.Kv(KvsOp.Set, "k", new string('x', WriteResultValue.MaxBytes + 1));
+        Assert.IsType<TxnResponse>(_bed.ApplyRaw(Wrap(Id(1), 0, read)));
+        Assert.Equal(new ApplyError(RpcErrors.ResultNotRetained), _bed.ApplyRaw(Wrap(Id(1), 0, read)));
+
+        _bed.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
+        for (ulong n = 2; n <= 36; n++) _bed.ApplyRaw(Wrap(Id(n), 0, read));
+        Assert.Equal((false, true), (IsRetained(Id(3)), IsRetained(Id(4))));
+    }
+
+    [Fact]
+    public void Failed_batch_retains_no_result()
+    {
+        LogEntry[] batch =
+        [
+            new(1, 1, EntryType.Command, Wrap(Id(1), 0, Kv(KvsOp.Set, "v"))),
+            new(2, 1, EntryType.Command, new byte[] { (byte)CommandType.Envelope, 0x81 }),
+        ];
+        Assert.Throws<FatalApplyException>(() => _bed.Store.Apply(batch, new object?[2]));
+        Assert.False(IsRetained(Id(1)));
+    }
+
+    [Fact]
+    public void Only_a_first_attempt_without_a_key_may_skip_the_log()
+    {
+        byte[] noOp = Kv(KvsOp.Delete, "");
+        Assert.True(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1), 0, noOp), out _));
+        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1) with { Age = 1 }, 0, noOp), out _));
+        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1, fingerprint: 7), 0, noOp), out _));
+    }
+
+    [Theory]
+    [InlineData(1, "skipped 1 idempotency keys that need state level 2")]
+    [InlineData(2, "")]
+    public void Converted_snapshot_keeps_keys_only_at_level_2(int level, string warning)
+    {
+        Write(Id(1), 0);
+        Write(Id(2, fingerprint: 7), 0);
+        using var converted = new DowngradedState(new MemoryStream(_bed.Snapshot()), level);
+        _bed.Store.Restore(converted);
+        Assert.Equal(warning, string.Concat(converted.Warnings));
+        Assert.Equal((false, level == 2), (IsRetained(Id(1)), IsRetained(Id(2, fingerprint: 7))));
+        Assert.Equal(0, converted.Level.Required.Level);
+    }
+
+    private static WriteId Id(ulong number, ulong fingerprint = 0) => new() { High = 1, Low = number, Fingerprint = fingerprint };
+
+    private static byte[] Kv(string op, string value)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        CommandCodec.Encode(new KvsRequest { Op = op, DirEnt = StateTestBed.Entry("k", value) }, output);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static byte[] Encode(TxnRequest request)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        CommandCodec.Encode(request, output);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static byte[] Wrap(WriteId id, long clock, byte[] command)
+    {
+        var header = new ArrayBufferWriter<byte>();
+        CommandEnvelope.WriteHeader(new CommandOrigin { WriteId = id, Clock = clock }, header);
+        return [.. header.WrittenSpan, .. command];
+    }
+
+    private object? Write(WriteId id, long clock) => _bed.ApplyRaw(Wrap(id, clock, Kv(KvsOp.Set, "v")));
+
+    private bool IsRetained(WriteId id) => _bed.Store.WriteResults.TryGet(id, out _);
+}
