@@ -84,7 +84,7 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
         return servers[leader];
     }
 
-    /// <summary>Counts the compare-and-sets that return true. A write that was applied but reported otherwise makes the total wrong.</summary>
+    /// <summary>Counts the compare-and-sets that return true. A lost or repeated write makes the total wrong.</summary>
     private async Task IncrementAsync(LabServer agent)
     {
         using var http = new LabHttp(agent.Address, s_clientTimeout);
@@ -93,7 +93,8 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
             if ((await http.Get(Counter)).Answer is not { Status: 200 } read) continue;
             JsonElement entry = read.Json[0];
             int value = int.Parse(Encoding.ASCII.GetString(entry.GetProperty("Value").GetBytesFromBase64()), CultureInfo.InvariantCulture);
-            Reply reply = await http.Put($"{Counter}?cas={entry.GetProperty("ModifyIndex")}", (value + 1).ToString(CultureInfo.InvariantCulture));
+            string next = (value + 1).ToString(CultureInfo.InvariantCulture);
+            Reply reply = await http.Put($"{Counter}?cas={entry.GetProperty("ModifyIndex")}", next);
             Assert.True(reply.Is(200), $"a write through {agent.Name} failed: {reply}");
             if (reply.Answer!.Json.GetBoolean()) Interlocked.Increment(ref _increments);
         }

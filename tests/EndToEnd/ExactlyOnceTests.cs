@@ -17,14 +17,17 @@ public sealed class ExactlyOnceTests
         await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
         using Agent client = ClosedCluster.Launch("c1", cluster.ClientFlags("c1", server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
-        const string Rules = """{"Name":"app","Rules":"service \"web\" { policy = \"write\" } session_prefix \"\" { policy = \"write\" }"}""";
+        const string Rules =
+            """{"Name":"app","Rules":"service \"web\" { policy = \"write\" } session_prefix \"\" { policy = \"write\" }"}""";
         string policy = Text(await server.Api.Put($"/v1/acl/policy?{Manager}", Rules), "ID");
         string app = "token=" + Text(await server.Api.Put($"/v1/acl/token?{Manager}", """{"Policies":[{"Name":"app"}]}"""), "SecretID");
-        const string Service = """{"Node":"db","Address":"10.0.0.9","Service":{"Service":"web"}}""", Session = """{"Node":"db","Checks":[]}""";
+        const string Service = """{"Node":"db","Address":"10.0.0.9","Service":{"Service":"web"}}""";
+        const string Session = """{"Node":"db","Checks":[]}""";
         (await server.Api.Put($"/v1/catalog/register?{Manager}", Service)).Expect(200);
 
         (await PutAsync(client, "/v1/session/create", Session, "key-1")).Expect(403);
-        Assert.DoesNotContain("StateLevel", (await server.Api.Get($"/v1/operator/raft/configuration?{Manager}")).Text, StringComparison.Ordinal);
+        Answer raft = await server.Api.Get($"/v1/operator/raft/configuration?{Manager}");
+        Assert.DoesNotContain("StateLevel", raft.Text, StringComparison.Ordinal);
 
         Answer[] racing = await Task.WhenAll(
             Enumerable.Range(0, 8).Select(n => PutAsync(n % 2 == 0 ? client : server, $"/v1/session/create?{app}", Session, "key-1")));

@@ -23,7 +23,7 @@ internal sealed class CommandEnvelopes(IServerContext server)
     /// <summary>Returns whether the key history needs the command's time and token.</summary>
     public bool IsRecordedInHistory(ReadOnlySpan<byte> command) => IsAvailable
         && (CommandType)command[0] is CommandType.Kvs or CommandType.Txn or CommandType.Session or CommandType.Register
-            or CommandType.Deregister or >= CommandType.KvExpiry and <= (CommandType)62;
+            or CommandType.Deregister or >= CommandType.KvExpiry;
 
     /// <summary>Returns the result of a write that this server has applied, or null.</summary>
     public ProposalResult? FindResult(WriteId id) =>

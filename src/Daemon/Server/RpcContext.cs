@@ -10,7 +10,8 @@ internal sealed record RpcContext(
     public static RpcContext Create(ServerContext server)
     {
         var gate = new LeaderGate(server);
-        var commands = new CommandProposer(server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server));
+        var commands = new CommandProposer(
+            server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server));
         var others = new DatacenterCaller(
             server.Network.Datacenters, server.Network.Pool, server.Config.Server.RpcHoldTimeout, IsLocalToken, server.Time,
             server.CreateLogger("agent.server.rpc"));

@@ -252,7 +252,8 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         Assert.Equal("No known Consul servers", (await Read()).Error);
     }
 
-    private ServerCaller Caller(RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null, WriteIdSupport? ids = null) => new(
+    private ServerCaller Caller(
+        RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null, WriteIdSupport? ids = null) => new(
         _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, _hedgeTimers,
         time ?? new JumpingTime())
     {

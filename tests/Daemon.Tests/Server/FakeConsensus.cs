@@ -99,7 +99,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
     public Action? Meanwhile { get; set; }
 
     /// <summary>Rebuilt only after a change, as in the real implementation, because every RPC reads it.</summary>
-    /// <summary>Replaces the result of the next proposal after it is applied, to simulate a leader that cannot confirm the commit.</summary>
+    /// <summary>Replaces the result of the next proposal after it is applied, as on a leader that cannot confirm the commit.</summary>
     public string? ErrorAfterCommit { get; set; }
 
     public RaftStatus Status => _status ??= new(

@@ -77,7 +77,8 @@ public sealed class WriteResultTests : IDisposable
         byte[] command = Kv(KvsOp.Delete, "");
         LogEntry[] batch =
         [
-            .. Enumerable.Range(1, count + 1).Select(n => new LogEntry((ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7), n / 10, command))),
+            .. Enumerable.Range(1, count + 1)
+                .Select(n => new LogEntry((ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7), n / 10, command))),
         ];
         _bed.Store.Apply(batch, new object?[batch.Length]);
         _bed.Index = (ulong)batch.Length;
