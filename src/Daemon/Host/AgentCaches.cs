@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Subscriptions;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Http.Streams;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
@@ -27,6 +28,7 @@ internal sealed class AgentCaches : IDisposable
         var contacts = new LeaderContacts(services, datacenter, context.Time);
         Cache = new AgentCache(services, authorizer, contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
+        Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
         IViewFeed feed = new QueryFeed(services);
@@ -48,11 +50,15 @@ internal sealed class AgentCaches : IDisposable
     /// <summary>Null if the streaming backend is disabled, so that each request goes to the servers.</summary>
     public ServiceViews? Views { get; }
 
+    /// <summary>The open streams of Server-Sent Events.</summary>
+    public EventStreams Events { get; }
+
     /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => Cache.Reload(LimitsOf(config));
 
     public void Dispose()
     {
+        Events.Dispose();
         Views?.Dispose();
         _streams?.Dispose();
         Cache.Dispose();

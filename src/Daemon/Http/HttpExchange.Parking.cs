@@ -28,5 +28,5 @@ internal sealed partial class HttpExchange
         (_keyRequest, _argumentBytes) = (null, null);
     }
 
-    private void ResetParking() => (CanPark, Parked, Woken) = (false, null, null);
+    private void ResetParking() => (CanPark, Parked, Woken, DetachedBody) = (false, null, null, null);
 }

@@ -42,6 +42,7 @@ internal sealed class DirectServer(
                 bool needsKestrel = connection is HttpsConnection { IsHttp2: true };
                 if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
+                else if (session is not null) await session.StreamAsync();
                 if (needsKestrel && webServer.TryWrite(connection)) return;
             }
         }

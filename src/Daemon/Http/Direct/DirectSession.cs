@@ -28,6 +28,9 @@ internal sealed class DirectSession
 
     /// <summary>Null before the first request, and from the time a request is parked until the next request starts.</summary>
     private DirectExchange? _exchange;
+
+    /// <summary>The body of the connection's last response, if that is a stream.</summary>
+    private IResponseStream? _stream;
     private volatile bool _isIdle;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
@@ -58,7 +61,7 @@ internal sealed class DirectSession
 
     private RequestHead Head => Exchange.Request;
 
-    /// <returns>True if the connection is finished; false if the next request needs Kestrel.</returns>
+    /// <returns>True if the connection takes no more requests; false if the next request needs Kestrel.</returns>
     /// <exception cref="SocketException">The client reset the connection.</exception>
     /// <exception cref="IOException">The client reset an HTTPS connection, or sent an invalid TLS record.</exception>
     public async Task<bool> AnswerAllAsync()
@@ -82,7 +85,7 @@ internal sealed class DirectSession
                     continue;
                 }
 
-                if (_isAborted) return true;
+                if (_isAborted || _stream is not null) return true;
                 if (goesOn && _output.UnflushedBytes < UnsentMax) continue;
                 await ResponseBatch.SendAsync(_output);
                 if (!await FlushAsync() || !goesOn || _isStopping) return true;
@@ -107,6 +110,16 @@ internal sealed class DirectSession
         }
 
         return true;
+    }
+
+    /// <summary>Writes the streamed body that <see cref="AnswerAllAsync"/> has left, if any, without holding an exchange.</summary>
+    public async Task StreamAsync()
+    {
+        if (_stream is null) return;
+        _input.Release();
+        await _stream.RunAsync(_output, _source.Ended);
+        _output.End();
+        await FlushAsync();
     }
 
     /// <summary>Lets the current request finish, and prevents new ones from starting.</summary>
@@ -167,7 +180,8 @@ internal sealed class DirectSession
     private ParkedQuery? End(HttpExchange context, ParkedQuery? woken)
     {
         ParkedQuery? parked = context.Parked;
-        if (parked is null)
+        _stream = context.DetachedBody;
+        if (parked is null && _stream is null)
         {
             _output.End();
             if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Route: { } route })
@@ -177,7 +191,7 @@ internal sealed class DirectSession
         _application.DisposeContext(context, null);
         Exchange.End();
         if (parked is null) Consume(Head.WholeLength);
-        if ((parked ?? woken) is not null) (_spare, _exchange) = (_exchange, null);
+        if ((parked ?? woken) is not null || _stream is not null) (_spare, _exchange) = (_exchange, null);
         return parked;
     }
 

@@ -97,7 +97,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
             : response.TextAsync(StatusCodes.Status400BadRequest, "Invalid value for ?passing");
     }
 
-    private static bool IsPassing(CheckServiceNode instance)
+    internal static bool IsPassing(CheckServiceNode instance)
     {
         for (int i = 0; i < instance.Checks.Count; i++)
         {

@@ -1,0 +1,114 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Views;
+using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Http.Streams;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Http.Endpoints;
+
+/// <summary><c>/v1/stream/</c>: changes as Server-Sent Events.</summary>
+/// <param name="views">Null if the streaming backend is disabled.</param>
+internal sealed class StreamEndpoint(EventStreams streams, RpcServices services, ServiceViews? views, DeliveryAuthorizer authorizer)
+{
+    private const string LastEventId = "Last-Event-ID";
+
+    private static readonly string[] s_unsupported = ["consistent", "cached", "max_stale", "near", DiscoveryParameters.MergeCentralConfig];
+
+    public void Map(RouteTable routes)
+    {
+        routes.Add("/v1/stream/health/service/", "GET", StreamHealthAsync);
+    }
+
+    /// <summary>Opens a stream at the request's position, and responds with its events or with an error.</summary>
+    /// <param name="subject">See <see cref="TopicKey.Subject"/>.</param>
+    internal static async ValueTask RespondAsync(
+        HttpExchange exchange, EventStreams streams, QueryRequest request, string subject, IEventFeed feed)
+    {
+        if (!TryParsePosition(exchange, request.MinQueryIndex, out StreamPosition start)) return;
+        RpcResult<EventStream> opened = await streams.OpenAsync(subject, request.Datacenter, request.Token, start, feed);
+        if (opened.Error is not { } error)
+        {
+            exchange.Headers.CacheControl = "no-store";
+            // Without this header, nginx buffers the events.
+            exchange.Headers["X-Accel-Buffering"] = "no";
+            await exchange.StreamAsync(EventEncoder.ContentType, opened.Value);
+        }
+        else if (EventStreams.IsTransient(error) && exchange.RequestHeaders[LastEventId].Count > 0)
+        {
+            // After any other status, an EventSource stops reconnecting.
+            exchange.Bytes(exchange.Status, EventEncoder.ContentType, EventEncoder.Error(error));
+        }
+        else
+        {
+            exchange.Error(error);
+        }
+    }
+
+    /// <summary>Parses the options of all streams. Returns false if an error response has been set.</summary>
+    internal static bool TryParseOptions(HttpExchange exchange, QueryRequest request)
+    {
+        if (!ReadStyle.Namespaced.TryParseOptions(exchange, request)) return false;
+        if (request.Datacenter == exchange.Options.Datacenter) request.Datacenter = "";
+        foreach (string name in s_unsupported)
+        {
+            if (exchange.Query.Has(name)) return Reject(exchange, $"Streams do not support ?{name}");
+        }
+
+        return true;
+    }
+
+    /// <summary>An <c>EventSource</c> reconnects with its original URL, so the header takes precedence over the parameters.</summary>
+    private static bool TryParsePosition(HttpExchange exchange, ulong index, out StreamPosition position)
+    {
+        if (exchange.RequestHeaders[LastEventId].ToString() is { Length: > 0 } id)
+            return StreamPosition.TryParse(id, out position) || Reject(exchange, $"Invalid {LastEventId} header: not the ID of an event");
+        position = new StreamPosition(index, "");
+        return exchange.Query.Get("view") is not { Length: > 0 } view || view == "all"
+            || StreamPosition.TryParse($"{position}-{view}", out position) || Reject(exchange, "Invalid view");
+    }
+
+    private static bool Reject(HttpExchange exchange, string reason)
+    {
+        exchange.BadRequest(reason);
+        return false;
+    }
+
+    /// <summary>Combines the request's filters with <c>?passing</c>. Returns false if an error response has been set.</summary>
+    private static bool TryParseFilter(
+        HttpExchange exchange, ServiceSpecificRequest request, out Predicate<CheckServiceNode>? filter, out bool passing)
+    {
+        string? text = exchange.Query.Get("passing");
+        passing = text is "";
+        if (!InstanceFilter.TryCreate(request, out filter, out string error)) return Reject(exchange, error);
+        if (!string.IsNullOrEmpty(text) && !Coercions.TryFlag(text, out passing, out _))
+            return Reject(exchange, "Invalid value for ?passing");
+        Predicate<CheckServiceNode>? others = filter;
+        if (passing) filter = instance => HealthEndpoint.IsPassing(instance) && (others is null || others(instance));
+        return true;
+    }
+
+    private async ValueTask StreamHealthAsync(HttpExchange exchange)
+    {
+        var request = new ServiceSpecificRequest();
+        if (!TryParseOptions(exchange, request) || !DiscoveryParameters.ParseInstances(exchange, request)
+            || !TryParseFilter(exchange, request, out Predicate<CheckServiceNode>? filter, out bool passing))
+            return;
+        string service = request.ServiceName;
+        bool isLocal = request.Datacenter.Length == 0;
+        // The servers hide unreadable instances, so such a stream would stay silent. Another datacenter may apply other policies.
+        if (isLocal && await authorizer.ResolveAsync(request.Token) is { Error: null } caller
+            && !caller.Authorizer.MayRead(AccessResource.Service, service))
+        {
+            exchange.Error(RpcErrors.PermissionDenied);
+            return;
+        }
+
+        bool usesWanAddresses = !isLocal && exchange.Options.Node.TranslateWanAddresses;
+        string subject = $"health {passing} {service.Length} {service} {CacheKeys.NarrowingOf(request)}";
+        await RespondAsync(exchange, streams, request, subject, new HealthFeed(services, views, request, filter, usesWanAddresses));
+    }
+}

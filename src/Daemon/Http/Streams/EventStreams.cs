@@ -1,0 +1,147 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Net.Metrics;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Http.Streams;
+
+/// <summary>The agent's event streams and their topics. They share one timer, which runs only while any is open. Thread safe.</summary>
+internal sealed class EventStreams : IDisposable
+{
+    internal const string PermissionsChanged = RpcErrors.PermissionDenied + ": the token's permissions have changed";
+
+    private const string Stopping = "the agent is shutting down";
+
+    private static readonly TimeSpan s_tickInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TopicKey, StreamTopic> _topics = [];
+    private readonly HashSet<EventStream> _streams = [];
+    private readonly DeliveryAuthorizer _authorizer;
+    private readonly ITimer _timer;
+    private bool _isDisposed;
+
+    public EventStreams(DeliveryAuthorizer authorizer, TimeProvider time, IMetrics metrics, ILogger logger)
+    {
+        _authorizer = authorizer;
+        Time = time;
+        Metrics = metrics;
+        Logger = logger;
+        _timer = time.CreateTimer(static hub => ((EventStreams)hub!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The number of open streams and of their topics.</summary>
+    public (int Streams, int Topics) Counts
+    {
+        get
+        {
+            lock (_gate) return (_streams.Count, _topics.Count);
+        }
+    }
+
+    internal TimeProvider Time { get; }
+
+    internal IMetrics Metrics { get; }
+
+    internal ILogger Logger { get; }
+
+    /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
+    public static bool IsTransient(string error) =>
+        !RpcErrors.IsAclDenied(error) && !RpcErrors.IsStateLevel(error) && !RpcErrors.IsUnknownMethod(error);
+
+    /// <summary>Opens a stream and reads its first events. The caller must run the stream, which closes itself.</summary>
+    /// <param name="subject">See <see cref="TopicKey.Subject"/>.</param>
+    /// <param name="start">The position of the last event that the client has.</param>
+    /// <param name="feed">Used only if the stream is the first of its topic.</param>
+    public async ValueTask<RpcResult<EventStream>> OpenAsync(
+        string subject, string datacenter, string token, StreamPosition start, IEventFeed feed)
+    {
+        ResolvedToken? caller = await _authorizer.ResolveAsync(token, datacenter);
+        if (caller?.Error is { } unresolved) return RpcResult<EventStream>.Fail(unresolved);
+        if (Add(new TopicKey(subject, datacenter, token, caller?.PermissionsVersion), start, feed) is not { } stream)
+            return RpcResult<EventStream>.Fail(Stopping);
+        bool isOpen = false;
+        try
+        {
+            if (await stream.CatchUpAsync() is { } error) return RpcResult<EventStream>.Fail(error);
+            isOpen = true;
+            return RpcResult<EventStream>.Ok(stream);
+        }
+        finally
+        {
+            if (!isOpen) Close(stream);
+        }
+    }
+
+    /// <summary>Ends all streams without an error, so that their clients reconnect and resume.</summary>
+    public void Dispose()
+    {
+        StreamTopic[] topics;
+        lock (_gate)
+        {
+            _isDisposed = true;
+            _timer.Dispose();
+            topics = [.. _topics.Values];
+        }
+
+        foreach (StreamTopic topic in topics) topic.End(null);
+    }
+
+    /// <summary>Returns null if a topic's token still has the permissions that the topic started with, otherwise the error.</summary>
+    internal async ValueTask<string?> AuthorizeAsync(TopicKey key)
+    {
+        ResolvedToken? caller = await _authorizer.ResolveAsync(key.Token, key.Datacenter);
+        return caller is null || caller.PermissionsVersion == key.Permissions ? null : caller.Error ?? PermissionsChanged;
+    }
+
+    internal void Close(EventStream stream)
+    {
+        lock (_gate)
+        {
+            _streams.Remove(stream);
+            if (_streams.Count == 0 && !_isDisposed) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            // No stream is left to be woken, so ending the topic under the lock runs no foreign code.
+            if (stream.Topic.Remove(stream)) stream.Topic.End(null);
+            ReportCounts();
+        }
+    }
+
+    /// <summary>Unregisters a topic that has ended, so that later streams get a new one.</summary>
+    internal void Forget(StreamTopic topic)
+    {
+        lock (_gate)
+        {
+            if (_topics.GetValueOrDefault(topic.Key) == topic) _topics.Remove(topic.Key);
+        }
+    }
+
+    /// <summary>Returns null if the agent is stopping.</summary>
+    private EventStream? Add(TopicKey key, StreamPosition start, IEventFeed feed)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed) return null;
+            if (!_topics.TryGetValue(key, out StreamTopic? topic) || topic.IsEnded) _topics[key] = topic = new StreamTopic(this, key, feed);
+            var stream = new EventStream(this, topic, start);
+            topic.Add(stream);
+            _streams.Add(stream);
+            if (_streams.Count == 1) _timer.Change(s_tickInterval, s_tickInterval);
+            ReportCounts();
+            return stream;
+        }
+    }
+
+    private void ReportCounts()
+    {
+        Metrics.SetGauge("http.stream.open", _streams.Count);
+        Metrics.SetGauge("http.stream.topics", _topics.Count);
+    }
+
+    private void Tick()
+    {
+        StreamTopic[] topics;
+        EventStream[] streams;
+        lock (_gate) (topics, streams) = ([.. _topics.Values], [.. _streams]);
+        foreach (StreamTopic topic in topics) topic.Tick();
+        foreach (EventStream stream in streams) stream.Tick();
+    }
+}

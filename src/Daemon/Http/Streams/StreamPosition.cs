@@ -1,0 +1,21 @@
+using System.Globalization;
+
+namespace Consul.Fast.Daemon.Http.Streams;
+
+/// <summary>The position that a client resumes from. As an event ID, it is the index, followed by a hyphen and the view if any.</summary>
+/// <param name="Index">0 is the position of a client that has no state.</param>
+/// <param name="View">Identifies the permissions of a token that may read only part of a prefix; otherwise empty.</param>
+internal readonly record struct StreamPosition(ulong Index, string View)
+{
+    public static readonly StreamPosition None = new(0, "");
+
+    public static bool TryParse(string text, out StreamPosition position)
+    {
+        string[] parts = text.Split('-', 2);
+        bool isValid = ulong.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out ulong index);
+        position = new StreamPosition(index, parts.Length > 1 ? parts[1] : "");
+        return isValid && (parts.Length == 1 || (position.View.Length > 0 && position.View.All(char.IsAsciiHexDigitLower)));
+    }
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Index}{(View.Length > 0 ? "-" : "")}{View}");
+}

@@ -1,0 +1,266 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Net.Tasks;
+
+namespace Consul.Fast.Daemon.Http.Streams;
+
+/// <summary>Identifies the streams that receive the same events.</summary>
+/// <param name="Subject">The kind of stream, its key or service, and all options that affect its events.</param>
+/// <param name="Permissions">The token's <see cref="ResolvedToken.PermissionsVersion"/>; null if the agent does not know it.</param>
+internal readonly record struct TopicKey(string Subject, string Datacenter, string Token, string? Permissions);
+
+/// <summary>
+/// Follows one feed for all streams with the same <see cref="TopicKey"/>, and retains each batch until they have sent it. A stream that is
+/// new, or has fallen behind the retained batches, catches up from the feed. Thread safe.
+/// </summary>
+#pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
+internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed feed)
+#pragma warning restore CA1001
+{
+    /// <summary>The limits on the retained batches. The newest batch is retained regardless of its size.</summary>
+    internal const int BatchesMax = 256, BytesMax = 1024 * 1024;
+
+    /// <summary>A topic ends once its feed has failed for this long, so that clients can turn to another agent.</summary>
+    internal static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>A wait that times out advances the position, which keeps a quiet stream within the history that the servers retain.</summary>
+    private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
+
+    /// <summary>The wait time after a failure. It is short, because only a result shows that the feed has recovered.</summary>
+    private static readonly TimeSpan s_retryWait = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly HashSet<EventStream> _streams = [];
+    private readonly Queue<EventBatch> _batches = new();
+
+    /// <summary>A copy of <see cref="_streams"/> for use outside the lock; null after a change.</summary>
+    private EventStream[]? _streamsCopy;
+
+    /// <summary>The latest catch-up, which streams at the same position share.</summary>
+    private (StreamPosition From, Task<RpcResult<EventBatch>> Result)? _catchUp;
+
+    /// <summary>The retained batches hold all events after this index, up to <see cref="_head"/>.</summary>
+    private ulong _start;
+
+    /// <summary>The position that the loop continues from; none until the loop starts.</summary>
+    private StreamPosition _head = StreamPosition.None;
+    private long _bytes;
+    private volatile int _resyncs;
+    private volatile bool _isEnded;
+    private int _isAuthorizing;
+
+    public TopicKey Key => key;
+
+    /// <summary>The number of resyncs from the feed. Each one invalidates the positions of all streams.</summary>
+    public int Resyncs => _resyncs;
+
+    public bool IsEnded => _isEnded;
+
+    /// <summary>The reason for the end; null if the agent is stopping.</summary>
+    public string? Error { get; private set; }
+
+    public void Add(EventStream stream)
+    {
+        lock (_gate)
+        {
+            _streams.Add(stream);
+            _streamsCopy = null;
+        }
+    }
+
+    /// <returns>Whether that was the last stream.</returns>
+    public bool Remove(EventStream stream)
+    {
+        lock (_gate)
+        {
+            _streams.Remove(stream);
+            _streamsCopy = null;
+            return _streams.Count == 0;
+        }
+    }
+
+    /// <summary>Finds the retained batch that continues from a position. The batch may begin with events before that position.</summary>
+    /// <param name="resyncs">The value of <see cref="Resyncs"/> that the position belongs to.</param>
+    /// <param name="batch">Null if there are no newer events yet.</param>
+    /// <returns>False if the stream must catch up from the feed.</returns>
+    public bool TryRead(StreamPosition position, int resyncs, out EventBatch? batch)
+    {
+        batch = null;
+        lock (_gate)
+        {
+            if (resyncs != _resyncs || position.View != _head.View || position.Index < _start) return false;
+            if (position.Index >= _head.Index) return true;
+            foreach (EventBatch retained in _batches)
+            {
+                batch = retained;
+                if (retained.End.Index > position.Index) break;
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>Reads the events after a position from the feed. The first result also starts the loop that follows the feed.</summary>
+    public Task<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position)
+    {
+        lock (_gate)
+        {
+            if (_catchUp is { } latest && latest.From == position && IsCurrent(latest.Result)) return latest.Result;
+            _catchUp = (position, Task.Run(() => ReadFeedAsync(position)));
+            return _catchUp.Value.Result;
+        }
+    }
+
+    /// <summary>Releases the events that no stream needs, and checks the token. Called once per second.</summary>
+    public void Tick()
+    {
+        lock (_gate)
+        {
+            if (_catchUp is { Result.IsCompleted: true }) _catchUp = null;
+            DropSentBatches();
+        }
+
+        if (Interlocked.Exchange(ref _isAuthorizing, 1) == 0) _ = ReauthorizeAsync();
+    }
+
+    /// <summary>Ends the topic and its streams. Events that have not been sent are discarded.</summary>
+    public void End(string? error)
+    {
+        lock (_gate)
+        {
+            if (_isEnded) return;
+            Error = error;
+            _isEnded = true;
+        }
+
+        hub.Forget(this);
+        _ = _stop.CancelAsync();
+        WakeStreams();
+    }
+
+    private bool IsCurrent(Task<RpcResult<EventBatch>> catchUp) => !catchUp.IsCompleted
+        || (catchUp is { IsCompletedSuccessfully: true, Result.Error: null } && catchUp.Result.Value.End.Index >= _head.Index);
+
+    private async Task<RpcResult<EventBatch>> ReadFeedAsync(StreamPosition position)
+    {
+        RpcResult<EventBatch> result = await feed.CatchUpAsync(position, _stop.Token);
+        if (result.Error is not null) return result;
+        if (await hub.AuthorizeAsync(key) is { } denial) return RpcResult<EventBatch>.Fail(denial);
+        await ConnectionThread.LeaveAsync();
+        lock (_gate)
+        {
+            if (_head.Index != 0) return result;
+            (_start, _head) = (result.Value.End.Index, result.Value.End);
+        }
+
+        _ = FollowAsync();
+        return result;
+    }
+
+    private async Task ReauthorizeAsync()
+    {
+        try
+        {
+            if (await hub.AuthorizeAsync(key) is { } denial) End(denial);
+        }
+        catch (Exception ex)
+        {
+            Fail(ex);
+        }
+
+        Volatile.Write(ref _isAuthorizing, 0);
+    }
+
+    private async Task FollowAsync()
+    {
+        try
+        {
+            while (!_isEnded)
+            {
+                RpcResult<EventBatch> result = await feed.FollowAsync(_head, s_wait, _stop.Token);
+                if (result.Error is not null) result = await RetryAsync(result);
+                if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+                if ((result.Error ?? await hub.AuthorizeAsync(key)) is { } error) End(error);
+                else Publish(result.Value);
+                // The async state machine would otherwise retain the batch during the next wait.
+                result = default;
+            }
+        }
+        catch (Exception ex)
+        {
+            Fail(ex);
+        }
+    }
+
+    private async ValueTask<RpcResult<EventBatch>> RetryAsync(RpcResult<EventBatch> result)
+    {
+        long start = hub.Time.GetTimestamp();
+        var backoff = new Backoff(s_firstBackoff, s_retryWait);
+        while (result.Error is { } error && EventStreams.IsTransient(error) && hub.Time.GetElapsedTime(start) < RetryTime)
+        {
+            await Task.Delay(backoff.Next(), hub.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_isEnded) break;
+            result = await feed.FollowAsync(_head, s_retryWait, _stop.Token);
+        }
+
+        return result;
+    }
+
+    private void Fail(Exception exception)
+    {
+        if (_isEnded) return;
+        BackgroundTask.LogFailure(hub.Logger, exception, "event stream");
+        End("internal error; see the agent's log");
+    }
+
+    private void Publish(EventBatch batch)
+    {
+        lock (_gate)
+        {
+            if (batch.IsResync)
+            {
+                _batches.Clear();
+                (_start, _bytes) = (batch.End.Index, 0);
+                _catchUp = (StreamPosition.None, Task.FromResult(RpcResult<EventBatch>.Ok(batch)));
+                _resyncs++;
+            }
+            else
+            {
+                if (batch.End.Index <= _head.Index) return;
+                _batches.Enqueue(batch);
+                _bytes += batch.Bytes;
+                while (_batches.Count > BatchesMax || (_bytes > BytesMax && _batches.Count > 1)) DropOldestBatch();
+            }
+
+            _head = batch.End;
+        }
+
+        WakeStreams();
+        lock (_gate) DropSentBatches();
+    }
+
+    /// <summary>The streams write on this thread. Changes that are committed meanwhile form the next batch, and share one write.</summary>
+    private void WakeStreams()
+    {
+        EventStream[] streams;
+        lock (_gate) streams = _streamsCopy ??= [.. _streams];
+        foreach (EventStream stream in streams) stream.Wake();
+    }
+
+    private void DropSentBatches()
+    {
+        if (_batches.Count == 0) return;
+        ulong sent = _head.Index;
+        foreach (EventStream stream in _streams) sent = Math.Min(sent, stream.Index);
+        while (_batches.TryPeek(out EventBatch? oldest) && oldest.End.Index <= sent) DropOldestBatch();
+    }
+
+    private void DropOldestBatch()
+    {
+        EventBatch oldest = _batches.Dequeue();
+        _bytes -= oldest.Bytes;
+        _start = oldest.End.Index;
+    }
+}
