@@ -48,6 +48,7 @@ internal static class Examples
         ["kv get"] = ["kv get app/config", "kv get -detailed app/config", "kv get -recurse app/", "kv get -keys -separator=/ app/"],
         ["kv import"] = ["kv import @app.json", "kv import - < app.json"],
         ["kv put"] = ["kv put app/config on", "kv put app/config @config.json", "kv put -cas -modify-index=1234 app/config off"],
+        ["kv watch"] = ["kv watch app/config", "kv watch -recurse app/", "kv watch -recurse -json -index=1234 app/"],
         ["leave"] = ["leave"],
         ["lock"] = ["lock locks/backup ./backup.sh", "lock -n=3 locks/workers ./work.sh"],
         ["login"] = ["login -method=ci -bearer-token-file=jwt \\\n          -token-sink-file=token"],

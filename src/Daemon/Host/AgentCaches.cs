@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Subscriptions;
@@ -8,19 +9,21 @@ using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Http.Streams;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The agent's caches of server replies: the agent cache and the materialized service views.</summary>
+/// <summary>The agent's caches of server replies: the agent cache, the materialized service views and KV change streams.</summary>
 internal sealed class AgentCaches : IDisposable
 {
     private readonly ServerStreams? _streams;
 
     /// <param name="client">Null on a server, whose views read the local state.</param>
     public AgentCaches(
-        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, AgentProcessContext context)
+        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, TimerWheel timers,
+        AgentProcessContext context)
     {
         string datacenter = config.Node.Datacenter;
         var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
@@ -29,6 +32,7 @@ internal sealed class AgentCaches : IDisposable
         Cache = new AgentCache(services, authorizer, contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
+        Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
         IViewFeed feed = new QueryFeed(services);
@@ -43,6 +47,8 @@ internal sealed class AgentCaches : IDisposable
     }
 
     public AgentCache Cache { get; }
+
+    public KvChangeFeeds Changes { get; }
 
     /// <summary>The leaf certificates of local services.</summary>
     public LeafCertificates Leaves { get; }
@@ -59,6 +65,7 @@ internal sealed class AgentCaches : IDisposable
     public void Dispose()
     {
         Events.Dispose();
+        Changes.Dispose();
         Views?.Dispose();
         _streams?.Dispose();
         Cache.Dispose();

@@ -92,7 +92,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
         RpcServices services = _server?.Services ?? _client!.Services;
         ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
-        _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, context);
+        _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, _timers, context);
         _certificate = _client is null ? null : CertificateOf(_client);
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
         _trust = certifies ? new CaRootsWatcher(_kept.Cache, _tls, context.Time, _logger) : null;

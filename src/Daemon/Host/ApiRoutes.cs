@@ -27,7 +27,7 @@ internal static class ApiRoutes
             AclEndpoint.Map(routes, services, callers, context.Config.Node.PrimaryDatacenter);
         else AclEndpoint.MapDisabled(routes);
         new ProfileEndpoint(config, rights).Map(routes);
-        new KvEndpoint(services, memory).Map(routes);
+        new KvEndpoint(services, memory) { Changes = new(kept.Changes, memory) }.Map(routes);
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);
         new PreparedQueryEndpoint(services, kept.Cache, memory).Map(routes);

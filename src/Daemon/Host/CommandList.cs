@@ -184,6 +184,7 @@ internal static class CommandList
         new KvGetCommand(),
         new KvImportCommand(),
         new KvPutCommand(),
+        new KvWatchCommand(),
     ];
 
     private static CommandGroup Group(string name, string synopsis, string description) => new(name, synopsis, "  " + description, All);

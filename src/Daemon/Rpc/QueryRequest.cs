@@ -125,7 +125,7 @@ public abstract class QueryRequest : IDatacenterRequest
     internal QueryRequest Copy() => (QueryRequest)MemberwiseClone();
 
     /// <summary>Returns a non-blocking copy of the request.</summary>
-    internal QueryRequest CopyWithoutBlocking()
+    internal virtual QueryRequest CopyWithoutBlocking()
     {
         QueryRequest copy = Copy();
         copy.MinQueryIndex = 0;

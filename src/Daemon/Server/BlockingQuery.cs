@@ -24,6 +24,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     private readonly IMetricSeries _queries = server.Metrics.Series(MetricKind.Counter, "rpc.query");
     private readonly IMetricSeries _confirmations = server.Metrics.Series(MetricKind.Sample, "rpc.consistentRead");
 
+    public LeaderGate Gate => gate;
+
     /// <summary>Runs a read.</summary>
     /// <param name="request">Supplies the consistency mode, minimum index and wait time.</param>
     /// <param name="argument">Passed to <paramref name="run"/>, so that the callback can be static.</param>

@@ -21,7 +21,8 @@ internal sealed record ServerRaft(
         AgentConfig config = agent.Config;
         if (storage.IsEmpty) ResetClusterId(agent.Cluster, config);
         ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
-        var store = new StateStore(new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"))
+        var store = new StateStore(
+            new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize)
         {
             LevelApplying = storage.RaiseLevel,
         };

@@ -15,15 +15,20 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 /// <param name="metrics">Records the apply time of each command; may be null.</param>
 /// <param name="logger">Logs skipped commands and records; may be null.</param>
-public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? metrics = null, ILogger? logger = null) : IStateMachine
+/// <param name="kvLogBytes">The size of the KV change log.</param>
+public sealed class StateStore(
+    WatchHub watches, TimeProvider time, IMetrics? metrics = null, ILogger? logger = null, long kvLogBytes = StateStore.DefaultKvLogBytes)
+    : IStateMachine
 {
+    public const int DefaultKvLogBytes = 4 << 20;
+
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly ApplyTimings _timings = new(metrics ?? NoMetrics.Instance);
     private readonly ChunkAssembler _chunks = new();
     private readonly KvLookahead _lookahead = new();
     private readonly LockDelayTable _lockDelays = new(time);
     private readonly StateEdit _edit = new(StateTables.Empty);
-    private ClusterState _current = new(StateTables.Empty, version: 1, previous: null);
+    private ClusterState _current = new(StateTables.Empty, version: 1, previous: null, kvLog: new KvChangeLog(kvLogBytes));
 
     /// <summary>The pending chunks from before the batch, saved for rollback if the batch changes them.</summary>
     private List<KeyValuePair<ulong, ChunkedOperation>>? _chunksBefore;
@@ -60,7 +65,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         }
 
         _chunksBefore = null;
-        Publish();
+        if (!entries.IsEmpty) Publish(entries[0].Index, entries[^1].Index);
     }
 
     public IStateCapture Capture() => new StateCapture(_current.Tables, _chunks.Capture());
@@ -89,7 +94,9 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         _chunks.Restore(chunks);
         _lockDelays.Clear();
         WriteResults.Load(tables);
-        Volatile.Write(ref _current, new ClusterState(tables, _current.Version + 1, previous: null));
+        var state = new ClusterState(tables, _current.Version + 1, previous: null, kvLog: new KvChangeLog(kvLogBytes));
+        state.KvLog.StartAt(state.LastIndex, replacesState: _current.Version > 1);
+        Volatile.Write(ref _current, state);
         Watches.Abandon(_current.Version);
     }
 
@@ -148,13 +155,14 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         return null;
     }
 
-    private void Publish()
+    private void Publish(ulong firstIndex, ulong lastIndex)
     {
         // Record lock-delays before readers can see that the keys are unlocked.
         foreach ((byte[] key, TimeSpan delay) in _edit.LockDelays) _lockDelays.Add(key, delay);
-        var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current);
+        _current.KvLog.Append(firstIndex, _edit.KvChanges);
+        var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current, lastIndex);
         Volatile.Write(ref _current, state);
-        Watches.Publish(_edit.Changes, state.Version);
+        Watches.Publish(_edit.Changes, state.Version, lastIndex);
         WriteResults.ReportSizes();
         _edit.NextBatch();
     }

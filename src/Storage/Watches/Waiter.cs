@@ -15,6 +15,8 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
     /// <summary>Why the query was woken; null while it is parked.</summary>
     public WakeReason? Reason { get; set; }
 
+    public WatchProgress? Progress { get; init; }
+
     public CancellationTokenRegistration Cancellation { get; set; }
 
     public ValueTask<WakeReason> Task => new(this, _completion.Version);

@@ -15,6 +15,7 @@ public sealed class WatchHub(TimerWheel timers)
     private readonly List<TopicList> _matches = [];
     private int _sleeping;
     private ulong _publishedVersion;
+    private ulong _publishedIndex;
 
     /// <summary>The number of parked queries.</summary>
     public int Sleeping => Volatile.Read(ref _sleeping);
@@ -24,10 +25,16 @@ public sealed class WatchHub(TimerWheel timers)
     /// immediately if a newer state has already been published, so no change is missed. The set may be reused as soon as the call returns.
     /// The result must be awaited exactly once.
     /// </summary>
-    public ValueTask<WakeReason> WaitAsync(WatchSet watches, ulong seenVersion, TimeSpan timeout, CancellationToken cancellation)
+    public ValueTask<WakeReason> WaitAsync(WatchSet watches, ulong seenVersion, TimeSpan timeout, CancellationToken cancellation) =>
+        WaitAsync(watches, seenVersion, timeout, progress: null, cancellation);
+
+    /// <summary>Waits like the other overload, and updates <paramref name="progress"/> when the wait ends.</summary>
+    public ValueTask<WakeReason> WaitAsync(
+        WatchSet watches, ulong seenVersion, TimeSpan timeout, WatchProgress? progress, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(watches);
-        var waiter = new Waiter(this);
+        var waiter = new Waiter(this) { Progress = progress };
+        progress?.UnchangedThrough = 0;
         lock (_gate)
         {
             if (_publishedVersion > seenVersion) return ValueTask.FromResult(WakeReason.Changed);
@@ -44,19 +51,22 @@ public sealed class WatchHub(TimerWheel timers)
     /// <summary>
     /// Wakes the waiters affected by a batch. Called by the apply loop once the state of <paramref name="version"/> is visible to readers.
     /// </summary>
-    public void Publish(ChangeSet changes, ulong version)
+    /// <param name="index">The Raft index of the batch's last command, for <see cref="WatchProgress"/>.</param>
+    public void Publish(ChangeSet changes, ulong version, ulong index = 0)
     {
         ArgumentNullException.ThrowIfNull(changes);
         List<Waiter>? woken = null;
         lock (_gate)
         {
             _publishedVersion = version;
-            if (_sleeping == 0) return;
-            foreach (Change change in changes.Changes)
+            for (int i = 0; i < changes.Count && _sleeping > 0; i++)
             {
+                Change change = changes.Changes[i];
                 _tables[(int)change.Table].Match(change, _matches);
                 woken = Wake(WakeReason.Changed, woken);
             }
+
+            _publishedIndex = index;
         }
 
         Complete(woken);
@@ -68,7 +78,7 @@ public sealed class WatchHub(TimerWheel timers)
         List<Waiter>? woken;
         lock (_gate)
         {
-            _publishedVersion = version;
+            (_publishedVersion, _publishedIndex) = (version, 0);
             woken = WakeAll(WakeReason.Abandoned);
         }
 
@@ -121,6 +131,7 @@ public sealed class WatchHub(TimerWheel timers)
     private void Detach(Waiter waiter, WakeReason reason)
     {
         waiter.Reason = reason;
+        waiter.Progress?.UnchangedThrough = _publishedIndex;
         _sleeping--;
         for (TopicWait? wait = waiter.LastWait; wait is not null; wait = wait.Earlier) wait.Unsubscribe();
     }

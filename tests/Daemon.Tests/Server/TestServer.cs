@@ -6,6 +6,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Datacenters;
@@ -97,6 +98,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         PortServices = Routed(limiter: null);
         Delivery = new DeliveryAuthorizer(Tokens, Datacenter, deniesWhenDown: false, TimeProvider.System);
         _cache = Caches.Of(Services, authorizer: Delivery);
+        Changes = new KvChangeFeeds(Services, Delivery, Datacenter, _timers, Metrics, NullLogger.Instance);
 
         RpcServices Routed(RpcLimiter? limiter) =>
             new(new RoutedMethods(Local, leader, OtherDatacenters, Acl, limiter, Requests),
@@ -152,6 +154,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public ITokenResolver Tokens { get; } = OpenAccess.Instance;
 
     public DeliveryAuthorizer Delivery { get; }
+
+    public KvChangeFeeds Changes { get; }
 
     /// <summary>Rate limits the RPCs made by the HTTP API.</summary>
     public RateLimiter OwnLimit { get; } = new(-1, 0);
@@ -301,6 +305,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     {
         await _stopping.CancelAsync();
         await _http.DisposeAsync();
+        Changes.Dispose();
         _cache.Dispose();
         await _pool.DisposeAsync();
         _snapshots.Dispose();
@@ -319,7 +324,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public void Map(RouteTable routes)
     {
-        new KvEndpoint(Services).Map(routes);
+        new KvEndpoint(Services) { Changes = new(Changes, new ResponseCacheBudget()) }.Map(routes);
         new SessionEndpoint(Services).Map(routes);
         new TxnEndpoint(Services).Map(routes);
         new PreparedQueryEndpoint(Services, _cache, new ResponseCacheBudget()).Map(routes);

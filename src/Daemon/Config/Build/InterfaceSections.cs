@@ -69,6 +69,8 @@ internal static class InterfaceSections
 
         int burst = reader.Int("cache.entry_fetch_max_burst");
         if (burst <= 0) throw new ConfigException($"cache.entry_fetch_max_burst must be strictly positive, was: {burst}");
+        long changeLog = reader.Long("limits.kv_change_log_size");
+        if (changeLog is < 0 or > 1 << 30) throw new ConfigException($"limits.kv_change_log_size must be at most 1 GiB, was: {changeLog}");
         return new LimitConfig
         {
             HttpMaxConnectionsPerClient = reader.Int("limits.http_max_conns_per_client"),
@@ -79,6 +81,7 @@ internal static class InterfaceSections
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
             Requests = RequestLimitsOf(reader),
+            KvChangeLogSize = changeLog,
             KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
             TxnMaxRequestLength = reader.Long("limits.txn_max_req_len"),
             CacheEntryFetchRate = rate,

@@ -25,6 +25,9 @@ internal sealed record LimitConfig
     /// <summary>Null if a server does not limit its requests.</summary>
     public RequestLimits? Requests { get; init; }
 
+    /// <summary>Size of a server's KV change log in bytes.</summary>
+    public long KvChangeLogSize { get; init; } = KeyDefaults.Int("limits.kv_change_log_size");
+
     /// <summary>Maximum size of a KV value in bytes.</summary>
     public long KvMaxValueSize { get; init; } = KeyDefaults.Int("limits.kv_max_value_size");
 

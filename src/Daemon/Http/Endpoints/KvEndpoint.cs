@@ -56,6 +56,9 @@ internal sealed class KvEndpoint
         _listKeys = ReadRoute.Create(services.Fetch(KvsMethods.ListKeys), s_style, parse: ParseKeyList, render: RenderKeysAsync);
     }
 
+    /// <summary>Serves <c>?changes</c>; null to ignore the parameter.</summary>
+    public KvChangesEndpoint? Changes { get; init; }
+
     public void Map(RouteTable routes) => routes.Add("/v1/kv/", "GET,PUT,DELETE", HandleAsync);
 
     private ValueTask HandleAsync(HttpExchange exchange)
@@ -68,6 +71,7 @@ internal sealed class KvEndpoint
 
     private ValueTask GetAsync(HttpExchange exchange, KeyRequest request)
     {
+        if (exchange.Query.Has("changes") && Changes is not null) return Changes.HandleAsync(exchange);
         if (exchange.Query.Has("keys")) return _listKeys.HandleAsync(exchange);
         request.Key = exchange.ArgumentBytes;
         if (exchange.Query.Has("recurse")) return _list.ServeAsync(exchange, request);

@@ -62,6 +62,19 @@ internal static class KvsMethods
             KeyNames.ContentComparer),
     };
 
+    /// <summary>Returns the changes to a key or prefix after an index, or its full contents if those are not all available.</summary>
+    public static readonly ServiceMethod<KvChangesRequest, KvChangeSet> Changes = new(
+        "KVS.Changes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KvChangesRequestCodec.Write, KvChangesRequestCodec.Read,
+        ReplyForm.Value("Changes", KvChangeSetCodec.Write, KvChangeSetCodec.Read, KvChangeSet.None))
+    {
+        Access = new("key:read, key:list")
+        {
+            IsByService = true,
+            Allows = static (rights, request) => request.Recurse || rights.MayReadKey(request.Key.Span),
+        },
+    };
+
     private static bool HasLargeValue(DirEntry? entry) => entry?.Value?.Length >= HeldValueMin;
 
     private static int HashKey(KeyRequest request)

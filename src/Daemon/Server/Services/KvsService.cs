@@ -54,7 +54,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 
     private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
     {
-        if (RefuseList(caller, request.Key) is { } refusal) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(refusal));
+        if (RefuseList(server, caller, request.Key) is { } refusal) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(refusal));
         return queries.RunAsync(
             request,
             (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
@@ -73,7 +73,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 
     private ValueTask<RpcResult<KeyNames>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
     {
-        if (RefuseList(caller, request.Prefix) is { } refusal) return new(RpcResult<KeyNames>.Fail(refusal));
+        if (RefuseList(server, caller, request.Prefix) is { } refusal) return new(RpcResult<KeyNames>.Fail(refusal));
         return queries.RunAsync(
             request,
             (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
@@ -85,7 +85,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
             static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
     }
 
-    private string? RefuseList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
+    internal static string? RefuseList(IServerContext server, ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
         server.Config.Acl.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
             ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
 

@@ -1,0 +1,203 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Cache.Changes;
+
+/// <summary>
+/// Serves the KV change streams of an agent. Consumers of the same keys with the same token share one upstream subscription, a loop of
+/// <c>KVS.Changes</c> RPCs. A consumer whose position the subscription does not cover queries the servers once, and then joins.
+/// Thread safe.
+/// </summary>
+/// <remarks>
+/// A token is checked on arrival, because the ring was authorized earlier. A server has just authorized whatever ends a wait.
+/// </remarks>
+/// <param name="datacenter">The local datacenter.</param>
+internal sealed class KvChangeFeeds(
+    RpcServices services, DeliveryAuthorizer authorizer, string datacenter, TimerWheel timers, IMetrics metrics, ILogger logger)
+    : IDisposable
+{
+    public const string NotSupported = "Change streams are not supported by a server that runs Consul or an earlier release; upgrade it";
+
+    /// <summary>Beyond this many subscriptions, each further consumer has its own RPC.</summary>
+    private const int MaxFeeds = 4096;
+
+    /// <summary>Consecutive upstream failures that consumers do not see, in addition to the retries of each RPC.</summary>
+    private const int HiddenFailures = 2;
+
+    /// <summary>
+    /// The wait time of an upstream RPC. It bounds the time until a revoked token or an unused subscription is noticed, and the age of
+    /// the index from which a subscription resumes on another server.
+    /// </summary>
+    private static readonly TimeSpan s_upstreamWait = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan s_backoff = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_defaultWait = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
+
+    private readonly ConcurrentDictionary<KvFeedKey, KvChangeFeed> _feeds = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly WatchHub _hub = new(timers);
+    private readonly IMetricSeries _subscriptions = metrics.Series(MetricKind.Gauge, "kvs.changes.subscriptions");
+    private readonly Lock _gate = new();
+    private int _count;
+    private bool _isDisposed;
+
+    /// <summary>The number of upstream subscriptions.</summary>
+    public int Count => Volatile.Read(ref _count);
+
+    /// <summary>The number of consumers that wait for a subscription.</summary>
+    public int Waiting => _hub.Sleeping;
+
+    /// <summary>
+    /// Returns what <c>KVS.Changes</c> would. Consumers at the same position get the same object. The request is not modified.
+    /// </summary>
+    public async ValueTask<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request)
+    {
+        if (request.MinQueryIndex == 0 || request.RequireConsistent || request.LimitsStaleness()) return await FetchAsync(request);
+        KvFeedKey key = KvFeedKey.Of(request, datacenter);
+        TimeSpan limit = request.MaxQueryTime <= TimeSpan.Zero ? s_defaultWait : request.MaxQueryTime;
+        if (limit > s_longestWait) limit = s_longestWait;
+        long start = timers.Time.GetTimestamp();
+        (ulong after, string view) = (request.MinQueryIndex, request.View);
+        for (bool isProbed = false; ;)
+        {
+            ResolvedToken? caller = await authorizer.ResolveAsync(request.Token, request.Datacenter);
+            TimeSpan left = limit - timers.Time.GetElapsedTime(start);
+            KvChangeFeed? feed = Find(key, caller);
+            RpcResult<KvChangeSet>? next = feed is null ? null : await feed.NextAsync(after, view, left, request.Cancellation);
+            if (next is null)
+            {
+                // The first RPC only catches up. If the consumer still cannot join, it waits on a server.
+                left = limit - timers.Time.GetElapsedTime(start);
+                next = await FetchAsync(Resume(request, after, view, isProbed ? left : TimeSpan.Zero));
+                if (next is { Error: null, Value.Behind: false } && caller?.Error is null) Subscribe(key, next.Value, caller);
+                isProbed = true;
+            }
+
+            RpcResult<KvChangeSet> result = next.Value;
+            bool isOver = request.Cancellation.IsCancellationRequested || timers.Time.GetElapsedTime(start) >= limit;
+            if (result.Error is not null || !result.Value.IsEmpty || isOver) return result;
+            (after, view) = (result.Value.Index, result.Value.View);
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (_isDisposed) return;
+            _isDisposed = true;
+        }
+
+        foreach (KvChangeFeed feed in _feeds.Values) feed.End(RpcErrors.Canceled);
+        _stop.Cancel();
+        _stop.Dispose();
+    }
+
+    private static KvChangesRequest Resume(KvChangesRequest request, ulong after, string view, TimeSpan wait)
+    {
+        var copy = (KvChangesRequest)request.CopyWithoutBlocking();
+        (copy.MinQueryIndex, copy.View) = (after, view);
+        if (wait > TimeSpan.Zero) copy.MaxQueryTime = wait;
+        return copy;
+    }
+
+    /// <summary>Makes one RPC, and repeats it on the leader if the server is too stale or cannot validate the index.</summary>
+    private async ValueTask<RpcResult<KvChangeSet>> FetchAsync(KvChangesRequest request)
+    {
+        RpcResult<KvChangeSet> result = await services.CallAsync(KvsMethods.Changes, request);
+        if (result.Error is { } error) return RpcErrors.IsUnknownMethod(error) ? RpcResult<KvChangeSet>.Fail(NotSupported) : result;
+        bool isTooStale = request.IsTooStale(result.Meta.LastContact);
+        if (!isTooStale && !(request.AllowStale && result.Value.Behind)) return result;
+        QueryRequest retry = request.CopyWithoutBlocking();
+        retry.RequireLeader();
+        RpcResult<KvChangeSet> confirmed = await FetchAsync((KvChangesRequest)retry);
+        // A stale stream outlasts the loss of the leader.
+        return !isTooStale && RpcErrors.IsNoLeader(confirmed.Error ?? "") ? result : confirmed;
+    }
+
+    private KvChangeFeed? Find(in KvFeedKey key, ResolvedToken? caller)
+    {
+        if (!_feeds.TryGetValue(key, out KvChangeFeed? feed)) return null;
+        if (feed.IsValidFor(caller)) return feed;
+        Drop(key, feed, error: null);
+        return null;
+    }
+
+    /// <summary>Starts a subscription after a server's reply, or confirms the reply's index to the existing subscription.</summary>
+    private void Subscribe(KvFeedKey key, RpcResult<KvChangeSet> reply, ResolvedToken? caller)
+    {
+        lock (_gate)
+        {
+            if (_feeds.TryGetValue(key, out KvChangeFeed? existing))
+            {
+                existing.Confirm(reply.Value.Index);
+                return;
+            }
+
+            if (_isDisposed || _count >= MaxFeeds) return;
+            var feed = new KvChangeFeed(_hub, reply, caller);
+            _feeds[key] = feed;
+            _subscriptions.Record(++_count);
+            KvChangesRequest upstream = key.CreateRequest();
+            (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
+            (upstream.MaxQueryTime, upstream.Cancellation) = (s_upstreamWait, _stop.Token);
+            _ = Task.Run(() => RunAsync(key, feed, upstream));
+        }
+    }
+
+    private async Task RunAsync(KvFeedKey key, KvChangeFeed feed, KvChangesRequest upstream)
+    {
+        string? error;
+        try
+        {
+            error = await FollowAsync(feed, upstream);
+        }
+        catch (Exception ex)
+        {
+            CacheLog.FetchBroke(logger, ex, "kv-changes");
+            error = $"internal error: {ex.Message}";
+        }
+
+        Drop(key, feed, error);
+        lock (_gate) _subscriptions.Record(--_count);
+    }
+
+    /// <returns>The error that ended the subscription; null if it is no longer needed.</returns>
+    private async Task<string?> FollowAsync(KvChangeFeed feed, KvChangesRequest upstream)
+    {
+        long checkedAt = timers.Time.GetTimestamp();
+        for (int failures = 0; !feed.IsEnded;)
+        {
+            RpcResult<KvChangeSet> reply = await FetchAsync(upstream);
+            if (reply.Error is { } error)
+            {
+                if (++failures > HiddenFailures || error == NotSupported || RpcErrors.IsAclDenied(error)) return error;
+                await Task.Delay(s_backoff, timers.Time, upstream.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                continue;
+            }
+
+            failures = 0;
+            feed.Add(reply);
+            (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
+            if (timers.Time.GetElapsedTime(checkedAt) < s_upstreamWait) continue;
+            if (!feed.TakeUse()) break;
+            checkedAt = timers.Time.GetTimestamp();
+        }
+
+        return null;
+    }
+
+    private void Drop(in KvFeedKey key, KvChangeFeed feed, string? error)
+    {
+        _feeds.TryRemove(KeyValuePair.Create(key, feed));
+        feed.End(error);
+    }
+}

@@ -1,0 +1,74 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>The <c>KVS.Changes</c> RPC: a blocking query that returns changes instead of contents. Thread safe.</summary>
+internal sealed class KvChangesService(IServerContext server, BlockingQuery queries)
+{
+    /// <summary>How long a request waits for this server to apply its index, and how often it polls a log that is not settled.</summary>
+    private static readonly TimeSpan s_catchUpTime = TimeSpan.FromSeconds(1);
+
+    private readonly LeaderGate _gate = queries.Gate;
+    private readonly IMetricSeries _requests = server.Metrics.Series(MetricKind.Counter, "kvs.changes.query");
+    private readonly IMetricSeries _resyncs = server.Metrics.Series(MetricKind.Counter, "kvs.changes.resync");
+
+    public void AddTo(MethodTable table) => table.Serve(KvsMethods.Changes, ChangesAsync);
+
+    private async ValueTask<RpcResult<KvChangeSet>> ChangesAsync(KvChangesRequest request, ResolvedToken caller)
+    {
+        if (request.Recurse && KvsService.RefuseList(server, caller, request.Key) is { } denial) return RpcResult<KvChangeSet>.Fail(denial);
+        if (!request.Recurse && request.Key.IsEmpty) return RpcResult<KvChangeSet>.Fail(KvsService.KeyMissing);
+        _requests.Record(1);
+        var reader = new KvChangeReader(request, caller);
+        RpcResult<KvChangeSet> result = await ReadAsync(request, reader);
+        if (result.Error is not null) return result;
+        if (result.Value.Resync && request.MinQueryIndex > 0) _resyncs.Record(1);
+        return RpcResult<KvChangeSet>.Ok(result.Value, _gate.Meta(result.Value.Index) with
+        {
+            FilteredByAcls = reader.HasHidden && !caller.IsAnonymous,
+            Origin = ResultOrigin.Local,
+        });
+    }
+
+    private async ValueTask<RpcResult<KvChangeSet>> ReadAsync(KvChangesRequest request, KvChangeReader reader)
+    {
+        TimeSpan limit = BlockingQuery.AddJitter(server.Config.Server.LimitQueryTime(request.MaxQueryTime));
+        long start = server.Time.GetTimestamp();
+        WatchSet? watches = null;
+        var progress = new WatchProgress();
+        for (bool isOver = false; ;)
+        {
+            // An index beyond the leader's log comes from another cluster, but a deposed leader must not conclude that.
+            bool confirms = request.RequireConsistent || (_gate.IsLeader && reader.Position > server.Consensus.Status.LastLogIndex);
+            if (await AwaitReadableAsync(confirms, request.Cancellation) is { } error) return RpcResult<KvChangeSet>.Fail(error);
+            if (!Thread.CurrentThread.IsThreadPoolThread) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            // The status is published after the state, so the state has every command up to this applied index.
+            RaftStatus status = server.Consensus.Status;
+            ClusterState state = server.Store.Current;
+            bool isBehind = reader.Position > Math.Max(Math.Max(status.AppliedIndex, state.LastIndex), 1);
+            if (reader.Position == 0 || (confirms && isBehind && reader.Position > status.LastLogIndex)) return reader.Resync(state, 0);
+            if (!isBehind && reader.Read(state) is { } changes) return changes;
+            TimeSpan left = (isBehind && limit > s_catchUpTime ? s_catchUpTime : limit) - server.Time.GetElapsedTime(start);
+            if (isOver || left <= TimeSpan.Zero) return reader.Unchanged(isBehind);
+
+            bool polls = !state.IsKvLogSettled && left > s_catchUpTime;
+            watches ??= reader.CreateWatches(state);
+            WakeReason reason =
+                await server.Store.Watches.WaitAsync(watches, state.Version, polls ? s_catchUpTime : left, progress, request.Cancellation);
+            if (state.IsKvLogSettled && !isBehind) reader.Skip(progress);
+            isOver = reason == WakeReason.Cancelled || (reason == WakeReason.TimedOut && !polls && !isBehind);
+        }
+    }
+
+    /// <summary>A leader that is restoring a snapshot may still roll it back, so even a stale read waits for the outcome.</summary>
+    private ValueTask<string?> AwaitReadableAsync(bool confirms, CancellationToken cancellation) => confirms
+        ? _gate.ConfirmAsync(cancellation)
+        : server.Store.Current.IsKvLogSettled ? default : _gate.AwaitSettledAsync(cancellation);
+}
