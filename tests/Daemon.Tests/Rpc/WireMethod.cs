@@ -55,6 +55,7 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Of(HealthMethods.ServiceChecks),
         Of(HealthMethods.ServiceNodes),
         Of(KvsMethods.Apply),
+        Of(KvsMethods.Changes),
         Of(KvsMethods.Get),
         Of(KvsMethods.List),
         Of(KvsMethods.ListKeys),

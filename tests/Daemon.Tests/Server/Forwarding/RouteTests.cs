@@ -40,6 +40,7 @@ public sealed class RouteTests : IAsyncLifetime
         await Reads(new ServiceSpecificRequest { ServiceName = "a" }, HealthMethods.ServiceNodes);
         await Reads(new KeyRequest { Key = "a"u8.ToArray() }, KvsMethods.Get);
         await Reads(new KeyRequest { Key = "a"u8.ToArray() }, KvsMethods.List);
+        await Reads(new KvChangesRequest { Recurse = true }, KvsMethods.Changes);
         await Reads(new KeyListRequest(), KvsMethods.ListKeys);
         await Reads(new SessionSpecificRequest { SessionId = FakeConsensus.ServerId }, SessionMethods.Get);
         await Reads(new SessionSpecificRequest(), SessionMethods.List);
