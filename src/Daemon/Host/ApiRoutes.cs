@@ -28,6 +28,7 @@ internal static class ApiRoutes
         else AclEndpoint.MapDisabled(routes);
         new ProfileEndpoint(config, rights).Map(routes);
         new KvEndpoint(services, memory) { Changes = new(kept.Changes, memory) }.Map(routes);
+        new KvHistoryEndpoint(services).Map(routes);
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);
         new PreparedQueryEndpoint(services, kept.Cache, memory).Map(routes);

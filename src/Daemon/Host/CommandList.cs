@@ -96,6 +96,10 @@ internal static class CommandList
         new OperatorAutopilotGetConfigCommand(),
         new OperatorAutopilotSetConfigCommand(),
         new OperatorAutopilotStateCommand(),
+        Group("operator kv-history", "Manages the prefixes that have KV history", "History rules retain the previous versions of keys."),
+        new HistoryRuleDeleteCommand(),
+        new HistoryRuleListCommand(),
+        new HistoryRuleSetCommand(),
         Group("operator raft", "Provides tools for the Raft subsystem", "Tools for the state of Consul's Raft subsystem."),
         new OperatorRaftListPeersCommand(),
         new OperatorRaftRaiseLevelCommand(),
@@ -180,10 +184,13 @@ internal static class CommandList
     [
         Group("kv", "Interact with the key-value store", "This command has subcommands for interacting with the key-value store."),
         new KvDeleteCommand(),
+        new KvDiffCommand(),
         new KvExportCommand(),
         new KvGetCommand(),
+        new KvHistoryCommand(),
         new KvImportCommand(),
         new KvPutCommand(),
+        new KvRollbackCommand(),
         new KvWatchCommand(),
     ];
 

@@ -28,6 +28,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(InlineCertificateConfigEntry), typeof(FileSystemCertificateConfigEntry), typeof(ExportedServicesConfigEntry))]
 [JsonWriters(typeof(UsageReport), typeof(CatalogSummary))]
 [JsonWriters(typeof(MigrationReport))]
+[JsonWriters(typeof(KvHistoryRule), typeof(KvVersion), typeof(KvRollbackResult))]
 [JsonWriters(typeof(Intention), typeof(IntentionQueryCheckResponse), typeof(GatewayService), typeof(TopologySummary))]
 [JsonWriters(typeof(FederationState), typeof(DnsAccess))]
 [JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport))]

@@ -38,6 +38,7 @@ internal sealed class ServerGauges : IDisposable
     private (ulong Index, DateTime AppendedAt) _oldest;
     private ITimer? _timer;
     private int _seconds;
+    private bool _hasReportedKvHistory;
     private bool _isStopped;
 
     public ServerGauges(IServerContext server, SessionTimers sessions, IMembership members, ILogStore log, IMetrics metrics)
@@ -114,6 +115,7 @@ internal sealed class ServerGauges : IDisposable
         _instances.Record(counts.Instances);
         _kvEntries.Record(counts.KvEntries);
         _metrics.SetGauge("kvs.ttl.active", state.KvTtlCount);
+        ReportKvHistory(state);
         _billable.Record(state.Usage(watches: null).Value.BillableServiceInstances);
         // Cluster peering is not supported, but dashboards expect the gauge.
         _peerings.Record(0);
@@ -121,6 +123,16 @@ internal sealed class ServerGauges : IDisposable
         foreach ((string kind, UsageGauge gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));
         _servers.Record(_members.Members.Count(static member => IsAlive(member, "consul")));
+    }
+
+    /// <summary>Reports nothing until a history rule exists.</summary>
+    private void ReportKvHistory(ClusterState state)
+    {
+        IReadOnlyList<KvHistoryRule> rules = state.KvHistoryRules(watches: null).Value;
+        _hasReportedKvHistory |= rules.Count > 0;
+        if (!_hasReportedKvHistory) return;
+        _metrics.SetGauge("state.kv_history.versions", rules.Sum(static rule => rule.Versions));
+        _metrics.SetGauge("state.kv_history.bytes", rules.Sum(static rule => rule.Bytes));
     }
 
     /// <summary>Returns the age of the oldest log entry in milliseconds; 0 if the entry has no timestamp or cannot be read.</summary>

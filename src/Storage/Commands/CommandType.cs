@@ -45,4 +45,5 @@ public enum CommandType : byte
     KvExpiry = 58,
     KvHistoryRule = 59,
     KvVersion = 60,
+    KvHistory = 62,
 }

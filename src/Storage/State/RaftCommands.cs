@@ -68,6 +68,8 @@ internal static class RaftCommands
             case CommandType.AclBootstrap or (>= CommandType.AclTokenSet and <= CommandType.AclPolicyDelete)
                 or (>= CommandType.AclRoleSet and <= CommandType.AclAuthMethodDelete):
                 return AclCommands.TryApply(edit, index, type, body, out result);
+            case CommandType.KvHistory:
+                return KvHistoryCommands.TryApply(edit, index, body, out result);
             case CommandType.Autopilot:
                 return AutopilotCommands.TryApply(edit, index, body, out result);
             default:

@@ -132,7 +132,9 @@ public sealed class StateStore(
     {
         long start = Stopwatch.GetTimestamp();
         _edit.Operation = "";
+        int firstKvChange = _edit.KvChanges.Count;
         object? result = RaftCommands.Apply(_edit, index, command);
+        KvHistoryWriter.Record(_edit, index, firstKvChange);
         if (result is UnknownCommand unknown)
         {
             StorageLog.IgnoredCommand(_logger, (int)unknown.Type);

@@ -46,6 +46,7 @@ internal static class SystemMetadataCommands
         edit.Set(Table, key, entry with { CreateIndex = createIndex, ModifyIndex = index });
         edit.SetIndex(IndexNames.SystemMetadata, index);
         if (entry.Key == SystemMetadataEntry.VirtualIps) VirtualIps.Enable(edit, index);
+        if (entry.Key == SystemMetadataEntry.LastRestore) KvHistoryCommands.RecordRestore(edit, index, entry.Value);
         return ApplyResults.Of(true);
     }
 

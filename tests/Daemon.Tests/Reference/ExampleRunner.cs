@@ -108,5 +108,5 @@ internal sealed class ExampleRunner(ExampleAgent agent) : IDisposable
     }
 
     private static string GetField(ExampleResponse response, string name) =>
-        JsonElement.Parse(response.Body).GetProperty(name).GetString()!;
+        JsonElement.Parse(response.Body).GetProperty(name).ToString();
 }

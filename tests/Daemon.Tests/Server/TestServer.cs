@@ -325,6 +325,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public void Map(RouteTable routes)
     {
         new KvEndpoint(Services) { Changes = new(Changes, new ResponseCacheBudget()) }.Map(routes);
+        new KvHistoryEndpoint(Services).Map(routes);
         new SessionEndpoint(Services).Map(routes);
         new TxnEndpoint(Services).Map(routes);
         new PreparedQueryEndpoint(Services, _cache, new ResponseCacheBudget()).Map(routes);

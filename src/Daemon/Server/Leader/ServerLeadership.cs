@@ -27,9 +27,10 @@ internal sealed record ServerLeadership(
             ApiVersion = agent.Config.ApiVersion,
         };
         var expirer = new KeyExpirer(server, commands, logger);
+        var pruner = new KvHistoryPruner(server.Store, commands, server.Time, logger);
         var loop = new LeaderLoop(
             raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
-            logger, server.Metrics, [clusterId, grace, expirer, .. routines, autopilot.Loop], server.Readiness);
+            logger, server.Metrics, [clusterId, grace, expirer, pruner, .. routines, autopilot.Loop], server.Readiness);
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,
             logger);

@@ -30,6 +30,7 @@ internal static class ServerServices
         new HealthService(server, queries).AddTo(table);
         new KvsService(server, queries, commands).AddTo(table);
         new KvChangesService(server, queries).AddTo(table);
+        new KvHistoryService(server, queries, commands).AddTo(table);
         new SessionService(server, queries, commands, sessions).AddTo(table);
         new TxnService(server, queries, commands, virtualIps).AddTo(table);
         new PreparedQueryService(server, queries, commands, failover, queryLogger).AddTo(table);

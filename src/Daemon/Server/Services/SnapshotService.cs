@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -121,7 +122,7 @@ internal sealed class SnapshotService(
             foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
             // The restore must be committed even if the caller has cancelled.
-            if (await RecordRestoreAsync() is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
+            if (await RecordRestoreAsync(read.Meta.Index) is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
         }
         finally
         {
@@ -160,12 +161,12 @@ internal sealed class SnapshotService(
     /// Commits the marker by which every server recognizes indexes from before the restore (see <see cref="IndexRollback"/>). The commit
     /// also proves that a quorum has the restored state.
     /// </summary>
-    private async ValueTask<string?> RecordRestoreAsync()
+    private async ValueTask<string?> RecordRestoreAsync(ulong snapshotIndex)
     {
         var marker = new SystemMetadataRequest
         {
             Op = SystemMetadataRequest.Upsert,
-            Entry = new SystemMetadataEntry(SystemMetadataEntry.LastRestore, ""),
+            Entry = new SystemMetadataEntry(SystemMetadataEntry.LastRestore, snapshotIndex.ToString(CultureInfo.InvariantCulture)),
         };
         return ProposalError.Of(await new CommandProposer(server.Consensus).ProposeAsync(marker));
     }

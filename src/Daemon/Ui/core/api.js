@@ -46,7 +46,8 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
   if (!answer.ok && answer.status !== 409) throw new Failure(kindOf(answer.status, text), text || answer.statusText, answer.status);
   return {
     status: answer.status,
-    data: text ? read(text) : null,
+    // Only a transaction describes its conflict in JSON.
+    data: text && (answer.ok || at === 'txn') ? read(text) : null,
     index: Number(answer.headers.get('X-Consul-Index') ?? 0),
     leader: answer.headers.get('X-Consul-Knownleader') !== 'false',
     lastContact: Number(answer.headers.get('X-Consul-Lastcontact') ?? 0),

@@ -15,7 +15,7 @@ const encode = bytes => {
 };
 
 export const keyPath = key => `kv/${path(...key.split('/'))}`;
-const addressable = key => key && !/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key) && !/[\p{C}\p{Z}]/u.test(key.replaceAll(' ', ''));
+export const addressable = key => key && !/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key) && !/[\p{C}\p{Z}]/u.test(key.replaceAll(' ', ''));
 
 /** Decodes an entry for editing. `text` is null for values that an editor would corrupt (binary data, mixed line endings). */
 export function open(entry) {

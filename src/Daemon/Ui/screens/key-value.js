@@ -12,6 +12,7 @@ import { bytes, count } from '../core/words.js';
 import { diff } from '../parts/text-diff.js';
 import { notice } from '../parts/notice.js';
 import { facts, hex, json, save as download } from '../parts/text-facts.js';
+import { keyHistory } from './key-history.js';
 import '../parts/code-text.js';
 
 const nameOf = key => key.slice(key.lastIndexOf('/', key.length - 2) + 1);
@@ -20,11 +21,12 @@ const folderOf = key => key.slice(0, key.lastIndexOf('/', key.length - 2) + 1);
 /** @param draw re-renders the screen */
 export function keyValue({ dc, signal, draw }) {
   let key = null, entry = null, theirs = null, holder = null, fault = null, busy = null;
-  const turn = turns();
+  const turn = turns(), past = keyHistory({ dc, signal, draw, reload: look });
 
   async function show(next) {
     key = next;
     entry = theirs = holder = fault = null;
+    past.show(null);
     if (key !== null) await look();
   }
 
@@ -45,6 +47,7 @@ export function keyValue({ dc, signal, draw }) {
     theirs = entry === found ? null : found;
     draw();
     whoHolds();
+    past.look();
   }
 
   async function whoHolds() {
@@ -137,8 +140,10 @@ export function keyValue({ dc, signal, draw }) {
         h('h2', {}, nameOf(key) || '(empty)'),
         draft
           ? [h('button', { onclick: discard }, 'Discard'), h('button', { class: 'main', disabled: !differs || !!theirs || !able, onclick: save }, 'Save')]
-          : [!entry.gone && [h('button', { class: 'plain', onclick: () => download(nameOf(key), [entry.bytes]) }, 'Download'), h('button', { class: 'plain', disabled: !able, title, onclick: erase }, 'Delete')],
+          : [h('button', { class: 'plain', 'aria-expanded': String(past.isOpen), onclick: () => { past.show(past.isOpen ? null : key); draw(); } }, 'History'),
+            !entry.gone && [h('button', { class: 'plain', onclick: () => download(nameOf(key), [entry.bytes]) }, 'Download'), h('button', { class: 'plain', disabled: !able, title, onclick: erase }, 'Delete')],
             entry.text !== null && h('button', { disabled: !able, title, onclick: edit }, entry.gone ? 'Create' : 'Edit')]),
+      !draft && past.view(),
       entry.gone && !draft ? notice('missing', key, { title: 'No such key' })
         : draft ? h('textarea', { value: draft.text, spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', 'aria-label': 'Text', oninput: type })
           : entry.text === null ? [h('p', { class: 'soft' }, 'This value cannot be edited safely as text.'), h('pre', { class: 'bytes' }, hex(entry.bytes))]

@@ -42,6 +42,8 @@ internal sealed class RecordDowngrade(int level)
             record, "coordinates", static (ref MsgPackReader reader) => MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read) ?? [],
             static (writer, batch) => MsgPackCollections.WriteList(writer, batch, CoordinateCodec.Write)),
         CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
+        CommandType.KvHistoryRule => Convert(record, "KV history rules", KvHistoryRuleCodec.Read, KvHistoryRuleCodec.Write),
+        CommandType.KvVersion => Convert(record, "key versions", KvHistoryRecordCodec.Read, KvHistoryRecordCodec.Write),
         CommandType.SystemMetadata => ConvertMetadata(record),
         CommandType.WriteResult => ConvertWriteResult(record),
         CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),

@@ -81,6 +81,12 @@ internal sealed class SnapshotReader
             case CommandType.Tombstone:
                 ReadTombstone(ref reader);
                 break;
+            case CommandType.KvHistoryRule:
+                Restore(ref reader, KvHistoryRuleCodec.Read, KvHistoryCommands.Restore);
+                break;
+            case CommandType.KvVersion:
+                fault = Restore<KvHistoryRecord>(ref reader, KvHistoryRecordCodec.Read, KvHistoryWriter.Restore);
+                break;
             case CommandType.SystemMetadata:
                 Restore(ref reader, SystemMetadataEntryCodec.Read, SystemMetadataCommands.Restore);
                 break;

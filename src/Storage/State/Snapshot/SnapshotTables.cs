@@ -70,6 +70,7 @@ internal static class SnapshotTables
         VisitMesh(visitor);
         VisitWriteResults(visitor, WriteResults.KeyedTable, ("idempotency key", "idempotency keys"));
         VisitWriteResults(visitor, WriteResults.AutomaticTable, ("write result", "write results"));
+        VisitKvHistory(visitor);
         visitor.Visit(new SnapshotTable<SystemMetadataEntry>(
             CommandType.SystemMetadata, ("system metadata", "system metadata"), static t => t.Rare.Of(SystemMetadataCommands.Table),
             static (_, entry) => entry.Key, static (writer, _, entry) => SystemMetadataEntryCodec.Write(writer, entry)));
@@ -100,6 +101,17 @@ internal static class SnapshotTables
         visitor.Visit(new SnapshotTable<AclAuthMethod>(
             CommandType.AclAuthMethodSet, ("auth method", "auth methods"), static t => t.Rare.Of(AclTables.AuthMethods),
             static (_, method) => method.Name, static (writer, _, method) => AclAuthMethodCodec.Write(writer, method), IsSecret: true));
+    }
+
+    private static void VisitKvHistory(ISnapshotTableVisitor visitor)
+    {
+        visitor.Visit(new SnapshotTable<KvHistoryRule>(
+            CommandType.KvHistoryRule, ("KV history rule", "KV history rules"), static t => t.Rare.Of(KvHistoryTables.Rules),
+            static (_, rule) => rule.Prefix, static (writer, _, rule) => KvHistoryRuleCodec.Write(writer, rule)));
+        visitor.Visit(new SnapshotTable<KvHistoryRecord>(
+            CommandType.KvVersion, ("key version", "key versions"), static t => t.Rare.Of(KvHistoryTables.ByIndex),
+            static (_, record) => $"{Text(record.Key)} before index {record.Index}",
+            static (writer, _, record) => KvHistoryRecordCodec.Write(writer, record), IsSecret: true));
     }
 
     private static void VisitMesh(ISnapshotTableVisitor visitor)

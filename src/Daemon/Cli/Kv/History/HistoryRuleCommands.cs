@@ -1,0 +1,107 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Cli.Kv;
+
+/// <summary><c>consul operator kv-history list</c>.</summary>
+internal sealed class HistoryRuleListCommand : HistoryCommand
+{
+    private static readonly string[] s_header = ["Prefix", "MaxVersions", "MaxAge", "MaxBytes", "Versions", "Bytes", "OldestIndex"];
+
+    public override string Name => "operator kv-history list";
+
+    public override string Synopsis => "Lists the prefixes that have history";
+
+    protected override string Usage => """
+        Usage: consul-fast operator kv-history list [options]
+
+          Lists the history rules with their limits, what they retain, and the oldest
+          index at which their prefix can be read.
+        """;
+
+    protected override string? Validate(string[] arguments) => TooMany(arguments, 0);
+
+    protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
+    {
+        Reply reply = await client.GetAsync(RulesPath, new QueryText().AddIf(Shared.Stale, "stale"));
+        string[][] rows = Read(reply, static root => root.Items().Select(Describe).ToArray());
+        context.Out.WriteLine(TextTable.Columns([s_header, .. rows]));
+    }
+
+    private static string[] Describe(JsonElement rule) => Array.ConvertAll(s_header, name => name switch
+    {
+        "Prefix" => GoText.Quote(rule.Text(name)),
+        "MaxAge" => rule.Text(name),
+        _ => Format(rule.Number(name)),
+    });
+}
+
+/// <summary><c>consul operator kv-history set</c>.</summary>
+internal sealed class HistoryRuleSetCommand : HistoryCommand
+{
+    private readonly Flag<long> _maxVersions;
+    private readonly Flag<long> _maxAge;
+    private readonly Flag<long> _maxBytes;
+
+    public HistoryRuleSetCommand()
+    {
+        _maxVersions = Flags.Int("max-versions", "The number of previous versions to retain per key.", KvHistoryRule.DefaultMaxVersions);
+        _maxAge = Flags.Duration("max-age", "How long a version is retained after it was replaced.", KvHistoryRule.DefaultMaxAgeNs);
+        _maxBytes = Flags.Int("max-bytes", "The total size of the versions under the prefix.", KvHistoryRule.DefaultMaxBytes);
+    }
+
+    public override string Name => "operator kv-history set";
+
+    public override string Synopsis => "Starts recording history for a prefix, or changes its limits";
+
+    protected override string Usage => """
+        Usage: consul-fast operator kv-history set [options] PREFIX
+
+          Creates a history rule, or replaces all its limits. The prefix / covers all
+          keys. Rules cannot overlap. Every token that can read a key can also read its
+          previous values.
+        """;
+
+    protected override string? Validate(string[] arguments) => RequirePrefix(arguments);
+
+    protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
+    {
+        using var body = new StringContent(CliJson.Text(writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteNumber("MaxVersions", _maxVersions.Value);
+            writer.WriteString("MaxAge", GoDuration.Format(_maxAge.Value));
+            writer.WriteNumber("MaxBytes", _maxBytes.Value);
+            writer.WriteEndObject();
+        }));
+        Check(await client.PutAsync(RulePathOf(key), body: body));
+        context.Out.WriteLine($"Success! Recording history for prefix {GoText.Quote(key)}");
+    }
+}
+
+/// <summary><c>consul operator kv-history delete</c>.</summary>
+internal sealed class HistoryRuleDeleteCommand : HistoryCommand
+{
+    public override string Name => "operator kv-history delete";
+
+    public override string Synopsis => "Stops recording history for a prefix, and discards it";
+
+    protected override string Usage => """
+        Usage: consul-fast operator kv-history delete [options] PREFIX
+
+          Deletes a history rule and all versions that it retains. The current keys are
+          not affected.
+        """;
+
+    protected override string? Validate(string[] arguments) => RequirePrefix(arguments);
+
+    protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
+    {
+        Reply reply = Check(await client.DeleteAsync(RulePathOf(key), new QueryText()));
+        if (!reply.IsTrue) throw new CommandException($"Error! No history rule exists for prefix {GoText.Quote(key)}");
+        context.Out.WriteLine($"Success! Deleted the history of prefix {GoText.Quote(key)}");
+    }
+}

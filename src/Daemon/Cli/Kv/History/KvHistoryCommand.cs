@@ -1,0 +1,68 @@
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Flags;
+
+namespace Consul.Fast.Daemon.Cli.Kv;
+
+/// <summary><c>consul kv history</c>: lists the versions of a key, or the writes under a prefix.</summary>
+internal sealed class KvHistoryCommand : HistoryCommand
+{
+    private const int ValueLengthMax = 48;
+
+    private readonly Flag<bool> _recurse;
+
+    public KvHistoryCommand() => _recurse = Flags.Bool("recurse", "List the writes to all keys with the prefix, one line per index.");
+
+    public override string Name => "kv history";
+
+    public override string Synopsis => "Lists the previous versions of keys";
+
+    protected override string Usage => """
+        Usage: consul-fast kv history [options] KEY_OR_PREFIX
+
+          Lists the retained versions of a key, newest first. A history rule must cover
+          the key; see "consul-fast operator kv-history". Tokens other than your own are
+          shown only with acl:read.
+        """;
+
+    protected override string? Validate(string[] arguments) => RequireKey(arguments, _recurse.Value);
+
+    protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
+    {
+        var query = new QueryText().AddIf(Shared.Stale, "stale").AddIf(_recurse.Value, "recurse").AddIf(_recurse.Value, "keys");
+        Reply reply = await client.GetAsync(HistoryPathOf(key), query);
+        string[][] rows = Read<string[][]>(reply, _recurse.Value ? DescribeWrites : DescribeVersions);
+        if (rows.Length == 0) AclHint.Write(context, reply, "key:read");
+        context.Out.WriteLine(TextTable.Columns([["Index", "Time", "Token", _recurse.Value ? "Change" : "Value"], .. rows]));
+    }
+
+    private static string[][] DescribeVersions(JsonElement versions) =>
+        [.. versions.Items().Select(static version => CreateRow(version, version.Flag("Deleted") ? "(deleted)" : Abbreviate(version)))];
+
+    /// <summary>Omits the versions without a time, because the other changes at their indexes are unknown.</summary>
+    private static string[][] DescribeWrites(JsonElement versions) =>
+    [
+        .. versions.Items().Where(static version => version.Text("Time").Length > 0).GroupBy(static version => version.Number("Index"))
+            .Select(static write => CreateRow(
+                write.First(), string.Join(", ", write.GroupBy(static version => version.Flag("Deleted")).Select(DescribeChanges)))),
+    ];
+
+    private static string DescribeChanges(IGrouping<bool, JsonElement> versions) =>
+        (versions.Key ? "deleted " : "set ") + (versions.Count() is > 1 and var count ? $"{count} keys" : versions.First().Text("Key"));
+
+    private static string[] CreateRow(JsonElement version, string change) =>
+    [
+        Format(version.Number("Index")),
+        version.Text("Time") is { Length: > 0 } time ? time : "-",
+        version.Text("AccessorID") is { Length: > 0 } accessor ? accessor : "-",
+        change,
+    ];
+
+    private static string Abbreviate(JsonElement version)
+    {
+        byte[] value = version.Bytes("Value");
+        if (value.Length <= ValueLengthMax) return Encoding.UTF8.GetString(value);
+        return $"{Encoding.UTF8.GetString(value, 0, ValueLengthMax)}... ({value.Length} bytes)";
+    }
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using System.Text.Json;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Microsoft.AspNetCore.Http;
+
+namespace Consul.Fast.Daemon.Http.Endpoints;
+
+/// <summary>
+/// <c>/v1/kv-history/</c>, <c>/v1/kv-rollback/</c> and <c>/v1/operator/kv-history</c>. These are separate from <c>/v1/kv/</c>, where Consul
+/// would ignore an unknown parameter and return the current value.
+/// </summary>
+internal sealed class KvHistoryEndpoint(RpcServices services)
+{
+    private const string MissingKey = "Missing key name";
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<KvHistoryRule>> s_writeRules =
+        JsonLists.Writer<KvHistoryRule>(RecordJson.Write);
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<KvVersion>> s_writeVersions =
+        JsonLists.Writer<KvVersion>(RecordJson.Write);
+
+    private static readonly ReadStyle s_style = new(NamespaceCheck.AfterOptions, MetaHeaders.OnSuccess)
+    {
+        RenderError = static (response, error) =>
+            Explain(error) is var (status, text) ? response.TextAsync(status, text) : response.ErrorAsync(error),
+    };
+
+    public void Map(RouteTable routes)
+    {
+        var versions = ReadRoute.Create(
+            services.Fetch(KvHistoryMethods.ListVersions), s_style, parse: ParseQuery,
+            render: static (response, _, list) => response.JsonListAsync(list, s_writeVersions));
+        var entries = ReadRoute.Create(
+            services.Fetch(KvHistoryMethods.ReadAt), s_style, parse: ParseQuery,
+            render: static (response, _, list) => response.JsonListAsync(list, KvEntryJson.WriteList));
+        routes.Add("/v1/kv-history/", "GET", exchange =>
+            exchange.Query.Has("at") ? entries.HandleAsync(exchange) : versions.HandleAsync(exchange));
+        routes.Add("/v1/kv-rollback/", "PUT", RollBackAsync);
+        routes.Read(
+            "/v1/operator/kv-history", services.Fetch(KvHistoryMethods.ListRules), s_style,
+            render: static (response, _, rules) => response.JsonListAsync(rules, s_writeRules));
+        routes.Add("/v1/operator/kv-history/", "PUT,DELETE", ApplyRuleAsync);
+    }
+
+    private static bool ParseQuery(HttpExchange exchange, KvHistoryQuery request)
+    {
+        if (!TryParseNumber(exchange, "at", out ulong at) || !TryParseNumber(exchange, "limit", out ulong limit)) return false;
+        request.Key = exchange.ArgumentBytes.ToArray();
+        request.Recurse = exchange.Query.Has("recurse");
+        request.OmitValues = exchange.Query.Has("keys");
+        (request.At, request.Limit) = (at, limit);
+        return request.Recurse || exchange.RequireArgument(MissingKey);
+    }
+
+    private async ValueTask RollBackAsync(HttpExchange exchange)
+    {
+        bool recurse = exchange.Query.Has("recurse");
+        if (exchange.RejectsNamespace() || (!recurse && !exchange.RequireArgument(MissingKey))) return;
+        if (!TryParseNumber(exchange, "at", out ulong at) || !TryParseNumber(exchange, "cas", out ulong cas)) return;
+        if (at == 0)
+        {
+            exchange.Text(StatusCodes.Status400BadRequest, "Missing at: the index to roll back to");
+            return;
+        }
+
+        KvHistoryRequest request = CreateRequest(exchange, KvHistoryRequest.Rollback) with
+        {
+            Recurse = recurse,
+            At = at,
+            Cas = cas,
+            DryRun = exchange.Query.Has("dry-run"),
+        };
+        RpcResult<KvRollbackResult> result = await services.CallAsync(KvHistoryMethods.Rollback, request);
+        if (result.Error is { } error) Fail(exchange, error);
+        else exchange.Json(result.Value, RecordJson.Write);
+    }
+
+    private async ValueTask ApplyRuleAsync(HttpExchange exchange)
+    {
+        if (exchange.RejectsNamespace()) return;
+        KvHistoryRequest request = CreateRequest(exchange, KvHistoryRequest.DeleteRule);
+        if (HttpMethods.IsPut(exchange.Method))
+        {
+            if (ParseLimits(exchange, await exchange.ReadBodyAsync()) is not { } limits) return;
+            request = request with { Op = KvHistoryRequest.SetRule, Rule = limits };
+        }
+
+        RpcResult<bool> result = await services.CallAsync(KvHistoryMethods.ApplyRule, request);
+        if (result.Error is { } error) Fail(exchange, error);
+        else exchange.JsonBool(result.Value);
+    }
+
+    /// <returns>Null if an error response has been set.</returns>
+    private static KvHistoryRule? ParseLimits(HttpExchange exchange, ReadOnlyMemory<byte> body)
+    {
+        if (JsonInput.TryParse(body.IsEmpty ? "{}"u8.ToArray() : body, out JsonElement root, out string error))
+        {
+            var fields = new JsonFields(root, nameof(KvHistoryRule));
+            var limits = new KvHistoryRule
+            {
+                MaxVersions = fields.Has("MaxVersions") ? fields.Int32("MaxVersions") : KvHistoryRule.DefaultMaxVersions,
+                MaxAgeNs = fields.Has("MaxAge") ? fields.DurationNs("MaxAge") : KvHistoryRule.DefaultMaxAgeNs,
+                MaxBytes = fields.Has("MaxBytes") ? fields.Int("MaxBytes") : KvHistoryRule.DefaultMaxBytes,
+            };
+            if (fields.Finish() is not { } invalid) return limits;
+            error = invalid;
+        }
+
+        exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + error);
+        return null;
+    }
+
+    private static KvHistoryRequest CreateRequest(HttpExchange exchange, string op) => new()
+    {
+        Datacenter = exchange.Datacenter() is { Length: > 0 } datacenter ? datacenter : exchange.Options.Datacenter,
+        Op = op,
+        Key = exchange.ArgumentBytes.ToArray(),
+        Token = exchange.Token(),
+    };
+
+    /// <summary>Parses an optional positive number, which is 0 if it is absent. Returns false if an error response has been set.</summary>
+    private static bool TryParseNumber(HttpExchange exchange, string name, out ulong value)
+    {
+        value = 0;
+        if (exchange.Query.Get(name) is not { } text) return true;
+        if (ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value) && value > 0) return true;
+        exchange.Text(StatusCodes.Status400BadRequest, $"Invalid {name} {GoText.Quote(text)}: must be a positive integer");
+        return false;
+    }
+
+    private static void Fail(HttpExchange exchange, string error)
+    {
+        if (Explain(error) is var (status, text)) exchange.Text(status, text);
+        else exchange.Error(error);
+    }
+
+    /// <returns>Null for errors that are not specific to history.</returns>
+    private static (int Status, string Text)? Explain(string error) => error switch
+    {
+        _ when KvHistoryErrors.IsInvalid(error) => (StatusCodes.Status400BadRequest, error),
+        _ when KvHistoryErrors.IsConflict(error) => (StatusCodes.Status409Conflict, error),
+        _ when KvHistoryErrors.IsIncomplete(error) => (StatusCodes.Status410Gone, error),
+        _ when RpcErrors.IsUnknownMethod(error) => (StatusCodes.Status501NotImplemented, $"KV history needs newer servers: {error}"),
+        _ => null,
+    };
+}

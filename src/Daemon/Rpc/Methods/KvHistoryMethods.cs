@@ -1,0 +1,60 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The RPCs of KV history. Consul has none of them.</summary>
+internal static class KvHistoryMethods
+{
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<KvHistoryRule>> ListRules = new(
+        "KVS.HistoryRuleList", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("Rules", KvHistoryRuleCodec.Write, KvHistoryRuleCodec.Read))
+    {
+        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+    };
+
+    /// <summary>
+    /// Sets or deletes a rule, and returns false if the rule to delete does not exist. A rule uses the servers' memory and decides whether
+    /// deleted values stay readable, so neither of the two permissions suffices alone.
+    /// </summary>
+    public static readonly ServiceMethod<KvHistoryRequest, bool> ApplyRule = new(
+        "KVS.HistoryRuleApply", MethodRoute.Write, RpcScheduling.ThreadPool,
+        KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read, ReplyForm.Flag)
+    {
+        Access = new("operator:write, key:write")
+        {
+            Allows = static (rights, request) => rights.MayWrite(AccessResource.Operator) && rights.MayWriteKeys(request.Key),
+        },
+    };
+
+    /// <summary>Lists the versions of a key or prefix, newest first.</summary>
+    public static readonly ServiceMethod<KvHistoryQuery, IReadOnlyList<KvVersion>> ListVersions = new(
+        "KVS.History", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KvHistoryQueryCodec.Write, KvHistoryQueryCodec.Read, ReplyForm.List("Versions", KvVersionCodec.Write, KvVersionCodec.Read))
+    {
+        Access = new("key:read, key:list") { IsByService = true },
+    };
+
+    /// <summary>Reads a key or prefix at a past index.</summary>
+    public static readonly ServiceMethod<KvHistoryQuery, IReadOnlyList<DirEntry>> ReadAt = new(
+        "KVS.ReadAt", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KvHistoryQueryCodec.Write, KvHistoryQueryCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+    {
+        Access = new("key:read, key:list") { IsByService = true },
+    };
+
+    /// <summary>Restores a key or prefix to its state at a past index. Requires the same permissions as deleting it.</summary>
+    public static readonly ServiceMethod<KvHistoryRequest, KvRollbackResult> Rollback = new(
+        "KVS.Rollback", MethodRoute.Write, RpcScheduling.ThreadPool,
+        KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read,
+        ReplyForm.Plain<KvRollbackResult>(KvRollbackResultCodec.Write, KvRollbackResultCodec.Read))
+    {
+        Access = new("key:write")
+        {
+            Allows = static (rights, request) => request.Recurse ? rights.MayWriteKeys(request.Key) : rights.MayWriteKey(request.Key),
+        },
+    };
+}

@@ -1,0 +1,44 @@
+using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Leader;
+
+/// <summary>Prunes key versions by age. The command carries the leader's time, so that every server prunes the same versions.</summary>
+internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer commands, TimeProvider time, ILogger logger)
+    : ILeaderRoutine
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private readonly BackgroundTask _task = new("KV history pruning", time, logger);
+
+    /// <inheritdoc/>
+    public ValueTask<string?> StartAsync(CancellationToken leadership)
+    {
+        _task.Start([RunAsync], leadership);
+        return default;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask StopAsync() => _task.StopAsync();
+
+    private async Task RunAsync(CancellationToken leadership)
+    {
+        using var timer = new PeriodicTimer(Interval, time);
+        while (await timer.WaitForNextTickAsync(leadership))
+        {
+            var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(time.GetUtcNow().UtcDateTime) };
+            while (!leadership.IsCancellationRequested && store.Current.HasExpiredKvVersions(command.Now))
+            {
+                if (ProposalError.Of(await commands.ProposeAsync(command, KvHistoryRequest.EncodeCommand)) is not { } error) continue;
+                LogFailed(logger, error);
+                break;
+            }
+        }
+    }
+
+    [LoggerMessage(7800, LogLevel.Warning, "failed to prune KV history: error={Error}")]
+    private static partial void LogFailed(ILogger logger, string error);
+}

@@ -1,0 +1,53 @@
+using System.Buffers.Binary;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>The tables of KV history. Rules never overlap, so each key belongs to at most one rule.</summary>
+internal static class KvHistoryTables
+{
+    /// <summary>The index row of the last change to a rule's settings.</summary>
+    public const string RulesIndex = "kv-history-rules";
+
+    /// <summary>By prefix.</summary>
+    public static readonly GenericTable<KvHistoryRule> Rules = new();
+
+    /// <summary>By the rule's create index, the record's index and its key, which is the order of pruning.</summary>
+    public static readonly GenericTable<KvHistoryRecord> ByIndex = new();
+
+    /// <summary>Each key's records, oldest first; never empty. Snapshots omit this table.</summary>
+    public static readonly GenericTable<KvHistoryRecord[]> ByKey = new();
+
+    /// <summary>Returns the prefix of a rule's rows in <see cref="ByIndex"/>.</summary>
+    public static byte[] CreateScope(KvHistoryRule rule)
+    {
+        byte[] scope = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64BigEndian(scope, rule.CreateIndex);
+        return scope;
+    }
+
+    /// <summary>Returns a record's key in <see cref="ByIndex"/>.</summary>
+    public static byte[] CreateRowKey(KvHistoryRule rule, KvHistoryRecord record)
+    {
+        byte[] key = new byte[(2 * sizeof(ulong)) + record.Key.Length];
+        BinaryPrimitives.WriteUInt64BigEndian(key, rule.CreateIndex);
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(sizeof(ulong)), record.Index);
+        record.Key.CopyTo(key, 2 * sizeof(ulong));
+        return key;
+    }
+
+    /// <summary>Returns the rule that covers a key, or all keys under a prefix; null if there is none.</summary>
+    public static KvHistoryRule? FindRule(ByteMapRange<KvHistoryRule> rules, ReadOnlySpan<byte> key)
+    {
+        foreach (ByteMapEntry<KvHistoryRule> rule in rules)
+        {
+            if (key.StartsWith(rule.Key)) return rule.Value;
+        }
+
+        return null;
+    }
+
+    public static bool IsExpired(KvHistoryRule rule, KvHistoryRecord record, GoTime now) =>
+        now.NanosecondsSince(record.Time) >= rule.MaxAgeNs;
+}

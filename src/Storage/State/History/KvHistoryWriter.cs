@@ -1,0 +1,129 @@
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Adds and prunes the records of one rule during one command. <see cref="Save"/> stores the rule with its new totals.</summary>
+/// <remarks>
+/// Reads can tell what is missing, because records are removed in only two ways. Pruning by age or size removes the rule's oldest record
+/// and raises <see cref="KvHistoryRule.OldestIndex"/>. Pruning by count removes a key's oldest record but never its last one, and the next
+/// record still names the removed change in <see cref="KvHistoryRecord.PreviousIndex"/>.
+/// </remarks>
+internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRule rule)
+{
+    private int _addedVersions;
+    private long _addedBytes;
+    private ulong _prunedIndex;
+
+    /// <summary>Records the changes of the command that was just applied.</summary>
+    /// <param name="first">The position of the command's first change in <see cref="StateEdit.KvChanges"/>.</param>
+    public static void Record(StateEdit edit, ulong index, int first)
+    {
+        if (first == edit.KvChanges.Count || edit.Rows(KvHistoryTables.Rules) is not { Count: > 0 } rules) return;
+        foreach (ByteMapEntry<KvHistoryRule> row in rules.Freeze().All())
+        {
+            KvHistoryWriter? writer = null;
+            for (int i = first; i < edit.KvChanges.Count; i++)
+            {
+                KvChange change = edit.KvChanges[i];
+                if (change.Key.AsSpan().StartsWith(row.Key)) (writer ??= new KvHistoryWriter(edit, row.Key, row.Value)).Append(change);
+            }
+
+            writer?.PruneBySize(index);
+            writer?.Save();
+        }
+    }
+
+    /// <summary>Restores a record from a snapshot, which lists the rules first, and then each key's records oldest first.</summary>
+    /// <returns>The error, or null.</returns>
+    public static string? Restore(StateEdit edit, KvHistoryRecord record)
+    {
+        if (KvHistoryTables.FindRule(edit.Rows(KvHistoryTables.Rules).WithPrefix(default), record.Key) is not { } owner)
+            return "a key version has no history rule";
+        edit.Set(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(owner, record), record);
+        edit.Set<KvHistoryRecord[]>(KvHistoryTables.ByKey, record.Key, [.. edit.Get(KvHistoryTables.ByKey, record.Key) ?? [], record]);
+        return null;
+    }
+
+    /// <summary>Applies <see cref="KvHistoryRule.MaxVersions"/> to all keys.</summary>
+    public void PruneByCount()
+    {
+        foreach (ByteMapEntry<KvHistoryRecord[]> row in edit.Rows(KvHistoryTables.ByKey).Freeze().WithPrefix(prefix))
+        {
+            if (row.Value.Length > rule.MaxVersions) Retain(row.Value, rule.MaxVersions);
+        }
+    }
+
+    /// <summary>Applies <see cref="KvHistoryRule.MaxBytes"/>, except to the current command, so that any delete can be undone.</summary>
+    public void PruneBySize(ulong index)
+    {
+        while (rule.Bytes + _addedBytes > rule.MaxBytes && FindOldest() is { } oldest && oldest.Index < index) RemoveOldest(oldest);
+    }
+
+    /// <summary>Applies <see cref="KvHistoryRule.MaxAgeNs"/> to at most <paramref name="limit"/> records.</summary>
+    /// <returns>The number of removed records.</returns>
+    public int PruneByAge(GoTime now, int limit)
+    {
+        int count = 0;
+        for (; count < limit && FindOldest() is { } oldest && KvHistoryTables.IsExpired(rule, oldest, now); count++) RemoveOldest(oldest);
+        return count;
+    }
+
+    public void Save() => edit.Set(KvHistoryTables.Rules, prefix, rule with
+    {
+        Versions = rule.Versions + _addedVersions,
+        Bytes = rule.Bytes + _addedBytes,
+        OldestIndex = Math.Max(rule.OldestIndex, _prunedIndex),
+    });
+
+    private void Append(KvChange change)
+    {
+        KvHistoryRecord[] records = edit.Get(KvHistoryTables.ByKey, change.Key) ?? [];
+        ulong lastIndex = records.Length == 0 ? 0 : records[^1].Index;
+        // A transaction may change a key several times, but its intermediate versions are never visible.
+        if (lastIndex == change.Index) return;
+        var record = new KvHistoryRecord
+        {
+            Key = change.Key,
+            Index = change.Index,
+            Previous = change.Before,
+            PreviousIndex = change.Before?.ModifyIndex ?? lastIndex,
+            // A command lacks its origin only if it was proposed while the first rule was being committed.
+            Time = edit.Origin is { } origin
+                ? GoTime.Of(DateTimeOffset.FromUnixTimeMilliseconds(origin.UnixMilliseconds).UtcDateTime) : rule.ModifyTime,
+            Accessor = edit.Origin?.Accessor ?? "",
+        };
+        edit.Set(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(rule, record), record);
+        _addedVersions++;
+        _addedBytes += record.MeasureBytes();
+        Retain([.. records, record], rule.MaxVersions);
+    }
+
+    private KvHistoryRecord? FindOldest()
+    {
+        ByteMapRange<KvHistoryRecord> records = edit.Rows(KvHistoryTables.ByIndex).WithPrefix(KvHistoryTables.CreateScope(rule));
+        return records.MoveNext() ? records.Current.Value : null;
+    }
+
+    private void RemoveOldest(KvHistoryRecord oldest)
+    {
+        KvHistoryRecord[] records = edit.Get(KvHistoryTables.ByKey, oldest.Key)!;
+        Retain(records, records.Length - 1);
+        _prunedIndex = oldest.Index;
+    }
+
+    /// <summary>Stores the newest <paramref name="count"/> records of a key, and removes the others.</summary>
+    private void Retain(KvHistoryRecord[] records, int count)
+    {
+        int excess = Math.Max(records.Length - count, 0);
+        foreach (KvHistoryRecord record in records.AsSpan(0, excess))
+        {
+            edit.Remove(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(rule, record));
+            _addedVersions--;
+            _addedBytes -= record.MeasureBytes();
+        }
+
+        if (count == 0) edit.Remove(KvHistoryTables.ByKey, records[0].Key);
+        else edit.Set(KvHistoryTables.ByKey, records[0].Key, excess == 0 ? records : records[excess..]);
+    }
+}
