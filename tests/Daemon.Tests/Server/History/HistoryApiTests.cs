@@ -29,12 +29,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
     [Fact]
     public async Task Recursive_delete_beyond_all_limits_is_undone_by_one_command()
     {
-        for (int i = 0; i < 1000; i++)
-        {
-            var entry = new DirEntry { Key = Encoding.UTF8.GetBytes($"app/{i}"), Value = [(byte)i], Flags = (ulong)i };
-            await _server.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = entry });
-        }
-
+        await FillAsync(1000);
         await PutAsync(Rule, """{"MaxBytes":1000}""");
         string[] before = await ReadValuesAsync("/v1/kv/app/?recurse");
         await _server.DeleteAsync("/v1/kv/?recurse");
@@ -81,7 +76,8 @@ public sealed class HistoryApiTests : IAsyncLifetime
         Assert.Equal(
             """[{"Key":"app/ephemeral","Action":"skip"},{"Key":"app/leader","Action":"skip"},{"Key":"app/plain","Action":"delete"}]""",
             (await PutAsync($"/v1/kv-rollback/app/?recurse&at={at}")).Json.GetProperty("Changes").GetRawText());
-        Assert.Equal(second, Assert.Single((await _server.GetAsync("/v1/kv/app/?recurse")).Json.EnumerateArray()).GetProperty("Session").GetString());
+        JsonElement remaining = Assert.Single((await _server.GetAsync("/v1/kv/app/?recurse")).Json.EnumerateArray());
+        Assert.Equal(second, remaining.GetProperty("Session").GetString());
     }
 
     [Fact]
@@ -125,8 +121,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
     public async Task Leader_prunes_by_age_in_several_commands()
     {
         await PutAsync(Rule, """{"MaxAge":"1h"}""");
-        for (int i = 0; i < 2500; i++)
-            await _server.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = new() { Key = Encoding.UTF8.GetBytes($"app/{i}") } });
+        await FillAsync(2500);
         _time.Advance(TimeSpan.FromHours(1));
         await PutAsync("/v1/kv/app/recent", "1");
         ulong recent = Index;
@@ -212,6 +207,15 @@ public sealed class HistoryApiTests : IAsyncLifetime
         for (int i = 0; i < 64; i++) await PutAsync($"/v1/operator/kv-history/{i}/");
         Assert.EndsWith("at most 64 rules", (await _server.PutAsync(Rule)).Body, StringComparison.Ordinal);
         await PutAsync("/v1/operator/kv-history/0/");
+    }
+
+    private async Task FillAsync(int count)
+    {
+        for (int i = 0; i < count; i++)
+        {
+            var entry = new DirEntry { Key = Encoding.UTF8.GetBytes($"app/{i}"), Value = [(byte)i], Flags = (ulong)i };
+            await _server.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = entry });
+        }
     }
 
     private async Task<Reply> PutAsync(string target, string? body = null)

@@ -55,7 +55,8 @@ internal sealed record HistoryModel(ulong OldestIndex)
     public bool IsKnown(ulong index, Func<string, bool> selects) =>
         index >= OldestIndex && !IsDiscarded(index) && !PrunedByCount.Any(change => change.Index > index && selects(change.Key));
 
-    public ImmutableSortedDictionary<string, Entry> ReadAt(ulong index) => States.FindLast(state => state.Index <= index).Keys ?? Keys.Clear();
+    public ImmutableSortedDictionary<string, Entry> ReadAt(ulong index) =>
+        States.FindLast(state => state.Index <= index).Keys ?? Keys.Clear();
 
     private HistoryModel Add(Change change)
     {

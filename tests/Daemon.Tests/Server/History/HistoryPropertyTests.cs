@@ -39,9 +39,8 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
     public async Task History_matches_the_reference_model(int seed)
     {
         _random = new Random(seed);
-        await PutAsync(
-            "/v1/operator/kv-history/" + HistoryModel.Prefix,
-            $$"""{"MaxVersions":{{HistoryModel.MaxVersions}},"MaxBytes":{{HistoryModel.MaxBytes}},"MaxAge":"{{HistoryModel.MaxAgeSeconds}}s"}""");
+        var limits = new { HistoryModel.MaxVersions, HistoryModel.MaxBytes, MaxAge = $"{HistoryModel.MaxAgeSeconds}s" };
+        await PutAsync("/v1/operator/kv-history/" + HistoryModel.Prefix, JsonSerializer.Serialize(limits));
         _model = new HistoryModel(Index);
         _checkpoint = (Capture(_server.Store), Index);
         await SaveAsync();
@@ -100,9 +99,10 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
             writes.Add((key, _random.Next(3) == 0 ? null : entry));
         }
 
-        List<string> operations = writes.ConvertAll(static write => write.Entry is { } entry
-            ? $$$"""{"KV":{"Verb":"set","Key":"{{{write.Key}}}","Value":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(entry.Value))}}}"}}"""
-            : $$$"""{"KV":{"Verb":"delete","Key":"{{{write.Key}}}"}}""");
+        List<string> operations = writes.ConvertAll(static write => JsonSerializer.Serialize(new
+        {
+            KV = new { Verb = write.Entry is null ? "delete" : "set", write.Key, Value = Encoding.UTF8.GetBytes(write.Entry?.Value ?? "") },
+        }));
         bool fails = _random.Next(4) == 0;
         if (fails) operations.Add("""{"KV":{"Verb":"get","Key":"missing"}}""");
         Assert.Equal(fails ? 409 : 200, (await _server.PutAsync("/v1/txn", $"[{string.Join(',', operations)}]")).Status);
@@ -141,7 +141,8 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         Assert.Equal(preview.Json.GetProperty("Changes").GetRawText(), reply.Json.GetProperty("Changes").GetRawText());
         (string Key, Entry? Now, Entry? Then)[] differences =
         [
-            .. s_keys.Where(selects).Select(key => (key, Now: _model.Keys.GetValueOrDefault(key), Then: _model.ReadAt(at).GetValueOrDefault(key)))
+            .. s_keys.Where(selects)
+                .Select(key => (key, Now: _model.Keys.GetValueOrDefault(key), Then: _model.ReadAt(at).GetValueOrDefault(key)))
                 .Where(static each => each.Now?.Value != each.Then?.Value),
         ];
         Assert.Equal(differences.Select(static each => each.Key), reply.Json.GetProperty("Changes").EnumerateArray().Select(KeyOf));
@@ -193,7 +194,8 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
             (rule.OldestIndex, rule.Versions, rule.Bytes));
         JsonElement[] versions = [.. (await _server.GetAsync("/v1/kv-history/a/?recurse")).Json.EnumerateArray()];
         Assert.Equal(
-            _model.Retained.OrderByDescending(static change => change.Index).Select(static change => (change.Key, change.Index, change.Time)),
+            _model.Retained.OrderByDescending(static change => change.Index)
+                .Select(static change => (change.Key, change.Index, change.Time)),
             versions.Where(static version => version.TryGetProperty("Time", out _)).Select(static version =>
                 (KeyOf(version), version.GetProperty("Index").GetUInt64(), version.GetProperty("Time").GetDateTimeOffset())));
         Assert.All(versions, version => Assert.Equal(
