@@ -21,7 +21,7 @@ internal sealed class CommandEnvelopes(IServerContext server)
     public bool IsAvailable => server.Store.Current.Level >= WriteId.Level;
 
     /// <summary>Returns whether the key history needs the command's time and token.</summary>
-    public bool IsRecordedInHistory(ReadOnlySpan<byte> command) => IsAvailable
+    public bool IsRecordedInHistory(ReadOnlySpan<byte> command) => server.Store.Current.HasKvHistory
         && (CommandType)command[0] is CommandType.Kvs or CommandType.Txn or CommandType.Session or CommandType.Register
             or CommandType.Deregister or >= CommandType.KvExpiry;
 

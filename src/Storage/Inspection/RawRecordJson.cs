@@ -85,7 +85,8 @@ public static class RawRecordJson
                 var address = new IPAddress(bytes);
                 json.WriteStringValue((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString());
                 break;
-            case (CommandType.Kvs or CommandType.WriteResult, "Value") or (CommandType.ChunkingState, "Data") or (_, ""):
+            case (CommandType.Kvs or CommandType.WriteResult or CommandType.KvVersion, "Value"):
+            case (CommandType.ChunkingState, "Data") or (_, ""):
                 json.WriteBase64StringValue(bytes);
                 break;
             default:

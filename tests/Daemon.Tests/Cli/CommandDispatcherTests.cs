@@ -47,7 +47,7 @@ public sealed class CommandDispatcherTests
     {
         CliRun run = await CliRun.Of(Words(line));
         Assert.Equal(1, run.Exit);
-        Assert.Contains("Subcommands:\n    delete    Removes", run.Error);
+        Assert.Contains("Subcommands:\n    delete      Removes", run.Error);
     }
 
     /// <summary>The error is printed last so that it stays visible after a full screen of help text.</summary>

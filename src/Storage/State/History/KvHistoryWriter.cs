@@ -88,7 +88,7 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
             Index = change.Index,
             Previous = change.Before,
             PreviousIndex = change.Before?.ModifyIndex ?? lastIndex,
-            // A command lacks its origin only if it was proposed while the first rule was being committed.
+            // A command lacks its origin only if the leader proposed it before applying the first rule.
             Time = edit.Origin is { } origin
                 ? GoTime.Of(DateTimeOffset.FromUnixTimeMilliseconds(origin.UnixMilliseconds).UtcDateTime) : rule.ModifyTime,
             Accessor = edit.Origin?.Accessor ?? "",
