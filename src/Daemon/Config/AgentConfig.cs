@@ -26,6 +26,8 @@ internal sealed record AgentConfig
 
     public SnapshotScheduleConfig SnapshotSchedule { get; init; } = new();
 
+    public IReadOnlyList<KvReplicationRule> KvReplication { get; init; } = [];
+
     public AddressConfig Addresses { get; init; } = new();
 
     public PortConfig Ports { get; init; } = new();

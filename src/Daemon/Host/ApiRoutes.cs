@@ -48,6 +48,7 @@ internal static class ApiRoutes
         new OperatorRaftEndpoint(services).Map(routes);
         new OperatorAutopilotEndpoint(services).Map(routes);
         new OperatorKeyringEndpoint(services).Map(routes);
+        new KvReplicationEndpoint(services).Map(routes);
         new UsageEndpoint(services).Map(routes);
         new EventEndpoint(services, events, context.Time, rights).Map(routes);
         new ConnectCaEndpoint(services).Map(routes);

@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(AclToken), typeof(TokenStub), typeof(AclPolicy), typeof(PolicyStub), typeof(AclRole), typeof(AclTemplateVariables))]
 [JsonWriters(typeof(LegacyAcl), typeof(AclAnswer), typeof(BootstrapAnswer), typeof(ExpandedToken), typeof(TemplateDescription))]
 [JsonWriters(typeof(AclAuthMethod), typeof(AuthMethodStub), typeof(AclBindingRule), typeof(AclReplicationStatus))]
-[JsonWriters(typeof(LoginParameters))]
+[JsonWriters(typeof(LoginParameters), typeof(KvReplicationStatus))]
 [JsonWriters(typeof(IndexedCARoots), typeof(CAConfiguration), typeof(IssuedCert), typeof(AuthorizationQuestion))]
 [JsonWriters(typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry), typeof(ServiceSplitterConfigEntry))]
 [JsonWriters(typeof(AutoConfigResponse))]

@@ -15,6 +15,7 @@ using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
+using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Telemetry.Traffic;
@@ -90,8 +91,10 @@ internal sealed class ServerNode : IAsyncDisposable
         var acl = ServerAcl.Create(rpc, methods);
         var mesh = ServerMesh.Create(rpc, methods, acl.Failures);
         var federation = ServerFederation.Create(rpc, methods, acl.Failures);
+        var keyReplication = new KvReplication(rpc, server.CreateLogger("agent.server.replication"));
+        keyReplication.AddTo(methods);
         var leadership = ServerLeadership.Create(
-            rpc, [.. acl.LeaderRoutines, mesh.Authority, federation.LeaderRoutine, .. mesh.ConfigRoutines]);
+            rpc, [.. acl.LeaderRoutines, mesh.Authority, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
             server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.RetakeAsync,

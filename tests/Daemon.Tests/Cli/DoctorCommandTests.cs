@@ -243,7 +243,7 @@ public sealed class DoctorCommandTests
         agent.Headers["X-Consul-Default-Acl-Policy"] = "deny";
         CliRun run = await agent.Run("doctor");
         Assert.Equal(1, run.Exit);
-        Assert.Contains("quorum, versions: Unexpected response code: 403 (Permission denied) (requires operator:read)\n", run.Out, StringComparison.Ordinal);
+        Assert.Contains("quorum, replication, versions: Unexpected response code: 403 (Permission denied) (requires operator:read)\n", run.Out, StringComparison.Ordinal);
         Assert.EndsWith(
             "UNKNOWN   services: ACLs hide nodes or services from this token (requires node:read and service:read)\nOK        membership\n",
             run.Out, StringComparison.Ordinal);

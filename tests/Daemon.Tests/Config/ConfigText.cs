@@ -15,6 +15,7 @@ internal static class ConfigText
     /// <summary>Returns the JSON that sets one key, including its enclosing blocks and any fields they require.</summary>
     public static string Wrap(string path, string value)
     {
+        if (path.StartsWith("kv_replication", StringComparison.Ordinal)) return WrapReplicationRule(path, value);
         foreach (string level in ConfigKey.Segments(path).Reverse())
         {
             bool item = level.EndsWith("[]", StringComparison.Ordinal);
@@ -23,6 +24,14 @@ internal static class ConfigText
         }
 
         return path == "service.kind" ? """{"service":{"kind":"mesh-gateway","port":1}}""" : value;
+    }
+
+    /// <summary>Adds the keys that every rule requires.</summary>
+    private static string WrapReplicationRule(string path, string value)
+    {
+        var keys = new Dictionary<string, string> { ["source_datacenter"] = "\"other\"", ["prefix"] = "\"z/\"" };
+        if (ConfigKey.Segments(path) is [_, var name]) keys[name] = value;
+        return $$"""{"kv_replication":[{ {{string.Join(',', keys.Select(static key => $"\"{key.Key}\":{key.Value}"))}} }]}""";
     }
 
     /// <summary>Formats all values of a record recursively.</summary>

@@ -17,6 +17,9 @@ public sealed class KeyTableTests
     private static readonly Dictionary<string, string> Samples = new(StringComparer.Ordinal)
     {
         ["api_version"] = "\"1.21\"",
+        ["kv_replication[].destination_prefix"] = "\"y/\"",
+        ["kv_replication[].excludes"] = "[\"z/z\"]",
+        ["kv_replication[].prefix"] = "\"y/\"",
         ["server_rejoin_age_max"] = "\"24h\"",
         ["advertise_addr"] = "\"10.9.9.9\"",
         ["advertise_addr_wan"] = "\"10.9.9.9\"",
@@ -191,7 +194,7 @@ public sealed class KeyTableTests
     {
         AgentConfig reloaded = ConfigReload.Apply(startup, next);
         AgentConfig expected = key.Reloadable ? next.Config : startup.Config;
-        string[] waiting = key is { Reloadable: false, Effect: KeyEffect.Effective } ? key.Replaces ?? [key.Path] : [];
+        string[] waiting = key is { Reloadable: false, Effect: KeyEffect.Effective } ? key.Replaces ?? [key.Path.Split("[]")[0]] : [];
         if (key.Path == "acl_replication_token")
         {
             // The token is reloadable; the token replication that it implies is not.

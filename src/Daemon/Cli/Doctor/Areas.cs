@@ -12,6 +12,7 @@ internal static class Areas
     public const string GossipKeys = "gossip keys";
     public const string Membership = "membership";
     public const string Quorum = "quorum";
+    public const string Replication = "replication";
     public const string Services = "services";
     public const string Settings = "settings";
     public const string Versions = "versions";
@@ -20,7 +21,7 @@ internal static class Areas
     private const string Cluster = "cluster";
 
     public static readonly string[] All =
-        [Acls, Backups, Certificates, Clocks, Disks, Dns, GossipKeys, Membership, Quorum, Services, Settings, Versions];
+        [Acls, Backups, Certificates, Clocks, Disks, Dns, GossipKeys, Membership, Quorum, Replication, Services, Settings, Versions];
 
     /// <summary>The values that <c>-only</c> accepts.</summary>
     public static string Choices => string.Join(", ", All.Select(static area => area.Replace(' ', '-')).Prepend(Cluster));

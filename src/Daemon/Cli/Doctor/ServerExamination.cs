@@ -15,7 +15,7 @@ internal sealed class ServerExamination(DoctorClient client, Diagnosis diagnosis
     /// <summary>The areas that only a server's own report covers.</summary>
     private static readonly string[] s_reportAreas = [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks];
 
-    public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Versions];
+    public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Replication, Areas.Versions];
 
     public async Task RunAsync()
     {
@@ -51,6 +51,9 @@ internal sealed class ServerExamination(DoctorClient client, Diagnosis diagnosis
         foreach (SurveyedServer server in reporting) Check(server);
         Compare(reporting);
         StateLevelExamination.Check(servers, diagnosis);
+        // Only a leader replicates, and the request would wait for one.
+        if (reporting.Any(static each => each.Leader == each.Address))
+            await new KvReplicationExamination(client, diagnosis, remedies).RunAsync();
     }
 
     private Task CheckWithAutopilotAsync(bool isCounted = false)

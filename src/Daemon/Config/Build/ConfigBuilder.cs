@@ -45,6 +45,7 @@ internal sealed class ConfigBuilder
             Raft = sections.Raft(),
             Autopilot = sections.Autopilot(),
             SnapshotSchedule = sections.SnapshotSchedule(),
+            KvReplication = KvReplicationSection.Read(_reader),
             Checks = sections.Checks(),
             Gossip = sections.Gossip(),
             Join = sections.Join(version),

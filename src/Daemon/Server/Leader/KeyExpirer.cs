@@ -82,6 +82,6 @@ internal sealed partial class KeyExpirer(IServerContext server, CommandProposer 
         return Math.Max(done.Started, done.Expired) == BatchSize ? TimeSpan.Zero : s_pollInterval;
     }
 
-    [LoggerMessage(5585, LogLevel.Warning, "failed to expire keys (will retry if still leader): error=\"{Error}\"")]
+    [LoggerMessage(5592, LogLevel.Warning, "failed to expire keys (will retry if still leader): error=\"{Error}\"")]
     private static partial void LogFailed(ILogger logger, string error);
 }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>Log messages about replication from the primary datacenter. Event IDs 5580 to 5589.</summary>
+/// <summary>Log messages about replication from other datacenters. Event IDs 5580 to 5589.</summary>
 internal static partial class ReplicationLog
 {
     [LoggerMessage(5580, LogLevel.Warning, "replication error (will retry if still leader): type={Kind} error=\"{Error}\"")]
@@ -17,6 +17,10 @@ internal static partial class ReplicationLog
 
     [LoggerMessage(5584, LogLevel.Debug, "replicated from the primary datacenter: type={Kind} changes={Changes} index={Index}")]
     public static partial void CopiedAll(ILogger logger, string kind, int changes, ulong index);
+
+    [LoggerMessage(5586, LogLevel.Warning,
+        "KV replication retains keys that the source lacks: prefix={Prefix} keys={Keys} reason=\"{Reason}\"")]
+    public static partial void KeysRetained(ILogger logger, string prefix, int keys, string reason);
 
     [LoggerMessage(5583, LogLevel.Information, "started ACL replication: source={Datacenter} type={Kind}")]
     public static partial void Started(ILogger logger, string datacenter, string kind);

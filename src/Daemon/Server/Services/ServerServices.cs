@@ -32,6 +32,7 @@ internal static class ServerServices
         new KvChangesService(server, queries).AddTo(table);
         new KvHistoryService(server, queries, commands).AddTo(table);
         new SessionService(server, queries, commands, sessions).AddTo(table);
+        new KvLineageService(queries).AddTo(table);
         new TxnService(server, queries, commands, virtualIps).AddTo(table);
         new PreparedQueryService(server, queries, commands, failover, queryLogger).AddTo(table);
         new StatusService(server).AddTo(table);

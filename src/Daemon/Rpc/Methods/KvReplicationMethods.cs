@@ -1,0 +1,26 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The RPCs for KV replication between datacenters.</summary>
+internal static class KvReplicationMethods
+{
+    /// <summary>
+    /// Returns a text that identifies the history of the datacenter's keys. It changes when the cluster is rebuilt, recovered or restored.
+    /// </summary>
+    public static readonly ServiceMethod<KeyRequest, string> Lineage = new(
+        "KVS.Lineage", MethodRoute.Read, RpcScheduling.Inline, KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
+    };
+
+    /// <summary>Served by the leader, because only the leader replicates.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<KvReplicationStatus>> Status = new(
+        "Operator.KVReplication", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("Prefixes", KvReplicationStatusCodec.Write, KvReplicationStatusCodec.Read))
+    {
+        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+    };
+}

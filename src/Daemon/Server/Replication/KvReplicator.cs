@@ -1,0 +1,180 @@
+using System.Text;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Commands;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Replication;
+
+/// <summary>
+/// Replicates one key prefix for one term of leadership: compares a full listing of the source with the local keys, and then follows the
+/// source's changes. Only <see cref="Status"/> is thread safe.
+/// </summary>
+/// <remarks>
+/// A delete in the source's change log is always replicated. A key that is merely absent from a listing is deleted only if the listing is
+/// complete and not empty, and continues the history that the local keys came from; <see cref="KvReplicationMark"/> records that history.
+/// All reads are consistent, so a lagging server cannot serve them.
+/// </remarks>
+/// <param name="replicationToken">Returns the token to use if the rule has none.</param>
+internal sealed class KvReplicator(
+    KvReplicationRule rule, IServerContext server, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken,
+    ILogger logger)
+{
+    public const string UnknownHistory = "the source is new, or was rebuilt or restored";
+    public const string HiddenKeys = "the token cannot read all keys under the prefix";
+    public const string EmptySource = "the source is empty";
+
+    private const string TimedOut = "the source datacenter did not reply in time";
+    private const long UpToDate = long.MaxValue;
+
+    private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>How often a full listing is compared. This repairs local writes to the destination.</summary>
+    private static readonly TimeSpan s_reconcileInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>The interval while keys are retained, so that the status soon reflects a repair.</summary>
+    private static readonly TimeSpan s_retainingInterval = TimeSpan.FromMinutes(1);
+
+    private readonly string _name = $"kv:{rule.DestinationPrefix}";
+    private readonly byte[] _prefix = Encoding.UTF8.GetBytes(rule.Prefix);
+    private readonly KvDestination _destination = new(rule, server.Store, commands);
+    private readonly KvReplicationMark _mark = new(rule, server.Store, commands);
+
+    private volatile KvReplicationStatus _status =
+        new() { SourceDatacenter = rule.SourceDatacenter, Prefix = rule.Prefix, DestinationPrefix = rule.DestinationPrefix };
+
+    private long _behindSince = server.Time.GetTimestamp();
+    private long _reconciledAt;
+    private string _lineage = "";
+
+    /// <summary>Where the next read resumes. Index 0 requests a full listing.</summary>
+    private (ulong Index, string View) _cursor = (0, "");
+
+    /// <summary>How long a read waits for changes in the source.</summary>
+    public TimeSpan WaitTime { get; init; } = TimeSpan.FromSeconds(10);
+
+    public KvReplicationStatus Status => Volatile.Read(ref _behindSince) is not UpToDate and long since
+        ? _status with { LagSeconds = Math.Round(server.Time.GetElapsedTime(since).TotalSeconds, 3) } : _status;
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken leading)
+    {
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8));
+        while (true)
+        {
+            await ReplicateAsync(leading);
+            // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
+            if (_status.Error.Length == 0 || RpcErrors.IsNoPathToDatacenter(_status.Error)) backoff.Reset();
+            if (_status.Error.Length > 0) await Task.Delay(backoff.Next(), server.Time, leading);
+        }
+    }
+
+    /// <summary>Runs one round: waits for changes in the source, applies them, and updates the status.</summary>
+    public async Task ReplicateAsync(CancellationToken leading)
+    {
+        string? error = await FollowAsync(leading);
+        leading.ThrowIfCancellationRequested();
+        if (error is not null) FallBehind();
+        if (error is not null && error != _status.Error) ReplicationLog.Failed(logger, _name, error);
+        _status = _status with { Error = error ?? "" };
+    }
+
+    private async ValueTask<string?> FollowAsync(CancellationToken leading)
+    {
+        // The changes belong to a lineage only if the source reports that lineage both before and after it returns them.
+        if (_cursor.Index == 0 && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
+        string lineage = _lineage;
+        var request = new KvChangesRequest { Key = _prefix, Recurse = true, View = _cursor.View };
+        (request.MinQueryIndex, request.MaxQueryTime) = (_cursor.Index, WaitTime);
+        RpcResult<KvChangeSet> result =
+            await ReadAsync(KvsMethods.Changes, request, _cursor.Index == 0 ? s_listingTimeout : s_timeout, leading);
+        if (result.Error is { } failed)
+        {
+            // The source may have been sending a full listing, which gets more time if it is requested.
+            if (failed == TimedOut) _cursor = (0, "");
+            return failed;
+        }
+
+        KvChangeSet changes = result.Value;
+        if (!changes.IsEmpty) FallBehind();
+        if (await ReadLineageAsync(leading) is { } unconfirmed) return unconfirmed;
+        if (_lineage != lineage) return null;
+        if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
+            return $"failed to write the keys: {error}";
+        Advance(changes);
+        return null;
+    }
+
+    private void Advance(KvChangeSet changes)
+    {
+        _cursor = (changes.Index, changes.View);
+        _status = _status with { ReplicatedIndex = changes.Index };
+        if (changes.More || changes.Behind) return;
+        Volatile.Write(ref _behindSince, UpToDate);
+        TimeSpan interval = _status.RetainedKeys > 0 ? s_retainingInterval : s_reconcileInterval;
+        if (server.Time.GetElapsedTime(_reconciledAt) >= interval) _cursor = (0, "");
+    }
+
+    private async ValueTask<string?> ApplyAsync(IReadOnlyList<KvCommit> commits, CancellationToken leading)
+    {
+        if (commits.Count == 0) return null;
+        // Advance the mark first, so that it always covers the local keys.
+        if (_mark.Read(_lineage) is not null && await _mark.WriteAsync(_lineage, commits[^1].Index) is { } error) return error;
+        return await _destination.WriteAsync(commits.Select(_destination.Translate), leading);
+    }
+
+    private async ValueTask<string?> ReconcileAsync(KvChangeSet listing, CancellationToken leading)
+    {
+        (List<TxnOp> writes, List<TxnOp> deletes, int listed) = _destination.Compare(listing.Entries);
+        ulong? mark = _mark.Read(_lineage);
+        if (mark > listing.Index) mark = null;
+        string reason = deletes.Count == 0 ? ""
+            : mark is null ? UnknownHistory
+            : listing.View != KvChangeSet.FullView ? HiddenKeys
+            : listed == 0 ? EmptySource : "";
+
+        // Without a mark, later listings cannot delete these keys either.
+        ulong latest = listing.Entries.Aggregate(mark ?? 0, static (index, entry) => Math.Max(index, entry.ModifyIndex));
+        if (await (reason == UnknownHistory ? _mark.ClearAsync() : _mark.WriteAsync(_lineage, latest)) is { } unmarked) return unmarked;
+        int retained = reason.Length == 0 ? 0 : deletes.Count;
+        if (retained == 0) writes.AddRange(deletes);
+        if (await _destination.WriteAsync([writes], leading) is { } error) return error;
+
+        if (retained > 0 && retained != _status.RetainedKeys) ReplicationLog.KeysRetained(logger, rule.DestinationPrefix, retained, reason);
+        _status = _status with { RetainedKeys = retained, RetainedReason = reason };
+        _reconciledAt = server.Time.GetTimestamp();
+        return null;
+    }
+
+    /// <summary>Updates the source's lineage. The cursor is discarded if it belongs to another lineage.</summary>
+    private async ValueTask<string?> ReadLineageAsync(CancellationToken leading)
+    {
+        RpcResult<string> result = await ReadAsync(KvReplicationMethods.Lineage, new KeyRequest { Key = _prefix }, s_timeout, leading);
+        if (result.Error is null && result.Value != _lineage) (_lineage, _cursor) = (result.Value, (0, ""));
+        return result.Error;
+    }
+
+    private async ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, TRequest request, TimeSpan timeout, CancellationToken leading)
+        where TRequest : QueryRequest
+    {
+        using var limit = new CancellationTokenSource(timeout, server.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(leading, limit.Token);
+        request.Datacenter = rule.SourceDatacenter;
+        request.Token = rule.Token.Length > 0 ? rule.Token : replicationToken();
+        request.RequireConsistent = true;
+        request.Cancellation = either.Token;
+        RpcResult<TReply> result = await others.CallAsync(method, request, rule.SourceDatacenter);
+        return result.Error is not { } error ? result : RpcResult<TReply>.Fail(
+            limit.IsCancellationRequested ? TimedOut
+            : RpcErrors.IsUnknownMethod(error) ? "a server in the source datacenter does not support KV replication; upgrade it"
+            : RpcErrors.IsAclDenied(error) ? $"the token needs key:read on the prefix in the source datacenter: {error}" : error);
+    }
+
+    private void FallBehind() => Interlocked.CompareExchange(ref _behindSince, server.Time.GetTimestamp(), UpToDate);
+}

@@ -1,0 +1,19 @@
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Serves <see cref="KvReplicationMethods.Lineage"/> to the datacenters that replicate keys from this one. Thread safe.</summary>
+internal sealed class KvLineageService(BlockingQuery queries)
+{
+    public void AddTo(MethodTable table) => table.Serve(KvReplicationMethods.Lineage, ReadAsync);
+
+    private ValueTask<RpcResult<string>> ReadAsync(KeyRequest request) => queries.RunAsync(
+        request,
+        request,
+        static (state, _, watches) => new QueryOutcome<string>(
+            state.KvTableIndex, $"{state.SystemMetadata(SystemMetadataEntry.ClusterId, watches)}/{state.LastRestoreIndex(watches)}"),
+        BlockingQuery.AlwaysShort);
+}

@@ -1,0 +1,200 @@
+using System.Text;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Daemon.Tests.Acl;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Server.Replication;
+
+/// <summary>Replicates <c>src/</c> to <c>dst/</c> round by round, between two datacenters with ACLs.</summary>
+public sealed class KvReplicatorTests : IAsyncLifetime
+{
+    private const string ReadAll = """key_prefix "src/" { policy = "read" }""";
+
+    private KvReplicationRule _rule = new("dc1", "src/", "dst/") { Excludes = ["src/local/"] };
+    private ReplicationFixture _fixture = null!;
+    private KvReplicator _replicator = null!;
+
+    private IReadOnlyList<DirEntry> Copies => _fixture.Secondary.Store.Current.KvList("dst/"u8, null).Value;
+
+    private string Keys => string.Join(' ', Copies.Select(static entry => Encoding.UTF8.GetString(entry.Key.AsSpan("dst/".Length))));
+
+    public async Task InitializeAsync()
+    {
+        _fixture = await ReplicationFixture.StartAsync();
+        await _fixture.SetRulesAsync(ReadAll);
+        await _fixture.PutAsync("/v1/kv/src/a?flags=7", "1");
+        await _fixture.PutAsync("/v1/kv/src/b", "2");
+        await ChangeLeaderAsync();
+    }
+
+    public async Task DisposeAsync() => await _fixture.DisposeAsync();
+
+    [Fact]
+    public async Task Values_and_flags_are_replicated_without_TTLs_or_excluded_keys()
+    {
+        await WriteLocalAsync("dst/local/own");
+        await _fixture.PutAsync("/v1/kv/src/c?ttl=1h", "3");
+        await _fixture.PutAsync("/v1/kv/src/local/x", "4");
+        await SyncAsync();
+        Assert.Equal("a b c local/own", Keys);
+        Assert.Equal((7ul, "1"), (Copies[0].Flags, Encoding.UTF8.GetString(Copies[0].Value!)));
+        Assert.Null(Copies[2].Expiry);
+        await ChangeLeaderAsync();
+        Expect("a b c local/own");
+    }
+
+    [Fact]
+    public async Task Transaction_stays_atomic_when_it_does_not_fit_behind_earlier_changes()
+    {
+        await SetInSourceAsync("src/first", KvDestination.OperationsMax - 1);
+        await SetInSourceAsync("src/second", 2);
+        await SyncAsync();
+        Assert.Equal(Copies[^1].ModifyIndex, Copies[^2].ModifyIndex);
+        Assert.NotEqual(Copies[^2].ModifyIndex, Copies[^3].ModifyIndex);
+        await _fixture.DeleteAsync("/v1/kv/src/?recurse");
+        await SyncAsync();
+        Expect("");
+    }
+
+    [Fact]
+    public async Task New_leader_applies_missed_deletes_and_repairs_local_writes()
+    {
+        await _fixture.DeleteAsync("/v1/kv/src/b");
+        await WriteLocalAsync("dst/a");
+        await WriteLocalAsync("dst/0");
+        await ChangeLeaderAsync();
+        Expect("a");
+        Assert.Equal("1"u8.ToArray(), Copies[0].Value);
+    }
+
+    [Fact]
+    public async Task Empty_listing_deletes_nothing()
+    {
+        await _fixture.DeleteAsync("/v1/kv/src/?recurse");
+        await ChangeLeaderAsync();
+        Expect("a b", retained: 2, KvReplicator.EmptySource);
+    }
+
+    [Fact]
+    public async Task Keys_hidden_by_ACLs_are_not_deleted()
+    {
+        await _fixture.SetRulesAsync(ReadAll + """ key "src/b" { policy = "deny" }""");
+        await SyncAsync();
+        Expect("a b", retained: 1, KvReplicator.HiddenKeys);
+
+        await _fixture.SetRulesAsync("""operator = "read" """);
+        await _replicator.ReplicateAsync(default);
+        await _replicator.ReplicateAsync(default);
+        Assert.Contains("needs key:read", _replicator.Status.Error, StringComparison.Ordinal);
+        Assert.Equal("a b", Keys);
+
+        await _fixture.SetRulesAsync(ReadAll);
+        await SyncAsync();
+        Expect("a b");
+    }
+
+    [Fact]
+    public async Task Restored_source_deletes_nothing_until_both_sides_agree_again()
+    {
+        byte[] snapshot = await _fixture.SaveAsync();
+        await _fixture.PutAsync("/v1/kv/src/c", "3");
+        await SyncAsync();
+        await _fixture.RestoreAsync(snapshot);
+        await _fixture.PutAsync("/v1/kv/src/d", "4");
+        await SyncAsync();
+        Expect("a b c d", retained: 1, KvReplicator.UnknownHistory);
+        await ChangeLeaderAsync();
+        Expect("a b c d", retained: 1, KvReplicator.UnknownHistory);
+
+        await _fixture.PutAsync("/v1/kv/src/c", "3");
+        await ChangeLeaderAsync();
+        await _fixture.DeleteAsync("/v1/kv/src/c");
+        await ChangeLeaderAsync();
+        Expect("a b d");
+    }
+
+    [Fact]
+    public async Task Source_with_another_cluster_ID_deletes_nothing()
+    {
+        var id = new SystemMetadataEntry(SystemMetadataEntry.ClusterId, "rebuilt");
+        await _fixture.Primary.Commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = id });
+        await _fixture.DeleteAsync("/v1/kv/src/b");
+        await SyncAsync();
+        Expect("a b", retained: 1, KvReplicator.UnknownHistory);
+    }
+
+    [Fact]
+    public async Task Source_whose_index_went_backwards_deletes_nothing()
+    {
+        using var earlier = new MemoryStream();
+        _fixture.Primary.Store.Capture().WriteTo(earlier, CancellationToken.None);
+        await _fixture.PutAsync("/v1/kv/src/c", "3");
+        await SyncAsync();
+        // Unlike a snapshot restore, this leaves no trace, like a data directory that was rolled back.
+        earlier.Position = 0;
+        _fixture.Primary.Store.Restore(earlier);
+        await ChangeLeaderAsync();
+        Expect("a b c", retained: 1, KvReplicator.UnknownHistory);
+        await _fixture.PutAsync("/v1/kv/src/d", "4");
+        await ChangeLeaderAsync();
+        Expect("a b c d", retained: 1, KvReplicator.UnknownHistory);
+    }
+
+    [Fact]
+    public async Task Changed_rule_does_not_delete_existing_keys()
+    {
+        await WriteLocalAsync("dst/local/own");
+        _rule = _rule with { Excludes = [], Token = AclFixture.Master };
+        _fixture.Token = "";
+        await ChangeLeaderAsync();
+        Expect("a b local/own", retained: 1, KvReplicator.UnknownHistory);
+    }
+
+    [Fact]
+    public async Task Unreachable_source_is_reported_and_caught_up_with()
+    {
+        _fixture.Secondary.Datacenters.Offline.Add("dc1");
+        await _fixture.DeleteAsync("/v1/kv/src/a");
+        await _replicator.ReplicateAsync(default);
+        Assert.Equal((RpcErrors.DatacenterUnreachable, "a b"), (_replicator.Status.Error, Keys));
+        await Until.True(() => _replicator.Status.LagSeconds > 0);
+        _fixture.Secondary.Datacenters.Offline.Clear();
+        await SyncAsync();
+        Expect("b");
+    }
+
+    private void Expect(string keys, int retained = 0, string reason = "") =>
+        Assert.Equal((keys, retained, reason), (Keys, _replicator.Status.RetainedKeys, _replicator.Status.RetainedReason));
+
+    /// <summary>Continues with a new replicator, as a new leader does.</summary>
+    private Task ChangeLeaderAsync()
+    {
+        TestServer server = _fixture.Secondary;
+        _replicator = new KvReplicator(_rule, server, server.Commands, server.OtherDatacenters, () => _fixture.Token, NullLogger.Instance)
+        {
+            WaitTime = TimeSpan.FromMilliseconds(1),
+        };
+        return SyncAsync();
+    }
+
+    /// <summary>Runs two rounds, because the first may only discover that the source has changed its lineage.</summary>
+    private async Task SyncAsync()
+    {
+        await _replicator.ReplicateAsync(default);
+        await _replicator.ReplicateAsync(default);
+        Assert.Equal(("", 0d), (_replicator.Status.Error, _replicator.Status.LagSeconds));
+    }
+
+    private async Task WriteLocalAsync(string key) => await _fixture.Secondary.Commands.ProposeAsync(
+        new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.UTF8.GetBytes(key) } });
+
+    private async Task SetInSourceAsync(string prefix, int count)
+    {
+        IEnumerable<DirEntry> entries = Enumerable.Range(0, count).Select(n => new DirEntry { Key = Encoding.UTF8.GetBytes($"{prefix}/{n}") });
+        TxnOp[] ops = [.. entries.Select(static entry => new TxnOp { Kv = new(KvsOp.Set, entry) })];
+        await _fixture.Primary.Commands.ProposeAsync(new TxnRequest { Ops = ops });
+    }
+}
