@@ -173,7 +173,8 @@ def filled(program):
     """Yields a server that holds the prefix, and a function that writes a key."""
     with cluster(program, 1) as (server,):
         for group in key_groups():
-            server.call("/v1/txn", json.dumps([{"KV": {"Verb": "set", "Key": key, "Value": encode(value)}} for key, value in group]).encode())
+            operations = [{"KV": {"Verb": "set", "Key": key, "Value": encode(value)}} for key, value in group]
+            server.call("/v1/txn", json.dumps(operations).encode())
         yield server, lambda key, value: server.call(f"/v1/kv/{key}", value)
 
 

@@ -46,6 +46,7 @@ public sealed class BlockingCallTests
         [("src/Net/Rpc/RpcClientStream.cs::Send", Waits)] = "checked to be complete",
         [("src/Net/Rpc/RpcMethodOfT.cs::InvokeAsync", Waits)] = "checked to be complete",
 
+        [("src/Daemon/Http/Streams/StreamTopic.cs::IsCurrent", Waits)] = "checked to be complete",
         [("src/Daemon/Http/Direct/DirectSession.cs::FlushAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Http/Direct/DecryptedSource.cs::TryReceive", Waits)] = "called only after the read has completed",
 

@@ -11,6 +11,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(CheckServiceNode), typeof(ServiceInstance), typeof(NodeServices), typeof(NodeServiceList), typeof(Session))]
 [JsonWriters(typeof(AgentService), typeof(AgentServiceRegistration))]
 [JsonWriters(typeof(ManualVirtualIpsResult))]
+[JsonWriters(typeof(HealthResync), typeof(HealthChange))]
 [JsonWriters(typeof(DatacenterMap), typeof(TxnResponse), typeof(KeyringResponse))]
 [JsonWriters(typeof(NodeInfo), typeof(NodeSummary), typeof(ServiceSummary), typeof(ServiceBrief))]
 [JsonWriters(typeof(HistorySample), typeof(OutageReport), typeof(PageSettings))]

@@ -1,5 +1,7 @@
+using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
@@ -12,7 +14,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/stream/</c>: changes as Server-Sent Events.</summary>
 /// <param name="views">Null if the streaming backend is disabled.</param>
-internal sealed class StreamEndpoint(EventStreams streams, RpcServices services, ServiceViews? views, DeliveryAuthorizer authorizer)
+internal sealed class StreamEndpoint(
+    EventStreams streams, RpcServices services, KvChangeFeeds changes, ServiceViews? views, DeliveryAuthorizer authorizer)
 {
     private const string LastEventId = "Last-Event-ID";
 
@@ -20,6 +23,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
 
     public void Map(RouteTable routes)
     {
+        routes.Add("/v1/stream/kv/", "GET", StreamKeysAsync);
         routes.Add("/v1/stream/health/service/", "GET", StreamHealthAsync);
     }
 
@@ -67,7 +71,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         if (exchange.RequestHeaders[LastEventId].ToString() is { Length: > 0 } id)
             return StreamPosition.TryParse(id, out position) || Reject(exchange, $"Invalid {LastEventId} header: not the ID of an event");
         position = new StreamPosition(index, "");
-        return exchange.Query.Get("view") is not { Length: > 0 } view || view == "all"
+        return exchange.Query.Get("view") is not { Length: > 0 } view || view == KvChangeSet.FullView
             || StreamPosition.TryParse($"{position}-{view}", out position) || Reject(exchange, "Invalid view");
     }
 
@@ -89,6 +93,15 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         Predicate<CheckServiceNode>? others = filter;
         if (passing) filter = instance => HealthEndpoint.IsPassing(instance) && (others is null || others(instance));
         return true;
+    }
+
+    private ValueTask StreamKeysAsync(HttpExchange exchange)
+    {
+        byte[] key = exchange.ArgumentBytes.ToArray();
+        var request = new KvChangesRequest { Key = key, Recurse = exchange.Query.Has("recurse") };
+        if (!TryParseOptions(exchange, request) || !(request.Recurse || exchange.RequireArgument("Missing key name"))) return default;
+        string subject = $"kv {request.Recurse} {request.AllowStale} {Encoding.Latin1.GetString(key)}";
+        return RespondAsync(exchange, streams, request, subject, new KvFeed(changes, request));
     }
 
     private async ValueTask StreamHealthAsync(HttpExchange exchange)

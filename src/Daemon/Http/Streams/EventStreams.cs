@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -45,8 +46,7 @@ internal sealed class EventStreams : IDisposable
     internal ILogger Logger { get; }
 
     /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
-    public static bool IsTransient(string error) =>
-        !RpcErrors.IsAclDenied(error) && !RpcErrors.IsStateLevel(error) && !RpcErrors.IsUnknownMethod(error);
+    public static bool IsTransient(string error) => !RpcErrors.IsAclDenied(error) && error != KvChangeFeeds.NotSupported;
 
     /// <summary>Opens a stream and reads its first events. The caller must run the stream, which closes itself.</summary>
     /// <param name="subject">See <see cref="TopicKey.Subject"/>.</param>

@@ -53,7 +53,9 @@ internal sealed class HealthFeed(
         List<SubscriptionEvent> changes = InstanceChanges.Between(before.Instances, next.Instances, next.Index, HasChanged);
         // After a snapshot restore, the instances can change without a higher index.
         if (next.Index < before.Index || (next.Index == before.Index && changes.Count > 0)) return await EncodeResyncAsync(next);
-        return new EventBatch(next.Position, changes.Count == 0 ? [] : [EventEncoder.Change(next.Position, changes, WriteChanges)]);
+        if (changes.Count == 0) return new EventBatch(next.Position, []);
+        var change = new HealthChange(next.Index, [.. changes.Select(Describe)]);
+        return new EventBatch(next.Position, [EventEncoder.Change(next.Position, change, RecordJson.Write)]);
     }
 
     /// <summary>Compares by content, because all rows are decoded again when a view resubscribes.</summary>
@@ -100,41 +102,14 @@ internal sealed class HealthFeed(
     private async ValueTask<EventBatch> EncodeResyncAsync(Selection selection)
     {
         if (selection.Instances.Count >= ConnectionThread.LongList) await HeavyWorkQueue.Payloads.EnterAsync();
-        return EventEncoder.Resync(selection.Position, selection, WriteResync);
+        var resync = new HealthResync(selection.Index, [.. selection.Instances.Select(Translate)]);
+        return EventEncoder.Resync(selection.Position, resync, RecordJson.Write);
     }
 
-    private void WriteResync(Utf8JsonWriter writer, Selection selection)
-    {
-        writer.WriteStartObject();
-        writer.WriteNumber("Index"u8, selection.Index);
-        writer.WriteStartArray("Instances"u8);
-        foreach (CheckServiceNode instance in selection.Instances) WriteInstance(writer, instance);
-        writer.WriteEndArray();
-        writer.WriteEndObject();
-    }
+    private InstanceChange Describe(SubscriptionEvent change) =>
+        new(change.Instance!.Node.Name, change.Instance.Service.Id, change.Kind == EventKind.Register ? Translate(change.Instance) : null);
 
-    private void WriteChanges(Utf8JsonWriter writer, List<SubscriptionEvent> changes)
-    {
-        writer.WriteStartObject();
-        writer.WriteNumber("Index"u8, changes[0].Index);
-        writer.WriteStartArray("Changes"u8);
-        foreach (SubscriptionEvent change in changes)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Node"u8, change.Instance!.Node.Name);
-            writer.WriteString("ServiceID"u8, change.Instance.Service.Id);
-            writer.WritePropertyName("Instance"u8);
-            if (change.Kind == EventKind.Deregister) writer.WriteNullValue();
-            else WriteInstance(writer, change.Instance);
-            writer.WriteEndObject();
-        }
-
-        writer.WriteEndArray();
-        writer.WriteEndObject();
-    }
-
-    private void WriteInstance(Utf8JsonWriter writer, CheckServiceNode instance) =>
-        RecordJson.Write(writer, usesWanAddresses ? WanAddresses.Translate(instance) : instance);
+    private CheckServiceNode Translate(CheckServiceNode instance) => usesWanAddresses ? WanAddresses.Translate(instance) : instance;
 
     private sealed record Selection(ulong Index, IReadOnlyList<CheckServiceNode> Instances)
     {

@@ -22,7 +22,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>A topic ends once its feed has failed for this long, so that clients can turn to another agent.</summary>
     internal static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>A wait that times out advances the position, which keeps a quiet stream within the history that the servers retain.</summary>
+    /// <summary>A wait that times out advances the position, which keeps a quiet stream within the retained history.</summary>
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(30);
 
     /// <summary>The wait time after a failure. It is short, because only a result shows that the feed has recovered.</summary>
@@ -184,8 +184,6 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
                 if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
                 if ((result.Error ?? await hub.AuthorizeAsync(key)) is { } error) End(error);
                 else Publish(result.Value);
-                // The async state machine would otherwise retain the batch during the next wait.
-                result = default;
             }
         }
         catch (Exception ex)

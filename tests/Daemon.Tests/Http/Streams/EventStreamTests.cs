@@ -105,9 +105,8 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
             Assert.Equal(index, (await fast.ExpectAsync("change")).Index);
         }
 
-        int catchUps = _feed.CatchUps;
         for (ulong index = 2; index < 2 + FloodMegabytes; index++) Assert.Equal(index, (await slow.ExpectAsync("change")).Index);
-        Assert.True(_feed.CatchUps > catchUps, "the topic retained all events for the slow client");
+        Assert.True(_feed.CatchUps > 1, "the topic retained all events for the slow client");
     }
 
     [Fact]

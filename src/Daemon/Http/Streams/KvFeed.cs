@@ -1,0 +1,61 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cache.Changes;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Http.Streams;
+
+/// <summary>The events of a key or prefix: one for each commit in the servers' change log.</summary>
+/// <param name="scope">Names the key or prefix, its datacenter, the token and the consistency mode.</param>
+internal sealed class KvFeed(KvChangeFeeds changes, KvChangesRequest scope) : IEventFeed
+{
+    /// <summary>The shortest wait time; zero would select the default.</summary>
+    private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
+
+    public ValueTask<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position, CancellationToken cancellation) =>
+        FollowAsync(position, s_noWait, cancellation);
+
+    public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation) =>
+        await EncodeAsync(await changes.NextAsync(CreateRequest(position, wait, cancellation)));
+
+    private static async ValueTask<RpcResult<EventBatch>> EncodeAsync(RpcResult<KvChangeSet> result)
+    {
+        if (result.Error is { } error) return RpcResult<EventBatch>.Fail(error);
+        KvChangeSet set = result.Value;
+        var end = new StreamPosition(Math.Max(set.Index, 1), set.View == KvChangeSet.FullView ? "" : set.View);
+        if (set.Resync)
+        {
+            await HeavyWorkQueue.Payloads.EnterAsync();
+            return EventEncoder.Resync(end, set, WriteResync);
+        }
+
+        if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+        return new EventBatch(
+            end, [.. set.Commits.Select(commit => EventEncoder.Change(end with { Index = commit.Index }, commit, KvChangeJson.Write))]);
+    }
+
+    private static void WriteResync(Utf8JsonWriter writer, KvChangeSet set)
+    {
+        writer.WriteStartObject();
+        writer.WriteNumber("Index"u8, set.Index);
+        writer.WriteStartArray("Entries"u8);
+        foreach (DirEntry entry in set.Entries) RecordJson.Write(writer, entry);
+        writer.WriteEndArray();
+        writer.WriteEndObject();
+    }
+
+    private KvChangesRequest CreateRequest(StreamPosition position, TimeSpan wait, CancellationToken cancellation) => new()
+    {
+        Key = scope.Key,
+        Recurse = scope.Recurse,
+        Datacenter = scope.Datacenter,
+        Token = scope.Token,
+        AllowStale = scope.AllowStale,
+        MinQueryIndex = position.Index,
+        View = position.View.Length == 0 ? KvChangeSet.FullView : position.View,
+        MaxQueryTime = wait,
+        Cancellation = cancellation,
+    };
+}
