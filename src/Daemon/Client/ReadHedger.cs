@@ -73,6 +73,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
             limiter.NoteHedged();
             RpcResponse<RpcResult<TReply>> response = await CallAsync(next, cancellation);
             if (response.Error is { } error && (response.Outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error))) continue;
+            if (RpcErrors.IsClientOverload(response.Error ?? "")) break;
             servers.Demote(slow.Server);
             if (slow.Read.Affinity is { } affinity) affinity.Server = next.Server;
             return response;

@@ -52,12 +52,14 @@ internal sealed class ServerCaller(
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
             CancellationToken attempt = deadline?.Token ?? cancellation;
-            RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read!.MinQueryIndex == 0
+            RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read is { MinQueryIndex: 0, WasQueued: false }
                 ? _hedger.CallAsync(server, method, request, attempt) : pool.CallAsync(server, method.Call, request, attempt));
             bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
             deadline?.Finish(timers);
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
+            // The server is healthy, and moving on would spread the flood to the next one.
+            if (RpcErrors.IsClientOverload(error)) return RpcResult<TReply>.Fail(error);
             servers.NotifyFailed(server);
             _shortcut.NoteFailed(server, response.Outcome, error);
             if (timedOut) return retry.Fail<TReply>(RpcDeadline.Error);

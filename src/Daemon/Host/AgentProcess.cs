@@ -13,6 +13,7 @@ using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Watch;
@@ -47,6 +48,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly TokenStore _tokens;
     private readonly ServerNode? _server;
     private readonly ClientNode? _client;
+    private readonly OverloadGuard _overload;
     private readonly AgentCaches _kept;
     private readonly LocalAgentHost _local;
     private readonly AgentHistory? _history;
@@ -92,6 +94,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
         RpcServices services = _server?.Services ?? _client!.Services;
         ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
+        _overload = _server?.Overload ?? OverloadGuard.Create(config, callers, context.Time, context.Metrics, context.Logging);
         _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, _timers, context);
         _certificate = _client is null ? null : CertificateOf(_client);
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
@@ -167,6 +170,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _context.ReloadTelemetry(config);
             _server?.Reload(config);
             _client?.Reload(config);
+            _overload.Reload(config.Limits);
             _kept.Reload(config);
             _http.Reload(HttpSettingsOf(config));
             _dns.Reload(config);
@@ -263,7 +267,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
     }
 
-    private HttpOptions HttpSettingsOf(AgentConfig config) => HttpSettings.From(config) with { UserToken = () => _tokens.User };
+    private HttpOptions HttpSettingsOf(AgentConfig config) =>
+        HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _overload };
 
     /// <summary>
     /// Returns the applied index and the check counts: for the whole datacenter on a server, and for the local checks on a client.

@@ -201,6 +201,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
 
         if (meter is not null && exchange.Route?.IsApi == true && !exchange.TakesItsTime) meter.Record(start);
         exchange.Route?.Timings?.Record(exchange.Method, start, exchange.ErrorText is not null);
+        if (exchange.Options.Overload is { IsCounting: true } overload && exchange.Route?.IsApi == true) overload.Count(exchange.Requester);
         if (routes.Watch.IsActive && exchange.Route?.IsApi == true)
             routes.Watch.Record(exchange.RemoteIp, exchange.Token(), $"{exchange.Method} {exchange.Path}", start);
         if (!logger.IsEnabled(LogLevel.Debug)) return;

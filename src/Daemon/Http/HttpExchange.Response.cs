@@ -88,6 +88,12 @@ internal sealed partial class HttpExchange
     /// <summary>Responds with an RPC error, using the status code that Consul maps it to.</summary>
     public void Error(string error)
     {
+        if (RpcErrors.IsClientOverload(error))
+        {
+            RejectForOverload();
+            return;
+        }
+
         if (RpcErrors.IsAclDenied(error))
         {
             Error(StatusCodes.Status403Forbidden, error);
@@ -239,6 +245,7 @@ internal sealed partial class HttpExchange
     {
         if (_started) return default;
         if (_deferredJson is not null) return CompleteDeferredAsync();
+        if (_read is not null) MeasureBody();
         if (TakesItsTime && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
         if (!_shared.IsEmpty) return CompleteSharedAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
@@ -289,14 +296,16 @@ internal sealed partial class HttpExchange
         writer.Advance(body.Length);
     }
 
-    private static async ValueTask CompletePiecesAsync(Task started, PipeWriter writer, ReadOnlyMemory<byte> rest)
+    private async ValueTask CompletePiecesAsync(Task started, PipeWriter writer, ReadOnlyMemory<byte> rest)
     {
         await started;
         for (int pieces = 1; !rest.IsEmpty; pieces++)
         {
             if (pieces % PiecesPerTurn == 0) await ConnectionThread.LeaveAsync();
             ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
-            FlushResult flushed = await writer.WriteAsync(piece);
+            ValueTask<FlushResult> writing = writer.WriteAsync(piece);
+            if (!writing.IsCompleted) EndRead();
+            FlushResult flushed = await writing;
             if (flushed.IsCompleted || flushed.IsCanceled) return;
             rest = rest[piece.Length..];
         }

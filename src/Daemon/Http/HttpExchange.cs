@@ -173,6 +173,7 @@ internal sealed partial class HttpExchange
     /// <summary>Resets the exchange and releases its buffers, because the connection may stay idle for hours.</summary>
     internal void End()
     {
+        EndRead();
         _query.Clear();
         _body.Clear();
         if (_argumentBytes is not null) ArrayPool<byte>.Shared.Return(_argumentBytes);

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Http;
@@ -12,6 +13,9 @@ internal sealed record HttpOptions
 
     /// <summary>Returns the token for requests that carry none; empty for anonymous.</summary>
     public Func<string> UserToken { get; init; } = static () => "";
+
+    /// <summary>Queues expensive reads; null to run all requests immediately.</summary>
+    public OverloadGuard? Overload { get; init; }
 
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;
 

@@ -7,10 +7,22 @@ namespace Consul.Fast.Daemon.Json;
 /// <param name="Clients">Counts by client address.</param>
 /// <param name="Tokens">Counts by token accessor ID; empty if ACLs are disabled.</param>
 /// <param name="Paths">Counts by HTTP method and path, or by RPC name.</param>
+/// <param name="Backlogs">The clients whose expensive reads have a standing queue at the end of the period.</param>
 [ConsulStruct]
 internal sealed record TopReport(
-    int Seconds, long Requests, IReadOnlyList<TopRow> Clients, IReadOnlyList<TopRow> Tokens, IReadOnlyList<TopRow> Paths);
+    int Seconds, long Requests, IReadOnlyList<TopRow> Clients, IReadOnlyList<TopRow> Tokens, IReadOnlyList<TopRow> Paths,
+    IReadOnlyList<TopBacklog> Backlogs);
 
 /// <param name="Milliseconds">The total duration of the requests.</param>
 [ConsulStruct]
 internal sealed record TopRow(string Name, long Requests, double Milliseconds);
+
+/// <summary>The queued expensive reads of one client address and token.</summary>
+/// <param name="Client">The client's address.</param>
+/// <param name="Token">The token's accessor ID; empty if ACLs are disabled.</param>
+/// <param name="Queued">The number of waiting reads.</param>
+/// <param name="Milliseconds">How long the oldest of them has waited.</param>
+/// <param name="Rejected">The reads rejected since the queue formed.</param>
+/// <param name="Throttled">Whether the client is slowed down in favor of other clients.</param>
+[ConsulStruct]
+internal sealed record TopBacklog(string Client, string Token, int Queued, double Milliseconds, long Rejected, bool Throttled);

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -52,12 +53,17 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
 
     /// <summary>Builds the registry that serves these methods over the network, dispatching through <paramref name="services"/>.</summary>
     /// <param name="watch">Counts RPCs while a <c>/v1/agent/top</c> request is active; null to disable counting.</param>
-    public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null)
+    /// <param name="overload">Queues expensive reads; null to run all RPCs immediately.</param>
+    public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null, OverloadGuard? overload = null)
     {
         var registry = new RpcRegistry();
         var sent = new SentVersions(TimeProvider.System);
         foreach (ServiceMethod method in _answers.Keys)
-            registry.Add(watch is null ? method.OnWire(services, sent) : new WatchedMethod(method.OnWire(services, sent), watch));
+        {
+            RpcMethod handler = method.OnWire(services, sent, overload);
+            registry.Add(watch is null ? handler : new WatchedMethod(handler, watch, overload));
+        }
+
         return registry;
     }
 

@@ -94,6 +94,14 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public bool IsUrgent { get; set; }
 
+    /// <summary>Whether the filter had to move to the queue for expensive filters.</summary>
+    [Field(Internal = true)]
+    public bool HasExpensiveFilter { get; set; }
+
+    /// <summary>Whether the read had to wait behind other expensive reads. It is not hedged, because that would add to the load.</summary>
+    [Field(Internal = true)]
+    public bool WasQueued { get; set; }
+
     /// <summary>Null if the read may go to any server, and the caller does not need to know which.</summary>
     [Field(Internal = true)]
     public ServerAffinity? Affinity { get; set; }
@@ -155,6 +163,8 @@ public abstract class QueryRequest : IDatacenterRequest
         Cancellation = default;
         StaysOnThread = false;
         IsUrgent = false;
+        HasExpensiveFilter = false;
+        WasQueued = false;
         Affinity = null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
@@ -27,7 +28,8 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 
     /// <summary>Creates the server's network handler, which dispatches to <paramref name="services"/>.</summary>
-    public abstract RpcMethod OnWire(RpcServices services, SentVersions sent);
+    /// <param name="overload">Queues expensive reads; null to run all RPCs immediately.</param>
+    public abstract RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload);
 }
 
 /// <inheritdoc cref="ServiceMethod"/>
@@ -104,6 +106,9 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// <summary>Creates a custom network handler that replaces the default one.</summary>
     public Func<Func<TRequest, ValueTask<RpcResult<TReply>>>, RpcMethod>? Special { get; init; }
 
+    /// <summary>Whether overload protection applies. ACL reads are exempt, because agents need them to authorize any request.</summary>
+    private bool MayQueue => Route == MethodRoute.Read && !HasEffect && !Name.StartsWith("ACL.", StringComparison.Ordinal);
+
     /// <summary>Returns the request as a read, which can be retried and canceled, or null if it is not a read.</summary>
     public QueryRequest? AsRead(TRequest request) => Route == MethodRoute.Write ? null : request as QueryRequest;
 
@@ -113,7 +118,7 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string DatacenterOf(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 
-    public override RpcMethod OnWire(RpcServices services, SentVersions sent) =>
+    public override RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload) =>
         Special?.Invoke(request => ServeAsync(request, services, sent)) ?? new RpcMethod<TRequest, TReply>(
             Name,
             scheduling,
@@ -128,7 +133,10 @@ internal sealed class ServiceMethod<TRequest, TReply>(
 
                 return ServeAsync(request, services, sent);
             },
-            WriteReply);
+            WriteReply)
+        {
+            Admission = overload is not null && MayQueue ? new RpcReadAdmission<TRequest>(overload) : null,
+        };
 
     /// <summary>Serves a request from another agent, and returns the reply to encode.</summary>
     public ValueTask<RpcResult<TReply>> ServeAsync(TRequest request, RpcServices services, SentVersions sent)

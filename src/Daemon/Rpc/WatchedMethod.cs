@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Records;
@@ -6,11 +7,17 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Wraps a method to count its RPCs while a <c>/v1/agent/top</c> request is active. Otherwise the overhead is one comparison.
+/// Wraps a method to count its RPCs while a <c>/v1/agent/top</c> request is active, or while overload protection is looking for other
+/// clients. Otherwise the overhead is two comparisons.
 /// </summary>
-internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch) : RpcMethod(method.Name, method.Scheduling)
+internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch, OverloadGuard? overload)
+    : RpcMethod(method.Name, method.Scheduling)
 {
-    public override ValueTask InvokeAsync(RpcCall call) => watch.IsActive ? CountAsync(call) : method.InvokeAsync(call);
+    public override ValueTask InvokeAsync(RpcCall call)
+    {
+        if (overload is { IsCounting: true }) overload.Count(new Requester(call.Remote.Address, SecretOf(call.Body.Span)));
+        return watch.IsActive ? CountAsync(call) : method.InvokeAsync(call);
+    }
 
     private async ValueTask CountAsync(RpcCall call)
     {

@@ -115,8 +115,10 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
     {
         if (request.Filter.Length == 0) return run(state, argument, watches);
-        RpcResult<QueryOutcome<T>> result =
-            await FilterRunner.RunAsync((state, argument, watches, run), static a => a.run(a.state, a.argument, a.watches));
+        ValueTask<RpcResult<QueryOutcome<T>>> running =
+            FilterRunner.RunAsync((state, argument, watches, run), static a => a.run(a.state, a.argument, a.watches));
+        request.HasExpensiveFilter = !running.IsCompleted;
+        RpcResult<QueryOutcome<T>> result = await running;
         return result.Error is { } error ? QueryOutcome<T>.Fail(error) : result.Value;
     }
 

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Backup;
@@ -111,8 +112,9 @@ internal sealed class ServerNode : IAsyncDisposable
 
         (_server, _mesh, _leadership, _keyrings, _coordinates) = (server, mesh, leadership, keyrings, coordinates);
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
-        _port = new RpcPort(
-            config, methods.OnWire(routed.Others, Watch), routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
+        Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
+        RpcRegistry registry = methods.OnWire(routed.Others, Watch, Overload);
+        _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
         _grpcPorts = new GrpcPorts(config, grpc, timers, loggers.CreateLogger("agent.server.grpc"));
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
@@ -149,6 +151,9 @@ internal sealed class ServerNode : IAsyncDisposable
 
     /// <summary>Counts this agent's RPC and HTTP requests.</summary>
     public RequestWatch Watch { get; } = new();
+
+    /// <summary>Queues the expensive reads from both RPC and HTTP.</summary>
+    public OverloadGuard Overload { get; }
 
     private AgentConfig Config => _server.Agent.Config;
 

@@ -15,6 +15,7 @@ public sealed class RpcCall
     private readonly PipeWriter _output;
     private readonly ReplyShare _replies;
     private ReadOnlyMemory<byte> _encodedName;
+    private bool _hasSucceeded;
 
     internal RpcCall(
         IRpcStream stream,
@@ -43,6 +44,9 @@ public sealed class RpcCall
     /// <summary>Cancelled only on server shutdown. A caller that disconnects does not cancel its RPCs.</summary>
     public CancellationToken Cancellation { get; }
 
+    /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
+    public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
+
     internal bool IsAnswered { get; private set; }
 
     /// <summary>True if the stream must be closed after this RPC.</summary>
@@ -67,6 +71,7 @@ public sealed class RpcCall
     public IBufferWriter<byte> Succeed()
     {
         BeginAnswer();
+        _hasSucceeded = true;
         RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span);
         return _output;
     }
@@ -109,7 +114,7 @@ public sealed class RpcCall
         Seq = seq;
         _encodedName = encodedName;
         Body = body;
-        IsAnswered = false;
+        IsAnswered = _hasSucceeded = false;
     }
 
     private void BeginAnswer()

@@ -33,6 +33,9 @@ public static class RpcErrors
     public const string ResubmitForRechunking = "please resubmit call for rechunking";
     public const string RateLimited = "RPC rate limit exceeded";
 
+    /// <summary>Overload protection rejected a read. The suffix makes Consul agents respond with status 429 without retrying.</summary>
+    public const string ClientOverload = "too many expensive reads from this client are queued: " + RateLimited;
+
     /// <summary>A server's request limit rejected an RPC that another server may accept.</summary>
     public const string RetryElsewhere = "rate limit exceeded, try again later or against a different server";
 
@@ -111,6 +114,8 @@ public static class RpcErrors
     public static bool IsNoLeader(string error) => error.Contains(NoLeader, StringComparison.Ordinal);
 
     public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
+
+    public static bool IsClientOverload(string error) => error.EndsWith(ClientOverload, StringComparison.Ordinal);
 
     public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
 

@@ -16,6 +16,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     private readonly RpcDecoder<TRequest> _decode;
     private readonly RpcHandler<TRequest, TReply> _handle;
     private readonly RpcEncoder<RpcResult<TReply>> _encode;
+    private readonly Func<RpcCall, TRequest, ValueTask> _serve;
 
     /// <param name="name"><c>Service.Method</c>.</param>
     /// <param name="decode">Reads the request.</param>
@@ -32,24 +33,34 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
         _decode = decode;
         _handle = handle;
         _encode = encode;
+        _serve = ServeAsync;
     }
+
+    /// <summary>Null if all RPCs run immediately.</summary>
+    public IRpcAdmission<TRequest>? Admission { get; init; }
 
     public override ValueTask InvokeAsync(RpcCall call)
     {
         ArgumentNullException.ThrowIfNull(call);
         if (!TryDecode(call, out TRequest request)) return default;
+        return Admission is { } admission && admission.MustQueue(request)
+            ? admission.QueueAsync(call, request, _serve) : ServeAsync(call, request);
+    }
+
+    private ValueTask ServeAsync(RpcCall call, TRequest request)
+    {
         ValueTask<RpcResult<TReply>> running = _handle(request, call.Cancellation);
-        if (!running.IsCompletedSuccessfully || !call.HasReplyRoom) return AnswerLaterAsync(call, running);
-        Answer(call, running.Result);
+        if (!running.IsCompletedSuccessfully || !call.HasReplyRoom) return AnswerLaterAsync(call, request, running);
+        Answer(call, request, running.Result);
         return default;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask AnswerLaterAsync(RpcCall call, ValueTask<RpcResult<TReply>> running)
+    private async ValueTask AnswerLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running)
     {
         RpcResult<TReply> result = await running.ConfigureAwait(false);
         if (!call.HasReplyRoom) await call.WhenReplyRoomAsync().ConfigureAwait(false);
-        Answer(call, result);
+        Answer(call, request, result);
     }
 
     private bool TryDecode(RpcCall call, out TRequest request)
@@ -67,10 +78,11 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
         return true;
     }
 
-    private void Answer(RpcCall call, RpcResult<TReply> result)
+    private void Answer(RpcCall call, TRequest request, RpcResult<TReply> result)
     {
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is null) _encode(new MsgPackWriter(call.Succeed()), result);
         else call.Fail(result.Error);
+        if (Admission is { } admission && call.ReplyBytes is > 0 and long bytes) admission.OnReplied(request, bytes);
     }
 }

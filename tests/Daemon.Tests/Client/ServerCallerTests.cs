@@ -54,6 +54,18 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Overload_rejection_is_not_retried_and_keeps_the_server_preferred()
+    {
+        await using var first = new ScriptedServer("a", static _ => RpcResult<string>.Fail(RpcErrors.ClientOverload));
+        await using var second = new ScriptedServer("b", static _ => "x");
+        _servers.Add(first.Address);
+        _servers.Add(second.Address);
+        Assert.Equal(RpcErrors.MakingCallPrefix + RpcErrors.ClientOverload, (await Read()).Error);
+        Assert.Equal((1, 0), (first.Calls, second.Calls));
+        Assert.Equal(first.Address, _servers.Head);
+    }
+
+    [Fact]
     public async Task Event_is_not_fired_again_after_a_broken_stream()
     {
         await using var server = new ScriptedServer("a", static _ => RpcResult<string>.Fail("rpc error making call: EOF"));

@@ -31,7 +31,8 @@ internal sealed class OperatorTopCommand : OperatorCommand
           and paths with the most requests. On a server, RPCs from other agents are
           included. Tokens are identified by accessor ID. Blocking queries are counted
           when they complete. Each agent reports only its own clients. Secrets, and
-          names that your token may not read, are shown as <hidden>.
+          names that your token may not read, are shown as <hidden>. A last table lists
+          the clients whose expensive reads are queued by overload protection.
 
               $ consul-fast operator top
               $ consul-fast operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500
@@ -74,6 +75,19 @@ internal sealed class OperatorTopCommand : OperatorCommand
             if (rows.Count > 1) text.Append("\n\n").Append(TextTable.Columns(rows));
         }
 
+        string[][] backlogs = [.. root.Items("Backlogs").Take(limit).Select(DescribeBacklog)];
+        string[] header = ["Queued Client", "Token", "Queued", "Delay", "Rejected", "State"];
+        if (backlogs.Length > 0) text.Append("\n\n").Append(TextTable.Columns([header, .. backlogs]));
         return text.ToString();
     }
+
+    private static string[] DescribeBacklog(JsonElement backlog) =>
+    [
+        backlog.Text("Client"),
+        backlog.Text("Token") is { Length: > 0 } token ? token : "-",
+        backlog.Number("Queued").ToString(CultureInfo.InvariantCulture),
+        backlog.Field("Milliseconds").Real().ToString("0' ms'", CultureInfo.InvariantCulture),
+        backlog.Number("Rejected").ToString(CultureInfo.InvariantCulture),
+        backlog.Field("Throttled").ValueKind == JsonValueKind.True ? "throttled" : "queued",
+    ];
 }

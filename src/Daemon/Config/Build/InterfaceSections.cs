@@ -71,6 +71,8 @@ internal static class InterfaceSections
         if (burst <= 0) throw new ConfigException($"cache.entry_fetch_max_burst must be strictly positive, was: {burst}");
         long changeLog = reader.Long("limits.kv_change_log_size");
         if (changeLog is < 0 or > 1 << 30) throw new ConfigException($"limits.kv_change_log_size must be at most 1 GiB, was: {changeLog}");
+        TimeSpan maxDelay = reader.Duration("limits.overload_max_delay");
+        if (maxDelay <= TimeSpan.Zero) throw new ConfigException("limits.overload_max_delay must be strictly positive");
         return new LimitConfig
         {
             HttpMaxConnectionsPerClient = reader.Int("limits.http_max_conns_per_client"),
@@ -82,6 +84,8 @@ internal static class InterfaceSections
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
             Requests = RequestLimitsOf(reader),
             KvChangeLogSize = changeLog,
+            OverloadProtection = reader.Flag("limits.overload_protection"),
+            OverloadMaxDelay = maxDelay,
             KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
             TxnMaxRequestLength = reader.Long("limits.txn_max_req_len"),
             CacheEntryFetchRate = rate,

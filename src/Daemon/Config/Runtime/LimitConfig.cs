@@ -28,6 +28,11 @@ internal sealed record LimitConfig
     /// <summary>Size of a server's KV change log in bytes.</summary>
     public long KvChangeLogSize { get; init; } = KeyDefaults.Int("limits.kv_change_log_size");
 
+    public bool OverloadProtection { get; init; } = KeyDefaults.Flag("limits.overload_protection");
+
+    /// <summary>The queueing delay beyond which overload protection may reject a client's expensive reads.</summary>
+    public TimeSpan OverloadMaxDelay { get; init; } = KeyDefaults.Duration("limits.overload_max_delay");
+
     /// <summary>Maximum size of a KV value in bytes.</summary>
     public long KvMaxValueSize { get; init; } = KeyDefaults.Int("limits.kv_max_value_size");
 

@@ -2,6 +2,8 @@ using System.Globalization;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Overload;
+using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Microsoft.AspNetCore.Http;
 
@@ -45,7 +47,15 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
             look.Top(RowsMax, visible.Redact);
         var tokens = new List<TopRow>();
         if (rights.AreAsked) foreach (Tally.Use use in secrets) tokens.Add(Row(await NameAsync(use.Name), use));
-        exchange.Json(new TopReport(seconds, look.Requests, Rows(clients), tokens, Rows(paths)), RecordJson.Write);
+        var backlogs = new List<TopBacklog>();
+        foreach (Backlog<Requester> backlog in exchange.Options.Overload?.GetBacklogs().Take(RowsMax) ?? [])
+        {
+            string token = rights.AreAsked ? await NameAsync(backlog.Key.Secret) : "";
+            double delay = Math.Round(backlog.Delay.TotalMilliseconds, 3);
+            backlogs.Add(new TopBacklog(backlog.Key.ToString(), token, backlog.Waiting, delay, backlog.Rejected, backlog.IsThrottled));
+        }
+
+        exchange.Json(new TopReport(seconds, look.Requests, Rows(clients), tokens, Rows(paths), backlogs), RecordJson.Write);
     }
 
     /// <summary>Returns the accessor ID for a token secret, or a placeholder if the token has none.</summary>

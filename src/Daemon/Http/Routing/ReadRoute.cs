@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Overload;
 
 namespace Consul.Fast.Daemon.Http.Routing;
 
@@ -15,6 +16,8 @@ internal sealed class ReadRoute<TRequest, TReply>(
     : BlockingRead<TRequest, TReply>(fetch, render)
     where TRequest : QueryRequest, new()
 {
+    private readonly ExpensiveReads _expensive = new();
+
     /// <summary>Runs all three phases.</summary>
     public ValueTask HandleAsync(HttpExchange exchange) => HandleAsync(exchange, new TRequest());
 
@@ -27,7 +30,12 @@ internal sealed class ReadRoute<TRequest, TReply>(
         style.TryParseOptions(exchange, request) && (parse is null || parse(exchange, request));
 
     /// <summary>Runs the fetch and render phases for a parsed request.</summary>
-    public ValueTask ServeAsync(HttpExchange exchange, TRequest request) => ServeAsync(exchange, request, request.MinQueryIndex > 0);
+    public ValueTask ServeAsync(HttpExchange exchange, TRequest request)
+    {
+        bool isBlocking = request.MinQueryIndex > 0;
+        return !isBlocking && exchange.BeginRead(_expensive, request)
+            ? QueueAsync(exchange, request) : ServeAsync(exchange, request, isBlocking);
+    }
 
     protected override ValueTask RenderAsync(HttpExchange exchange, TRequest request, in RpcResult<TReply> result)
     {
@@ -44,6 +52,11 @@ internal sealed class ReadRoute<TRequest, TReply>(
         if (style.Headers.HasFlag(MetaHeaders.OnSuccess)) response.WithMeta();
         if (style.Headers.HasFlag(MetaHeaders.Consistency)) response.WithConsistency(request);
         return base.RenderAsync(exchange, request, result);
+    }
+
+    private async ValueTask QueueAsync(HttpExchange exchange, TRequest request)
+    {
+        if (await exchange.TryEnterQueueAsync()) await ServeAsync(exchange, request, isBlocking: false);
     }
 }
 
