@@ -9,11 +9,8 @@ public sealed class OverloadTests : IDisposable
 {
     private const string Manager = ClosedCluster.Manager;
     private const int FloodConnections = 48;
-    private const int Keys = 6400;
-    private const int KeysPerTransaction = 64;
 
-    /// <summary>Makes the queue the same on every machine.</summary>
-    private static readonly Dictionary<string, string> TwoCores = new() { ["DOTNET_PROCESSOR_COUNT"] = "2" };
+    private static readonly TimeSpan Deadline = 4 * Until.Deadline;
 
     private readonly ClosedCluster _cluster = new();
 
@@ -22,57 +19,53 @@ public sealed class OverloadTests : IDisposable
     [Fact]
     public async Task Flooding_token_gets_429_and_is_named_while_other_requests_succeed()
     {
-        const string Limits = """{"limits":{"overload_protection":true,"overload_max_delay":"1ms"}}""";
-        using Agent server = await Agent.StartAsync(new AgentOptions { Config = Limits, Flags = [_cluster.ServerFlag], Environment = TwoCores });
+        using Agent server = await Agent.StartAsync(OverloadSetup.Options with { Flags = [_cluster.ServerFlag] });
         await File.WriteAllTextAsync(_cluster.IntroFile("c1"), _cluster.Issuer.TokenOf("c1"));
-        using Agent client = Agent.Launch(new AgentOptions
+        using Agent client = Agent.Launch(OverloadSetup.Options with
         {
             NodeName = "c1",
             Server = false,
-            Config = Limits,
             Flags = ["-node=c1", "-bind=127.0.0.1", "-client=127.0.0.1", .. _cluster.ClientFlags("c1", server.ServerPort)],
-            Environment = TwoCores,
         });
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         await FillAsync(server.Api);
-        JsonElement token = (await server.Api.Put($"/v1/acl/token?{Manager}", """{"Policies":[{"Name":"global-management"}]}""")).Expect(200).Json;
-        string session = (await server.Api.Put($"/v1/session/create?{Manager}", """{"Node":"slow","Checks":[],"TTL":"1h"}""")).Expect(200).Json
-            .GetProperty("ID").GetString()!;
+        JsonElement token = await CreateAsync(server.Api, "acl/token", """{"Policies":[{"Name":"global-management"}]}""");
+        JsonElement created = await CreateAsync(server.Api, "session/create", """{"Node":"slow","Checks":[],"TTL":"1h"}""");
+        string session = created.GetProperty("ID").GetString()!;
         (string secret, string accessor) = (token.GetProperty("SecretID").GetString()!, token.GetProperty("AccessorID").GetString()!);
 
         // The client agent pays for encoding a large list, and the server for evaluating a filter.
-        string list = $"/v1/kv/app/?recurse&pretty&token={secret}";
+        string list = $"{OverloadSetup.LargeList}&token={secret}";
         string filter = $"/v1/health/state/any?token={secret}&filter={Uri.EscapeDataString(@"Output matches `(\w+\s*){1,300}error`")}";
         foreach ((string path, Agent limiting) in ((string, Agent)[])[(list, client), (filter, server)])
         {
             await FloodAsync(client.Api, path, session, async rejections =>
             {
-                await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting.Name}", 4 * Until.Deadline);
+                await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting.Name}", Deadline);
                 Assert.Equal("5", rejections.First().Headers["Retry-After"]);
                 Assert.StartsWith("too many expensive reads from this client", rejections.First().Text, StringComparison.Ordinal);
-                await Until.True(() => limiting.Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", 4 * Until.Deadline);
-                await Until.True(
-                    async () => (await limiting.Run("operator", "top", "-seconds=1", $"-{Manager}")).Out.Split("Queued Client") is [_, var table]
-                        && table.Contains(accessor, StringComparison.Ordinal),
-                    "the token in operator top", 4 * Until.Deadline);
+                await Until.True(() => limiting.Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", Deadline);
+                await Until.True(() => IsQueuedAsync(limiting, accessor), "the token in operator top", Deadline);
             });
             Assert.DoesNotContain(secret, limiting.Output.Text, StringComparison.Ordinal);
         }
     }
 
+    private static async Task<bool> IsQueuedAsync(Agent agent, string accessor) =>
+        (await agent.Run("operator", "top", "-seconds=1", $"-{Manager}")).Out.Split("Queued Client") is [_, var table]
+        && table.Contains(accessor, StringComparison.Ordinal);
+
+    private static async Task<JsonElement> CreateAsync(Api server, string path, string body) =>
+        (await server.Put($"/v1/{path}?{Manager}", body)).Expect(200).Json;
+
     private static async Task FillAsync(Api server)
     {
-        foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(KeysPerTransaction))
-        {
-            IEnumerable<string> operations = keys.Select(static key => $$$"""{"KV":{"Verb":"set","Key":"app/{{{key}}}","Value":"dmFsdWU="}}""");
-            (await server.Put($"/v1/txn?{Manager}", $"[{string.Join(',', operations)}]")).Expect(200);
-        }
-
+        await OverloadSetup.WriteKeysAsync(server, Manager);
         string check = $$"""{"Name":"wordy","Status":"passing","Output":"error {{new string('a', 2000)}}"}""";
-        (await server.Put($"/v1/catalog/register?{Manager}", $$"""{"Node":"slow","Address":"10.0.0.1","Check":{{check}} }""")).Expect(200);
+        await CreateAsync(server, "catalog/register", $$"""{"Node":"slow","Address":"10.0.0.1","Check":{{check}} }""");
     }
 
-    /// <summary>Repeats a read on many connections until the check has ended, and asserts that another token's requests all succeed.</summary>
+    /// <summary>Repeats a read on many connections until the check ends. Another token's requests must all succeed.</summary>
     private static async Task FloodAsync(Api agent, string path, string session, Func<ConcurrentQueue<Answer>, Task> check)
     {
         await Until.True(async () => (await agent.Get(path)).Status == 200, "the first read");
