@@ -36,8 +36,9 @@ internal sealed class ExpensiveReads
         else if (hashes[hash % TableSize] == hash) hashes[hash % TableSize] = 0;
     }
 
-    /// <summary>Blocking queries and cached reads share their work, and anti-entropy depends on the reads of one node.</summary>
-    private static bool IsExempt(QueryRequest request) => request.MinQueryIndex > 0 || request.UseCache || request is NodeSpecificRequest;
+    /// <summary>Blocking, cached and change reads share their work, and anti-entropy depends on the reads of one node.</summary>
+    private static bool IsExempt(QueryRequest request) =>
+        request.MinQueryIndex > 0 || request.UseCache || request is KvChangesRequest or NodeSpecificRequest;
 
     /// <summary>Returns a positive hash of what the request reads.</summary>
     private static int Hash(QueryRequest request)
