@@ -268,9 +268,9 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null, WriteIdSupport? ids = null) => new(
         _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, _hedgeTimers,
         time ?? new JumpingTime())
-    {
-        WriteIds = ids,
-    };
+        {
+            WriteIds = ids,
+        };
 
     private ValueTask<RpcResult<string>> Read(ServerCaller? caller = null) =>
         (caller ?? Caller()).CallAsync(StatusMethods.Leader, new DcSpecificRequest());
