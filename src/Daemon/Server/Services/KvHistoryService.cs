@@ -105,7 +105,7 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
     private string? CheckReached(ulong index)
     {
         // Raft reports the applied index after the state is published.
-        ulong applied = Math.Max(server.Consensus.Status.AppliedIndex, server.Store.Current.KvHistoryIndex);
+        ulong applied = Math.Max(server.Consensus.Status.AppliedIndex, server.Store.Current.LastIndex);
         return index <= applied ? null : KvHistoryErrors.Invalid($"index {index} is in the future; the server is at index {applied}");
     }
 

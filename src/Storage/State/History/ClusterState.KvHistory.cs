@@ -10,9 +10,6 @@ public sealed partial class ClusterState
     /// <summary>Whether any history rule exists. Does not allocate.</summary>
     public bool HasKvHistory => Tables.Rare.Of(KvHistoryTables.Rules).Count > 0;
 
-    /// <summary>The highest index that a history query can return.</summary>
-    public ulong KvHistoryIndex => Math.Max(Math.Max(KvTableIndex, IndexOf(KvHistoryTables.RulesIndex)), LastRestoreIndex(watches: null));
-
     /// <summary>Returns the history rules, ordered by prefix. The index and the watch cover their settings, but not their totals.</summary>
     public QueryResult<IReadOnlyList<KvHistoryRule>> KvHistoryRules(WatchSet? watches)
     {
