@@ -11,6 +11,12 @@ public sealed record RaftOptions
     /// <summary>This server's RPC address, <c>ip:port</c>, exactly as other members compute it.</summary>
     public required string ServerAddress { get; init; }
 
+    /// <summary>
+    /// Whether this server never starts an election. While the configuration lists it as a voter, it still grants votes, because the other
+    /// voters may need it for their quorum.
+    /// </summary>
+    public bool IsReadReplica { get; init; }
+
     public RaftTimings Timings { get; init; } = RaftTimings.ForMultiplier(5);
 
     public SnapshotPolicy Snapshots { get; init; } = new();

@@ -45,6 +45,7 @@ public static class HealthRules
         return new ServerState(known with { Address = server.Address }, StandingOf(server, inputs.LeaderId), stats, healthy, since)
         {
             StableAt = at,
+            NodeType = known.IsReadReplica ? ServerState.ReadReplicaType : ServerState.VoterType,
         };
     }
 

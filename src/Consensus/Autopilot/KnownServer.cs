@@ -15,7 +15,11 @@ public sealed record KnownServer(
     string Status,
     string Version = "",
     int RaftVersion = 0,
-    IReadOnlyList<KeyValuePair<string, string>>? Meta = null);
+    IReadOnlyList<KeyValuePair<string, string>>? Meta = null)
+{
+    /// <summary>Whether the server is configured never to vote.</summary>
+    public bool IsReadReplica { get; init; }
+}
 
 /// <summary>A server's status in the gossip pool. The strings are used on the wire and in the API.</summary>
 public static class NodeStatus

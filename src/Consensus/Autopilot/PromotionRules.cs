@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>Decides which servers are promoted to voter. Never demotes a server or transfers leadership.</summary>
+/// <summary>Decides which servers are promoted to voter. Read replicas never are.</summary>
 public static class PromotionRules
 {
     /// <summary>Returns the non-voters that have been healthy for long enough, sorted by ID.</summary>
@@ -21,7 +21,7 @@ public static class PromotionRules
     }
 
     private static ServerState[] HealthyFor(TimeSpan required, AutopilotState state, TimeSpan clock) =>
-        [.. state.Servers.Where(s => s.Standing == ServerStanding.NonVoter && s.Healthy && clock - s.StableAt >= required)];
+        [.. state.Servers.Where(s => s.AwaitsPromotion && clock - s.StableAt >= required)];
 
     /// <summary>
     /// Returns the required stabilization time. It is zero until the leader itself has tracked health for that long; otherwise a new

@@ -6,7 +6,7 @@ namespace Consul.Fast.Consensus.Autopilot;
 /// <param name="Stats">The Raft stats from the server's last reply.</param>
 /// <param name="Healthy">Whether the leader considers the server healthy.</param>
 /// <param name="StableSince">Wall-clock time of the last change in the server's health.</param>
-/// <param name="NodeType">The server's intended role; this edition has only one node type.</param>
+/// <param name="NodeType">The server's intended role: a voter or a read replica.</param>
 public sealed record ServerState(
     KnownServer Server,
     string Standing,
@@ -16,11 +16,18 @@ public sealed record ServerState(
     string NodeType = ServerState.VoterType)
 {
     public const string VoterType = "voter";
+    public const string ReadReplicaType = "read-replica";
 
     /// <summary><see cref="StableSince"/> on the leader's monotonic clock; meaningless on other servers.</summary>
     public TimeSpan StableAt { get; init; }
 
     public bool HasVote => Standing is ServerStanding.Leader or ServerStanding.Voter;
+
+    /// <summary>Whether the server is a healthy non-voter that is meant to vote.</summary>
+    public bool AwaitsPromotion => Standing == ServerStanding.NonVoter && Healthy && !Server.IsReadReplica;
+
+    /// <summary>Whether the server is a follower with a vote that it is not meant to have.</summary>
+    public bool AwaitsDemotion => Standing == ServerStanding.Voter && Server.IsReadReplica;
 }
 
 /// <summary>A server's role in Raft. The strings are used on the wire and in the API.</summary>

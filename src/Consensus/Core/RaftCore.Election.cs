@@ -6,6 +6,8 @@ internal sealed partial class RaftCore
     private readonly HashSet<string> _votes = [];
     private bool _transferCandidacy;
 
+    private bool MayCampaign => !_settings.IsReadReplica && IsVoter(_settings.ServerId);
+
     /// <summary>Handles a RequestVote request.</summary>
     /// <param name="token">An opaque value that is returned with the reply.</param>
     public void OnVoteRequest(TimeSpan now, VoteRequest request, object token)
@@ -70,7 +72,7 @@ internal sealed partial class RaftCore
     /// </summary>
     private void StandUnlessStalled(TimeSpan now)
     {
-        if (!IsVoter(_settings.ServerId)) return;
+        if (!MayCampaign) return;
         if (IsSoleVoter) Campaign(now, transfer: false);
         else if (!IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) BeginPreVote(now);
     }

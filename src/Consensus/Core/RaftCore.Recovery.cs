@@ -12,6 +12,7 @@ internal sealed partial class RaftCore
     {
         if (Role == RaftRole.Shutdown) return RaftErrors.Shutdown;
         if (Role == RaftRole.Leader || HearsLeader(now, "")) return RaftErrors.HasLeader;
+        if (_settings.IsReadReplica) return "a read replica cannot become the leader";
         if (LastIndex == 0) return "there is no Raft data to recover from";
         if (_install is not null || _held) return "a snapshot is being restored";
         _estranged = false;

@@ -45,7 +45,7 @@ internal sealed partial class RaftCore
     {
         _output.Replies.Add(new PeerReply(token, new TimeoutNowResponse(0)));
         if (Role is RaftRole.Leader or RaftRole.Shutdown || _install is not null) return;
-        if (IsVoter(_settings.ServerId) && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) Campaign(now, transfer: true);
+        if (MayCampaign && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) Campaign(now, transfer: true);
     }
 
     /// <summary>Returns true if a write has been in flight for so long that operations that need the disk should not be started.</summary>

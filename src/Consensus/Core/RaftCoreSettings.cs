@@ -13,7 +13,11 @@ internal sealed record RaftCoreSettings(
     RaftTimings Timings,
     int MaxAppendEntries,
     ulong Seed,
-    DateTime Epoch);
+    DateTime Epoch)
+{
+    /// <inheritdoc cref="RaftOptions.IsReadReplica"/>
+    public bool IsReadReplica { get; init; }
+}
 
 /// <summary>The state that a server recovers from disk at startup.</summary>
 /// <param name="FirstIndex">Oldest entry in the log; ignored when the log holds nothing above the snapshot.</param>

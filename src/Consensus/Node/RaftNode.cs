@@ -129,7 +129,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         RaftOutput output = new();
         RaftCoreSettings settings = new(
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
-        RaftCore core = new(settings, state, output);
+        RaftCore core = new(settings with { IsReadReplica = _options.IsReadReplica }, state, output);
         _writer = new LogWriter(_log, _metrics, _logger, settled => _loop!.PostInline(settled));
         _installer = new SnapshotInstaller(_apply, _snapshots, _turn, _metrics, _logger, installed => _loop!.Post(installed));
         RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _board, _time, _metrics, _logger);
@@ -265,11 +265,21 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     private async Task<RecoveredState> RecoverAsync()
     {
         RecoveredState state = new Recovery(_log, _snapshots, _machine, _logger).Run();
-        if (_options.PeersDirectory is not { } directory || PeersRecovery.Read(directory) is not { } peers) return state;
+        if (_options.PeersDirectory is not { } directory || PeersRecovery.Read(directory) is not { } peers)
+        {
+            if (IsReplicaWithVote(state.Latest.Configuration) && ConfigurationRules.CountVoters(state.Latest.Configuration) == 1)
+                throw new InvalidDataException("this server is the only voter of its cluster, so it cannot become a read replica");
+            return state;
+        }
+
+        if (IsReplicaWithVote(peers))
+            throw new InvalidDataException("peers.json lists this read replica as a voter: set its non_voter, or unset read_replica");
         state = await PeersRecovery.RunAsync(state, peers, _log, _snapshots, _machine, _logger).ConfigureAwait(false);
         PeersRecovery.Finish(directory);
         return state;
     }
+
+    private bool IsReplicaWithVote(ClusterConfiguration servers) => _options.IsReadReplica && servers.IsVoter(_options.ServerId);
 
     private ValueTask<ProposalResult> EnqueueAsync(in ProposedEntry entry)
     {

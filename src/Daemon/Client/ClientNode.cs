@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
@@ -24,6 +25,7 @@ internal sealed class ClientNode : IAsyncDisposable
     private readonly RpcLimiter _limiter;
     private readonly ServerCaller _caller;
     private readonly ServerRebalancer _rebalancer;
+    private readonly ReplicaSelector _replicas;
     private readonly AgentConfig _config;
 
     /// <param name="masterToken">The agent master token, empty for none.</param>
@@ -44,6 +46,8 @@ internal sealed class ClientNode : IAsyncDisposable
             WriteIds = WriteIds,
         };
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
+        _replicas = new ReplicaSelector(
+            Servers, config.Node.Name, server => MeasureLagAsync(server, time), time, metrics, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
             new RemoteMethods(_caller, Outdated, config.Node.Datacenter),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
@@ -79,12 +83,26 @@ internal sealed class ClientNode : IAsyncDisposable
     }
 
     /// <summary>Starts rebalancing RPCs across the servers.</summary>
-    public void Start() => _rebalancer.Start();
+    public void Start()
+    {
+        _rebalancer.Start();
+        _replicas.Start();
+    }
 
     public async ValueTask DisposeAsync()
     {
         await _rebalancer.DisposeAsync();
+        await _replicas.DisposeAsync();
         await _pool.DisposeAsync();
+    }
+
+    /// <summary>Reads the checks of a node that does not exist, so that the reply has only metadata and needs no permission.</summary>
+    private async Task<TimeSpan?> MeasureLagAsync(RpcServerAddress server, TimeProvider time)
+    {
+        using var timeout = new CancellationTokenSource(ReplicaSelector.Interval, time);
+        var request = new NodeSpecificRequest { Node = "_replica-lag", Datacenter = server.Datacenter, AllowStale = true };
+        var response = await _pool.CallAsync(server, HealthMethods.NodeChecks.Call, request, timeout.Token);
+        return response.Error is null ? response.Value.Meta.LastContact : null;
     }
 
     private async Task<bool> IsHealthyAsync(RpcServerAddress server) =>

@@ -28,7 +28,7 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
     /// <summary>Returns the leader, or null if the RPC should go to the preferred server. Call once per RPC.</summary>
     public RpcServerAddress? Choose<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
-        if (servers.Count < 2 || !IsForLeader(method, request)) return null;
+        if (servers.All.Count < 2 || !IsForLeader(method, request)) return null;
         long now = timers.Time.GetTimestamp();
         if (BecomesBusy(now)) _ = LookUpAsync(now);
         return servers.Leader is { } leader && timers.Time.GetElapsedTime(Volatile.Read(ref _confirmedAt), now) < Lifetime ? leader : null;

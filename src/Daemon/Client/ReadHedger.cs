@@ -28,8 +28,11 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
 
     /// <summary>Sends a read that is safe to run twice and does not block.</summary>
     public ValueTask<RpcResponse<RpcResult<TReply>>> CallAsync<TRequest, TReply>(
-        RpcServerAddress server, ServiceMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation) =>
-        CallAsync(new Attempt<TRequest, TReply>(method, request, server, servers.All, Untried: servers.Count - 1), cancellation);
+        RpcServerAddress server, ServiceMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
+    {
+        IReadOnlyList<RpcServerAddress> order = server == servers.Replica ? servers.ForStaleReads : servers.All;
+        return CallAsync(new Attempt<TRequest, TReply>(method, request, server, order, Untried: order.Count - 1), cancellation);
+    }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<RpcResponse<RpcResult<TReply>>> CallAsync<TRequest, TReply>(

@@ -47,7 +47,7 @@ internal sealed class ServerCaller(
         for (bool isFirst = true; ; isFirst = false, request = retry.Renew(request))
         {
             RpcServerAddress? leader = isFirst ? _shortcut.Choose(method, request) : null;
-            if ((leader ?? Choose(read?.Affinity, isFirst)) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
+            if ((leader ?? Choose(read, isFirst)) is not { } server) return retry.Fail<TReply>(RpcErrors.NoServers);
             if (!limiter.TryStart()) return retry.Fail<TReply>(RpcErrors.RateLimited);
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
@@ -88,10 +88,13 @@ internal sealed class ServerCaller(
     private RpcDeadline? StartDeadline(QueryRequest? read, CancellationToken cancellation) =>
         read is not { MinQueryIndex: > 0 } && Timeout is { Ticks: > 0 } timeout ? RpcDeadline.Start(timers, timeout, cancellation) : null;
 
-    private RpcServerAddress? Choose(ServerAffinity? affinity, bool isFirst)
+    /// <summary>Only the first attempt of a stale read goes to a read replica, so its retries fall back to the voters.</summary>
+    private RpcServerAddress? Choose(QueryRequest? read, bool isFirst)
     {
-        if (affinity is null) return servers.Head;
-        bool isKept = isFirst && affinity.Server is { } preferred && servers.All.Contains(preferred);
-        return isKept ? affinity.Server : affinity.Server = servers.Head;
+        IReadOnlyList<RpcServerAddress> order = isFirst && read is { AllowStale: true } ? servers.ForStaleReads : servers.All;
+        RpcServerAddress? head = order is [var first, ..] ? first : null;
+        if (read?.Affinity is not { } affinity) return head;
+        bool isKept = isFirst && affinity.Server is { } preferred && order.Contains(preferred);
+        return isKept ? affinity.Server : affinity.Server = head;
     }
 }

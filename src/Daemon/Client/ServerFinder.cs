@@ -21,12 +21,12 @@ internal sealed class ServerFinder(ServerList servers, string datacenter, ILogge
                 break;
             case MemberEventKind.Join:
                 PoolLog.ServerAdded(logger, server.ToString());
-                servers.Add(server.RpcAddress);
+                servers.Add(server.RpcAddress, server.ReadReplica);
                 ServerUp?.Invoke();
                 break;
             case MemberEventKind.Update:
                 PoolLog.ServerUpdated(logger, server.ToString());
-                servers.Add(server.RpcAddress);
+                servers.Add(server.RpcAddress, server.ReadReplica);
                 break;
             default:
                 PoolLog.ServerRemoved(logger, server.ToString());

@@ -56,7 +56,7 @@ internal sealed class ServerRebalancer(
         while (true)
         {
             await RebalanceAsync();
-            await Task.Delay(Pause(clusterSize(), servers.Count, Random.Shared.NextDouble()), time, stop);
+            await Task.Delay(Pause(clusterSize(), servers.All.Count, Random.Shared.NextDouble()), time, stop);
         }
     }
 }

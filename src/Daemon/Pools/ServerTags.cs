@@ -81,7 +81,7 @@ internal sealed record ServerTags
     public string NameAndVersion => Product.Length > 0 ? $"{Name} (Consul.Fast {Product})"
         : Cluster.Length > 0 ? $"{Name} (an earlier Consul.Fast)" : $"{Name} (Consul {Build})";
 
-    /// <summary>Whether the server is a non-voter.</summary>
+    /// <summary>Whether the server is configured never to vote.</summary>
     public bool ReadReplica { get; init; }
 
     /// <summary>Whether the server supports intentions as config entries.</summary>

@@ -61,4 +61,5 @@ internal interface IServerContext
 /// <param name="Node">The server's node name.</param>
 /// <param name="RaftProtocol">The Raft protocol version that the server advertises.</param>
 /// <param name="MaxStateLevel">The highest state level that the server advertises.</param>
-internal sealed record ServerIdentity(string Node, string RaftProtocol, int MaxStateLevel = 0);
+/// <param name="IsReadReplica">Whether the server advertises itself as a read replica.</param>
+internal sealed record ServerIdentity(string Node, string RaftProtocol, int MaxStateLevel = 0, bool IsReadReplica = false);

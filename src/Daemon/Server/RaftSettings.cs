@@ -10,6 +10,7 @@ internal static class RaftSettings
     {
         ServerId = config.Node.Id,
         ServerAddress = config.Addresses.RpcAdvertise.ToString(),
+        IsReadReplica = config.Server.ReadReplica,
         Timings = config.Node.DevMode ? RaftTimings.Development : RaftTimings.ForMultiplier(config.Raft.Multiplier),
         Snapshots = Snapshots(config),
         PeersDirectory = config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, "raft"),

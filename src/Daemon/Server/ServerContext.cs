@@ -76,7 +76,8 @@ internal sealed class ServerContext(
         datacenter == Datacenter && raft.Storage.Level == StateFeature.SupportedLevel ? null : network.Outdated;
 
     public ServerIdentity? FindServer(string raftId) => (network.Servers.ById(raftId) ?? FindDeparted(raftId)) is { } server
-        ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture), server.Level) : null;
+        ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture), server.Level, server.ReadReplica)
+        : null;
 
     /// <summary>
     /// Finds a server among all LAN members, because a server that has left stays in the Raft configuration until the leader removes it.

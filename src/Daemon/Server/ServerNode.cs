@@ -365,7 +365,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private static Bootstrapper? CreateBootstrapper(ServerContext server) =>
         server.Agent.Config.Server.BootstrapExpect is > 0 and int expected
             ? new Bootstrapper(
-                new BootstrapSettings(expected, server.Datacenter), server.Agent.Lan, server.Raft.HasState,
-                server.Network.Probe.GetPeersAsync, server.Raft.Node.BootstrapAsync, server.Time, server.Logger)
+                new BootstrapSettings(expected, server.Datacenter, server.Config.Server.ReadReplica), server.Agent.Lan,
+                server.Raft.HasState, server.Network.Probe.GetPeersAsync, server.Raft.Node.BootstrapAsync, server.Time, server.Logger)
             : null;
 }

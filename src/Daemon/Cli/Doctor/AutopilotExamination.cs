@@ -22,24 +22,25 @@ internal sealed class AutopilotExamination(DoctorClient client, Diagnosis diagno
         {
             if (!server.IsHealthy)
                 diagnosis.AddCritical(Areas.Quorum, $"{server.Name} is unhealthy (gossip status: {server.GossipStatus})", remedy);
-            else if (server.RaftStatus is "non-voter" or "staging")
+            else if (server.RaftStatus is "non-voter" or "staging" && !server.IsReadReplica)
                 diagnosis.AddWarning(Areas.Quorum, $"{server.Name} has not been promoted to voter yet", remedy);
         }
 
         string[] versions = [.. state.Servers.Select(static each => each.Version).Distinct()];
         if (versions.Length > 1) diagnosis.AddWarning(Areas.Versions, $"the servers run different versions: {string.Join(", ", versions)}");
         if (isCounted) return;
-        await new ServerCountExamination(client, diagnosis, remedies)
-            .RunAsync([.. state.Servers.Select(static each => each.Name)], [], state.FailureTolerance);
+        string[] present = [.. state.Servers.Where(static each => !each.IsReadReplica).Select(static each => each.Name)];
+        await new ServerCountExamination(client, diagnosis, remedies).RunAsync(present, [], state.FailureTolerance);
     }
 
     private static State Read(JsonElement root) =>
         new((int)root.Field("FailureTolerance").Real(), [.. root.Members("Servers").Select(static each => ReadServer(each.Value))]);
 
-    private static Server ReadServer(JsonElement server) =>
-        new(server.Text("Name"), server.Flag("Healthy"), server.Text("NodeStatus"), server.Text("Status"), server.Text("Version"));
+    private static Server ReadServer(JsonElement server) => new(
+        server.Text("Name"), server.Flag("Healthy"), server.Text("NodeStatus"), server.Text("Status"), server.Text("Version"),
+        server.Flag("ReadReplica"));
 
     private sealed record State(int FailureTolerance, Server[] Servers);
 
-    private sealed record Server(string Name, bool IsHealthy, string GossipStatus, string RaftStatus, string Version);
+    private sealed record Server(string Name, bool IsHealthy, string GossipStatus, string RaftStatus, string Version, bool IsReadReplica);
 }

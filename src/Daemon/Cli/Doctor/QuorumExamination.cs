@@ -15,7 +15,8 @@ internal sealed class QuorumExamination(DoctorClient client, Diagnosis diagnosis
     public async Task RunAsync(SurveyedServer[] servers)
     {
         SurveyedServer[] voters = [.. servers.Where(static each => each.IsVoter)];
-        int[] expectations = [.. servers.Where(static each => each.IsAlive).Select(static each => each.BootstrapExpect)];
+        SurveyedServer[] electable = [.. servers.Where(static each => !each.IsReadReplica)];
+        int[] expectations = [.. electable.Where(static each => each.IsAlive).Select(static each => each.BootstrapExpect)];
         if (voters.Length == 0)
         {
             string expected = expectations.DefaultIfEmpty().Max() is > 0 and int count ? $"{count}" : "bootstrap_expect";
@@ -46,7 +47,7 @@ internal sealed class QuorumExamination(DoctorClient client, Diagnosis diagnosis
 
         foreach (SurveyedServer server in servers) CheckMembership(server, failureTolerance: reachable - quorum);
         CheckReplication([.. servers.Where(static each => each.Error.Length == 0)]);
-        string[] present = [.. servers.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
+        string[] present = [.. electable.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
         await new ServerCountExamination(client, diagnosis, remedies).RunAsync(present, expectations, reachable - quorum);
     }
 
@@ -80,6 +81,10 @@ internal sealed class QuorumExamination(DoctorClient client, Diagnosis diagnosis
                 $"{server.Name} is in the gossip pool but is not a Raft peer yet; the leader retries {server.Address} every minute",
                 _showState);
         }
+        else if (server is { InRaft: true, IsReachable: false, IsReadReplica: true, IsVoter: false })
+        {
+            diagnosis.AddWarning(Areas.Quorum, $"the read replica {server.Name} is unreachable ({server.Error})", _showState);
+        }
         else if (server is { InRaft: true, IsReachable: false })
         {
             string risk = failureTolerance == 0 ? "; one more failure stops writes" : "";
@@ -88,7 +93,15 @@ internal sealed class QuorumExamination(DoctorClient client, Diagnosis diagnosis
                 ? "" : remedies.FormatForDatacenter("operator raft remove-peer", ShellText.Command($"-id={server.Id}"));
             diagnosis.AddCritical(Areas.Quorum, $"{server.Name} is unreachable ({server.Error}){risk}. {advice}", remedy);
         }
-        else if (server is { InRaft: true, IsVoter: false })
+        else if (server is { IsReadReplica: true, IsVoter: true })
+        {
+            diagnosis.AddWarning(
+                Areas.Quorum,
+                $"the read replica {server.Name} is still a voter, but cannot become the leader; "
+                + "it is demoted once the other voters have a healthy quorum and satisfy min_quorum",
+                _showState);
+        }
+        else if (server is { InRaft: true, IsVoter: false, IsReadReplica: false })
         {
             diagnosis.AddWarning(
                 Areas.Quorum,

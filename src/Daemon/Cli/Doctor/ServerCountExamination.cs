@@ -47,7 +47,7 @@ internal sealed class ServerCountExamination(DoctorClient client, Diagnosis diag
     [
         .. from item in root.Items()
            let member = ClusterMember.Read(item)
-           where member.IsServer
+           where member.IsServer && item.Field("Tags").Text("read_replica").Length == 0
            select new Member(member.Name, member.IsAlive, ReadExpect(item)),
     ];
 

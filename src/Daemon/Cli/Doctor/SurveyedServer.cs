@@ -19,6 +19,8 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public bool IsVoter { get; } = item.Flag("Voter");
 
+    public bool IsReadReplica { get; } = item.Flag("ReadReplica");
+
     public bool IsReachable { get; } = item.Flag("Answers");
 
     /// <summary>Why the server sent no report. If it is not empty, the properties that come from the report are unset.</summary>

@@ -58,7 +58,7 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
         server.Text("Node"),
         server.Text("ID"),
         server.Text("Address"),
-        server.Flag("Leader") ? "leader" : "follower",
+        server.Flag("Leader") ? "leader" : server.Flag("ReadReplica") ? "read-replica" : "follower",
         server.Flag("Voter") ? "true" : "false",
         server.Text("ProtocolVersion") is { Length: > 0 } version ? version : "<=1",
     ];

@@ -22,6 +22,7 @@ internal static class ConfigValidator
 
         CheckDns(config);
         CheckBootstrap(config);
+        if (config.Server.ReadReplica) CheckReadReplica(config);
         CheckNumbers(config, reader);
         if (ServiceMeta.Check("", config.Node.Meta) is { } meta) throw new ConfigException($"node_meta invalid: {meta}");
         if (config.Gossip.EncryptKey.Length > 0 && !JsonBase64.TryDecode(config.Gossip.EncryptKey, out _, out string error))
@@ -135,6 +136,18 @@ internal static class ConfigValidator
         if (!server.Enabled) throw new ConfigException("'bootstrap_expect > 0' requires 'server = true'");
         if (config.Node.DevMode) throw new ConfigException("'bootstrap_expect > 0' not allowed in dev mode");
         if (server.Bootstrap) throw new ConfigException("'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive");
+    }
+
+    private static void CheckReadReplica(AgentConfig config)
+    {
+        ServerConfig server = config.Server;
+        if (!server.Enabled) throw new ConfigException("'read_replica = true' requires 'server = true'");
+        string? conflict = server.Bootstrap ? "'bootstrap = true'"
+            : server.BootstrapExpect == 1 ? "'bootstrap_expect = 1'"
+            : server.Restore.Length > 0 ? "'restore'"
+            : config.Node.DevMode ? "dev mode" : null;
+        if (conflict is not null)
+            throw new ConfigException($"'read_replica = true' and {conflict} are mutually exclusive: a replica cannot start a cluster");
     }
 
     private static void CheckNumbers(AgentConfig config, ConfigReader reader)

@@ -14,6 +14,9 @@ internal sealed record ServerConfig
     /// <summary>Number of servers to wait for before bootstrapping; 0 if disabled or converted to <see cref="Bootstrap"/>.</summary>
     public int BootstrapExpect { get; init; }
 
+    /// <summary>Whether this server only replicates the state and serves reads, without voting.</summary>
+    public bool ReadReplica { get; init; }
+
     /// <summary>The snapshot file from which a new cluster is bootstrapped; empty for none.</summary>
     public string Restore { get; init; } = "";
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Gossip.Membership;
@@ -69,6 +70,7 @@ internal static class AutopilotJson
         writer.WriteNumber("LastIndex"u8, server.LastIndex);
         writer.WriteBoolean("Healthy"u8, server.Healthy);
         writer.WriteBoolean("Voter"u8, server.Voter);
+        if (server.ReadReplica) writer.WriteBoolean("ReadReplica"u8, true);
         writer.WriteString("StableSince"u8, server.StableSince.RoundToSecond().ToString());
         writer.WriteEndObject();
     }
@@ -86,7 +88,7 @@ internal static class AutopilotJson
         writer.WriteNumber("LastIndex"u8, server.Stats.LastIndex);
         writer.WriteBoolean("Healthy"u8, server.Health.Healthy);
         writer.WriteString("StableSince"u8, server.Health.StableSince.ToString());
-        writer.WriteBoolean("ReadReplica"u8, false);
+        writer.WriteBoolean("ReadReplica"u8, server.Server.NodeType == ServerState.ReadReplicaType);
         writer.WriteString("Status"u8, server.State);
         JsonParts.WriteMap(writer, s_meta, server.Server.Meta, default, JsonParts.WriteText);
         writer.WriteString("NodeType"u8, server.Server.NodeType);

@@ -187,7 +187,7 @@ internal static class DebugConfigJson
         new("RaftSnapshotInterval", static c => c.Raft.SnapshotInterval),
         new("RaftSnapshotThreshold", static c => c.Raft.SnapshotThreshold),
         new("RaftTrailingLogs", static c => c.Raft.TrailingLogs),
-        new("ReadReplica", static _ => false),
+        new("ReadReplica", static c => c.Server.ReadReplica),
         new("ReconnectTimeoutLAN", static c => c.Gossip.ReconnectTimeoutLan),
         new("ReconnectTimeoutWAN", static c => c.Gossip.ReconnectTimeoutWan),
         new("RejoinAfterLeave", static c => c.Join.RejoinAfterLeave),

@@ -27,7 +27,12 @@ public sealed record AutopilotServerHealth(
     ulong LastIndex,
     bool Healthy,
     bool Voter,
-    GoTime StableSince);
+    GoTime StableSince)
+{
+    /// <summary>Whether the server is a read replica. Absent if it is not.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool ReadReplica { get; init; }
+}
 
 /// <summary>The autopilot state. Enterprise-only fields are nil.</summary>
 [ConsulStruct("State")]

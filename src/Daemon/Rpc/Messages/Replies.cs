@@ -69,6 +69,10 @@ public sealed record RaftConfigurationServer(
     /// <summary>The highest state level that the server supports. Absent for level 0.</summary>
     [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
     public int MaxStateLevel { get; init; }
+
+    /// <summary>Whether the server is a read replica. Absent if it is not.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool ReadReplica { get; init; }
 }
 
 /// <summary>The result of a keyring operation in one gossip pool.</summary>

@@ -70,6 +70,10 @@ public sealed record ServerCondition
 
     public bool Voter { get; init; }
 
+    /// <summary>Whether the server is a read replica. Absent if it is not.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool ReadReplica { get; init; }
+
     /// <summary>The <c>bootstrap_expect</c> value in the server's gossip tags; 0 if it has none.</summary>
     public int BootstrapExpect { get; init; }
 

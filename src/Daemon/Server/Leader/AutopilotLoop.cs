@@ -31,8 +31,8 @@ internal sealed class AutopilotLoop(
     private readonly BackgroundTask _task = new("autopilot", time, logger);
     private readonly long _started = time.GetTimestamp();
 
-    /// <summary>Signals that an update found a healthy non-voter, so that its promotion need not wait for the next round.</summary>
-    private readonly Channel<bool> _promotionRequests =
+    /// <summary>Signals that an update found a server to promote or demote, so that the change need not wait for a round.</summary>
+    private readonly Channel<bool> _suffrageRequests =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private AutopilotState _state = AutopilotState.None;
@@ -49,6 +49,7 @@ internal sealed class AutopilotLoop(
     {
         metrics.SetGauge("autopilot.healthy", double.NaN);
         metrics.SetGauge("autopilot.failure_tolerance", double.NaN);
+        metrics.SetGauge("autopilot.healthy_read_replicas", double.NaN);
     }
 
     /// <inheritdoc/>
@@ -97,13 +98,14 @@ internal sealed class AutopilotLoop(
         atOnce: false,
         stop);
 
-    private Task PromoteAsync(CancellationToken stop) => ServeAsync(_promotionRequests.Reader, _ => PromoteStableAsync(), stop);
+    private Task PromoteAsync(CancellationToken stop) => ServeAsync(_suffrageRequests.Reader, _ => ChangeSuffrageAsync(), stop);
 
-    private async Task PromoteStableAsync()
+    private async Task ChangeSuffrageAsync()
     {
         if (await policies.GetAsync() is not { } policy) return;
         if (await membership.PromoteAsync(PromotionRules.Stable(State, policy, Clock)) is { } error)
             AutopilotLog.ReconcileFailed(logger, error);
+        if (await membership.DemoteAsync(State, policy) is { } failure) AutopilotLog.ReconcileFailed(logger, failure);
     }
 
     private Task PruneAsync(CancellationToken stop) => ServeAsync(membership.PruneRequests, PruneOnceAsync, stop);
@@ -181,10 +183,10 @@ internal sealed class AutopilotLoop(
         }
 
         Volatile.Write(ref _state, next);
-        if (next.Servers.Any(static s => s is { Standing: ServerStanding.NonVoter, Healthy: true }))
-            _promotionRequests.Writer.TryWrite(true);
+        if (next.Servers.Any(static s => s.AwaitsPromotion || s.AwaitsDemotion)) _suffrageRequests.Writer.TryWrite(true);
         metrics.SetGauge("autopilot.failure_tolerance", next.FailureTolerance);
         metrics.SetGauge("autopilot.healthy", next.Healthy ? 1 : 0);
+        metrics.SetGauge("autopilot.healthy_read_replicas", next.Servers.Count(static s => s.Healthy && s.Server.IsReadReplica));
     }
 }
 

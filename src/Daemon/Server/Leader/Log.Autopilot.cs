@@ -76,6 +76,9 @@ internal static partial class AutopilotLog
         + "node_to_add={Node} other={Other}")]
     public static partial void TwoBootstrapServers(ILogger logger, string node, string other);
 
+    [LoggerMessage(5473, LogLevel.Information, "Demoting read replica: id={Id} address={Address} name={Name}")]
+    public static partial void Demoting(ILogger logger, string id, string address, string name);
+
     [LoggerMessage(5479, LogLevel.Warning, "LastContactThreshold is negative: autopilot will consider all servers unhealthy")]
     public static partial void NegativeThreshold(ILogger logger);
 }

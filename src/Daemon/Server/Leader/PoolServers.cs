@@ -39,7 +39,10 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
     }
 
     private static KnownServer Describe(ServerTags tags, MemberStatus status, ClusterState state) => new(
-        tags.Id, tags.ShortName, tags.Address.ToString(), StatusOf(status), tags.Build, tags.RaftVersion, MetaOf(tags.Id, state));
+        tags.Id, tags.ShortName, tags.Address.ToString(), StatusOf(status), tags.Build, tags.RaftVersion, MetaOf(tags.Id, state))
+    {
+        IsReadReplica = tags.ReadReplica,
+    };
 
     private static SortedMap<string>? MetaOf(string id, ClusterState state) =>
         state.FindNode(id) is { } node && string.Equals(node.Id, id, StringComparison.OrdinalIgnoreCase) ? node.Meta : null;

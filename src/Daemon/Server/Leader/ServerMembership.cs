@@ -111,6 +111,25 @@ internal sealed class ServerMembership(
         }
     }
 
+    /// <summary>Demotes one voter that has restarted as a read replica, if that is safe.</summary>
+    /// <returns>Null on success, otherwise the error.</returns>
+    public async ValueTask<string?> DemoteAsync(AutopilotState state, AutopilotPolicy policy)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            if (DemotionRules.Next(Configuration, state, policy) is not { } server) return null;
+            AutopilotLog.Demoting(autopilotLogger, server.Id, server.Address, server.Name);
+            var demotion = new ConfigurationChange(ConfigurationChangeKind.Demote, server.Id);
+            return (await consensus.ChangeConfigurationAsync(demotion)).Error is { } error
+                ? $"failed demoting server {server.Id}: {error}" : null;
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
     /// <summary>Removes the dead servers that are safe to remove.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> PruneAsync(CancellationToken cancellation)

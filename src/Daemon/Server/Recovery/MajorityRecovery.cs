@@ -58,7 +58,7 @@ internal sealed class MajorityRecovery(
     internal static ServerCondition Newest(IEnumerable<ServerCondition> members) => members
         .Where(static each => each.Answers)
         .OrderByDescending(static each => each.Report.LastTerm).ThenByDescending(static each => each.Report.LastIndex)
-        .ThenBy(static each => each.Id, StringComparer.Ordinal).First();
+        .ThenBy(static each => each.ReadReplica).ThenBy(static each => each.Id, StringComparer.Ordinal).First();
 
     private async ValueTask<RpcResult<string>> RecoverAsync(RaftRecoverRequest request)
     {
@@ -67,8 +67,14 @@ internal sealed class MajorityRecovery(
         if (Refusal(members, request.GivenUp) is { } refusal) return RpcResult<string>.Fail(refusal);
         if (FindSuccessor(members) is { } successor)
             return RpcResult<string>.Fail($"the cluster has already been recovered, and its server {successor.Name} is alive");
-        RecoveryLog.Recovering(logger, string.Join(", ", members.Where(static each => !each.Answers).Select(NameOf)));
         ServerCondition first = Newest(members);
+        if (first.ReadReplica)
+        {
+            return RpcResult<string>.Fail(
+                $"the read replica {NameOf(first)} has the newest log: restart it without read_replica, and run the recovery again");
+        }
+
+        RecoveryLog.Recovering(logger, string.Join(", ", members.Where(static each => !each.Answers).Select(NameOf)));
         var goOn = new RaftGoOnRequest { Cluster = cluster.CreateSuccessorId(), Token = request.Token };
         foreach (ServerCondition other in all.Where(each => each.Answers && each.Error.Length == 0 && each.Id != first.Id))
         {

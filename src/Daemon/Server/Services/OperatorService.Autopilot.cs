@@ -78,7 +78,10 @@ internal sealed partial class OperatorService
         state.Stats.LastIndex,
         state.Healthy,
         state.HasVote,
-        GoTime.Of(state.StableSince.UtcDateTime));
+        GoTime.Of(state.StableSince.UtcDateTime))
+    {
+        ReadReplica = state.Server.IsReadReplica,
+    };
 
     private static MemberStatus SerfStatusOf(string status) => status switch
     {

@@ -66,6 +66,8 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
     {
         if (request.Id.Length > 0 && Find(member => member.Id == request.Id && member.Suffrage == Suffrage.Voter) is null)
             return RpcResult<bool>.Fail($"id {GoText.Quote(request.Id)} is not a voter in the Raft configuration");
+        if (request.Id.Length > 0 && server.FindServer(request.Id) is { IsReadReplica: true })
+            return RpcResult<bool>.Fail($"id {GoText.Quote(request.Id)} is a read replica and cannot become the leader");
         string? error = await server.Consensus.TransferLeadershipAsync(request.Id.Length > 0 ? request.Id : null);
         return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
     }
@@ -88,6 +90,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
         {
             LastIndex = autopilot.State.Servers.FirstOrDefault(state => state.Server.Id == member.Id)?.Stats.LastIndex ?? 0,
             MaxStateLevel = identity.MaxStateLevel,
+            ReadReplica = identity.IsReadReplica,
         };
     }
 }

@@ -8,6 +8,9 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// <summary>The <c>Status</c> RPC endpoint, which reports the Raft leader and peers. Thread safe.</summary>
 internal sealed class StatusService(IServerContext server)
 {
+    /// <summary>Servers that support this state level also know that read replicas must not be promoted.</summary>
+    private const int ReadReplicaLevel = 2;
+
     public void AddTo(MethodTable table) => table
         .Serve(StatusMethods.Ping, static _ => PingAsync())
         .Serve(StatusMethods.Leader, LeaderAsync)
@@ -26,6 +29,9 @@ internal sealed class StatusService(IServerContext server)
     {
         RaftStatus status = server.Consensus.Status;
         string contact = ServerStats.LastContact(status, server.Time);
-        return new(RpcResult<RaftStats>.Ok(new RaftStats(contact, status.LastLogIndex, status.LastLogTerm)));
+        // Consul and earlier releases promote every healthy non-voter. Without its term, a read replica never appears healthy to them.
+        bool hidesTerm = server.Config.Server.ReadReplica
+            && server.FindServer(status.LeaderId) is not { MaxStateLevel: >= ReadReplicaLevel };
+        return new(RpcResult<RaftStats>.Ok(new RaftStats(contact, status.LastLogIndex, hidesTerm ? 0 : status.LastLogTerm)));
     }
 }

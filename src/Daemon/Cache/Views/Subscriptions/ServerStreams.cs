@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Cache.Views.Subscriptions;
 
 /// <summary>
-/// The connection that multiplexes all of this agent's subscriptions. It connects to the first server in the server list, and reconnects
+/// The connection that multiplexes all of this agent's subscriptions. It connects to the preferred server for stale reads, and reconnects
 /// when that server changes. Thread safe.
 /// </summary>
 internal sealed class ServerStreams : IDisposable
@@ -59,7 +59,7 @@ internal sealed class ServerStreams : IDisposable
         get
         {
             if (_refusals.IsEmpty) return false;
-            IReadOnlyList<RpcServerAddress> all = _servers.All;
+            IReadOnlyList<RpcServerAddress> all = _servers.ForStaleReads;
             return all.Count > 0 && all.All(HasRefused);
         }
     }
@@ -89,7 +89,7 @@ internal sealed class ServerStreams : IDisposable
         lock (_gate)
         {
             old = _current;
-            if (_isDisposed || old.Server is not { } server || server == _servers.Head) return;
+            if (_isDisposed || old.Server is not { } server || server == _servers.StaleHead) return;
             _current = new Route(this);
         }
 
@@ -103,7 +103,7 @@ internal sealed class ServerStreams : IDisposable
     private async ValueTask<Stream> ConnectAsync(Route route, CancellationToken cancellation)
     {
         string error = RpcErrors.NoServers;
-        foreach (RpcServerAddress server in _servers.All)
+        foreach (RpcServerAddress server in _servers.ForStaleReads)
         {
             if (HasRefused(server)) continue;
             // An unresponsive server can stall the TLS handshake, so the route must be able to move before it is connected.
