@@ -58,6 +58,9 @@ internal sealed record AgentConfig
 
     public LoggingConfig Logging { get; init; } = new();
 
+    /// <summary>Null if the audit log is disabled.</summary>
+    public AuditConfig? Audit { get; init; }
+
     public UiConfig Ui { get; init; } = new();
 
     /// <summary>Settings that are configured but have no effect.</summary>

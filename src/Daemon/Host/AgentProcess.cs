@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Execution;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
@@ -46,6 +47,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly AgentTls _tls;
     private readonly CertificateWatch _certificates;
     private readonly TokenStore _tokens;
+    private readonly AuditLog? _audit;
     private readonly ServerNode? _server;
     private readonly ClientNode? _client;
     private readonly OverloadGuard _overload;
@@ -79,11 +81,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _tls = AgentTls.Load(config, context.Logging.CreateLogger("agent.tlsutil"));
         _tokens = new TokenStore(_logger);
         _tokens.Load(config);
+        _audit = AuditLog.Open(config, context.Time, context.Metrics, context.Logging);
         if (config.Server.Enabled)
         {
             _server = new ServerNode(
                 config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
-                context.Time, context.Metrics, context.Logging);
+                context.Time, context.Metrics, context.Logging, _audit);
         }
         else
         {
@@ -92,7 +95,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
                 context.Logging);
         }
 
-        RpcServices services = _server?.Services ?? _client!.Services;
+        RpcServices services = _server?.Services ?? AuditedServices.Wrap(_client!.Services, _audit, _client.Tokens);
         ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
         _overload = _server?.Overload ?? OverloadGuard.Create(config, callers, context.Time, context.Metrics, context.Logging);
         _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, _timers, context);
@@ -117,6 +120,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(_server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, _server?.Watch);
+        if (_audit is not null) Routes.Audit = new HttpAudit(_audit, callers);
         _http = new HttpServer(Routes, HttpSettingsOf(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
         _dns = DnsServerOf(services);
         _watches = new AgentWatches(_local.Scripts, context.Logging, context.Time);
@@ -350,6 +354,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ProcessLog.Down(_logger, _server is null ? "client" : "server");
         using (var drain = new CancellationTokenSource(HttpDrainTime)) await _http.StopAsync(drain.Token);
         await _http.DisposeAsync();
+        if (_audit is not null) await _audit.DisposeAsync();
         _timers.Dispose();
         _reloading.Dispose();
         ProcessLog.ShutDown(_logger);

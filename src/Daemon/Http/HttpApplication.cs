@@ -131,8 +131,12 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
 
         if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
-        return IsAdmitted(exchange, route) && !exchange.RejectsIdempotencyKey(route) ? route.Handler(exchange) : default;
+        return routes.Audit is { } audit && HttpAudit.Covers(exchange.Method, route)
+            ? audit.RunAsync(exchange, route, Dispatch) : Dispatch(exchange, route);
     }
+
+    private static ValueTask Dispatch(HttpExchange exchange, Route route) =>
+        IsAdmitted(exchange, route) && !exchange.RejectsIdempotencyKey(route) ? route.Handler(exchange) : default;
 
     /// <summary>Runs the checks between routing and the handler. Returns false if a check has set the response.</summary>
     private static bool IsAdmitted(HttpExchange exchange, Route route)

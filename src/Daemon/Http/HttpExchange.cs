@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Microsoft.AspNetCore.Http;
@@ -54,6 +55,9 @@ internal sealed partial class HttpExchange
     public IHeaderDictionary Headers => _response.Headers;
 
     public HttpOptions Options => _options;
+
+    /// <summary>The audit event, to which a handler that makes no RPC adds the objects in the body. Null if not audited.</summary>
+    public AuditEvent? Audit { get; set; }
 
     /// <summary>The target as sent, for logs.</summary>
     public string RawTarget => _target;

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
@@ -80,7 +81,8 @@ internal sealed class ServerNode : IAsyncDisposable
         TimerWheel timers,
         TimeProvider time,
         IMetrics metrics,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers,
+        AuditLog? audit)
     {
         var routes = new Deferred<ServerRoutes>();
         ServerContext server = OpenContext(
@@ -105,7 +107,7 @@ internal sealed class ServerNode : IAsyncDisposable
 
         ServerRoutes routed = routes.Set(new ServerRoutes(
             config, server, rpc.Gate, network.Servers, rpc.Others, methods, new GuardedSnapshots(snapshots, server.Tokens), network.Pool,
-            network.Dialer, server.Logger));
+            network.Dialer, server.Logger, audit));
         GrpcServer grpc = CreateGrpcServer(rpc, routed);
         AutoConfigService? autoConfig =
             config.AutoConfig.Authorizes ? new(config, routed.Leader, acl.Context, mesh.Signing, lan, tls) : null;
@@ -114,7 +116,7 @@ internal sealed class ServerNode : IAsyncDisposable
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
         RpcRegistry registry = methods.OnWire(routed.Others, Watch, Overload);
-        _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers);
+        _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers, audit);
         _grpcPorts = new GrpcPorts(config, grpc, timers, loggers.CreateLogger("agent.server.grpc"));
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);

@@ -13,10 +13,10 @@ internal sealed class CoreBed
     private readonly RaftOutput _output = new();
     private readonly Queue<(long Id, int Generation)> _writes = new();
 
-    public CoreBed(RecoveredState? state = null, string id = "a")
+    public CoreBed(RecoveredState? state = null, string id = "a", bool isReadReplica = false)
     {
         Core = new RaftCore(
-            new RaftCoreSettings(id, Address(id), Timings, MaxAppendEntries: 4, Seed: 1, DateTime.UnixEpoch),
+            new RaftCoreSettings(id, Address(id), Timings, MaxAppendEntries: 4, Seed: 1, DateTime.UnixEpoch) { IsReadReplica = isReadReplica },
             state ?? RecoveredState.Empty, _output);
         Step((core, now) => core.Start(now));
     }

@@ -27,7 +27,7 @@ internal sealed class ExampleAgent : IAsyncDisposable
     private readonly AgentProcess _process;
     private readonly HttpClient _client;
 
-    private ExampleAgent()
+    private ExampleAgent(string[] flags)
     {
         AgentConfig config = new ConfigSetup().Load(
         [
@@ -35,6 +35,7 @@ internal sealed class ExampleAgent : IAsyncDisposable
             "-encrypt=MDEyMzQ1Njc4OWFiY2RlZg==",
             """-hcl=acl { enabled = true default_policy = "deny" }""",
             $$"""-hcl=acl { tokens { master = "{{ManagementToken}}" agent = "{{ManagementToken}}" } }""",
+            .. flags,
         ]).Config;
         Metrics = new MetricsRegistry(config.Telemetry, "server-1");
         _process = new AgentProcess(new AgentProcessContext(config, _logging, Metrics, () => config, TimeProvider.System));
@@ -50,9 +51,9 @@ internal sealed class ExampleAgent : IAsyncDisposable
 
     public MetricsRegistry Metrics { get; }
 
-    public static async Task<ExampleAgent> StartAsync()
+    public static async Task<ExampleAgent> StartAsync(params string[] flags)
     {
-        var agent = new ExampleAgent();
+        var agent = new ExampleAgent(flags);
         await agent._process.StartAsync(CancellationToken.None);
         return agent;
     }

@@ -55,6 +55,7 @@ internal sealed class ConfigBuilder
             AutoEncrypt = sections.AutoEncrypt(),
             AutoConfig = AutoConfigSection.Read(_reader, _environment.IntroToken),
             Logging = sections.Logging(),
+            Audit = AuditSection.Read(_reader),
             Dns = InterfaceSections.Dns(_reader),
             Http = InterfaceSections.Http(_reader, addresses),
             Limits = InterfaceSections.Limits(_reader, version),

@@ -12,7 +12,7 @@ internal static partial class KeyTable
             Description: "The token for registering services and checks from configuration files that do not specify a token."),
         new("acl.tokens.dns", KeyType.String, Reloadable: true, Description: "The token for DNS queries."),
         new("audit.rpc_enabled", KeyType.Bool, KeyEffect.Enterprise),
-        new("audit.sink.<name>.mode", KeyType.String, KeyEffect.Enterprise),
+        new("audit.sink.<name>.mode", KeyType.String, Description: "The permissions of new files, in octal; `0600` if unset."),
         new("auto_reload_config", KeyType.Bool, Default: false, Description: "Reloads the configuration when its files change."),
         new("cloud", KeyType.FreeMap, KeyEffect.NotYet),
         new("connect.enable_serverless_plugin", KeyType.Bool, KeyEffect.NotYet),

@@ -1,21 +1,22 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Keys of the service mesh and of Enterprise features.</summary>
+/// <summary>Keys of the service mesh, of the audit log and of Enterprise features.</summary>
 internal static partial class KeyTable
 {
     private static readonly ConfigKey[] MeshKeys =
     [
-        new("audit", KeyType.Block, KeyEffect.Enterprise),
-        new("audit.enabled", KeyType.Bool, KeyEffect.Enterprise),
-        new("audit.sink", KeyType.BlockMap, KeyEffect.Enterprise),
-        new("audit.sink.<name>.delivery_guarantee", KeyType.String, KeyEffect.Enterprise),
-        new("audit.sink.<name>.format", KeyType.String, KeyEffect.Enterprise),
-        new("audit.sink.<name>.name", KeyType.String, KeyEffect.Enterprise),
-        new("audit.sink.<name>.path", KeyType.String, KeyEffect.Enterprise),
-        new("audit.sink.<name>.rotate_bytes", KeyType.Int, KeyEffect.Enterprise),
-        new("audit.sink.<name>.rotate_duration", KeyType.String, KeyEffect.Enterprise),
-        new("audit.sink.<name>.rotate_max_files", KeyType.Int, KeyEffect.Enterprise),
-        new("audit.sink.<name>.type", KeyType.String, KeyEffect.Enterprise),
+        new("audit", KeyType.Block, Description: "Records who changed what."),
+        new("audit.enabled", KeyType.Bool, Default: false, Description: "Enables the audit log."),
+        new("audit.sink", KeyType.BlockMap, Description: "The destination, under any name. Exactly one is required."),
+        new("audit.sink.<name>.delivery_guarantee", KeyType.String, Description: "Only `best-effort` is supported."),
+        new("audit.sink.<name>.format", KeyType.String, Description: "Only `json` is supported."),
+        new("audit.sink.<name>.name", KeyType.String, KeyEffect.Ignored),
+        new("audit.sink.<name>.path", KeyType.String,
+            Description: "The file, in an existing directory. Its creation time is added to the name."),
+        new("audit.sink.<name>.rotate_bytes", KeyType.Int, Description: "Like `log_rotate_bytes`."),
+        new("audit.sink.<name>.rotate_duration", KeyType.String, Description: "Like `log_rotate_duration`."),
+        new("audit.sink.<name>.rotate_max_files", KeyType.Int, Description: "Like `log_rotate_max_files`."),
+        new("audit.sink.<name>.type", KeyType.String, Description: "Only `file` is supported."),
         new("auto_config", KeyType.Block,
             Description: "Distributes settings, an ACL token and a certificate from the servers to clients."),
         new("auto_config.authorization", KeyType.Block, Description: "Server settings for authorizing auto-config requests."),

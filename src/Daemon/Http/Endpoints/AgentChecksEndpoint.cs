@@ -84,6 +84,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
         }
 
         string checkId = check.CheckId.Length > 0 ? check.CheckId : check.Name;
+        exchange.Audit?.Add("register", "check", checkId);
         string? refusal = await agent.Changes.RunAsync(() =>
             LocalEntryAuthorization.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
             ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));

@@ -69,6 +69,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
             return;
         }
 
+        exchange.Audit?.Add("register", "service", definition.Id.Length > 0 ? definition.Id : definition.Name);
         if (Fault(definition) is { } fault)
         {
             exchange.Text(StatusCodes.Status400BadRequest, fault);

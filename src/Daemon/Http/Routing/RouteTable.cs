@@ -22,6 +22,9 @@ internal sealed class RouteTable(RequestWatch? watch = null)
     /// <summary>Counts requests while a <c>/v1/agent/top</c> request is active.</summary>
     public RequestWatch Watch { get; } = watch ?? new RequestWatch();
 
+    /// <summary>Null if auditing is disabled.</summary>
+    public HttpAudit? Audit { get; set; }
+
     /// <summary>All routes, in the order of registration.</summary>
     public IReadOnlyList<Route> Routes => _all;
 

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Microsoft.Extensions.Logging;
@@ -28,7 +29,8 @@ internal sealed class ServerRoutes : IAsyncDisposable
         ISnapshots snapshots,
         RpcPool pool,
         RpcDialer dialer,
-        ILogger logger)
+        ILogger logger,
+        AuditLog? audit = null)
     {
         LeaderRoute route = _route = new LeaderRoute(server, gate, servers.ByAddress, logger);
         LeaderCaller leader = Leader = new LeaderCaller(route, pool, server.Config.Server.RpcHoldTimeout, server.Time, _stopping.Token);
@@ -38,8 +40,8 @@ internal sealed class ServerRoutes : IAsyncDisposable
         _timings = new RpcTimings(server);
         RequestLimiter requests = Requests = new RequestLimiter(() => gate.IsLeader, server.Metrics, server.Time);
         requests.Reload(config.Limits.Requests);
-        Own = Services(_limiter);
-        Others = Services(limiter: null);
+        Own = AuditedServices.Wrap(Services(_limiter), audit, server.Tokens);
+        Others = AuditedServices.Wrap(Services(limiter: null), audit, server.Tokens);
 
         RpcServices Services(RpcLimiter? limiter) =>
             new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests)),

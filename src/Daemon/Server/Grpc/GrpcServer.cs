@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Server.Forwarding;
@@ -18,6 +19,7 @@ namespace Consul.Fast.Daemon.Server.Grpc;
 internal sealed class GrpcServer : IDisposable
 {
     private readonly bool _isEnabled;
+    private readonly bool _isAudited;
     private readonly TimeSpan _prefaceTimeout;
     private readonly TimerWheel _timers;
     private readonly ILogger _logger;
@@ -34,6 +36,7 @@ internal sealed class GrpcServer : IDisposable
         TcpDialer dialer, ITokenResolver tokens, TimerWheel timers, IMetrics metrics, ILogger logger, RequestLimiter? requests = null)
     {
         _isEnabled = config.Server.EnableStreaming;
+        _isAudited = config.Audit is not null;
         _prefaceTimeout = config.Limits.RpcHandshakeTimeout;
         _timers = timers;
         _logger = logger;
@@ -71,7 +74,8 @@ internal sealed class GrpcServer : IDisposable
         else if (greeting == Greeting.Subscriber) SubscriptionLog.Disabled(_logger, connection.RemoteEndPoint);
         if (greeting != Greeting.Accepted) return;
         _connections.Opened();
-        using var served = new Http2Connection(connection.Stream, connection.Input, methods, _timers);
+        IHttp2Service service = _isAudited ? AuditOrigin.Track(methods, connection.RemoteEndPoint) : methods;
+        using var served = new Http2Connection(connection.Stream, connection.Input, service, _timers);
         string? fault = await served.RunAsync();
         _connections.Closed();
         if (fault is not null) SubscriptionLog.BadPeer(_logger, connection.RemoteEndPoint, fault);

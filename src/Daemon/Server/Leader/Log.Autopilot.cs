@@ -76,7 +76,7 @@ internal static partial class AutopilotLog
         + "node_to_add={Node} other={Other}")]
     public static partial void TwoBootstrapServers(ILogger logger, string node, string other);
 
-    [LoggerMessage(5473, LogLevel.Information, "Demoting read replica: id={Id} address={Address} name={Name}")]
+    [LoggerMessage(6702, LogLevel.Information, "Demoting read replica: id={Id} address={Address} name={Name}")]
     public static partial void Demoting(ILogger logger, string id, string address, string name);
 
     [LoggerMessage(5479, LogLevel.Warning, "LastContactThreshold is negative: autopilot will consider all servers unhealthy")]

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Consensus.Transport;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Grpc;
@@ -48,21 +50,27 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         TlsContext tls,
         TimerWheel timers,
         IMetrics metrics,
-        ILoggerFactory loggers)
+        ILoggerFactory loggers,
+        AuditLog? audit)
     {
         _raft = raft;
         _grpc = grpc;
         _config = config;
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
-        _server = new RpcServer(methods, new RpcServerSettings(), timers, _logger, metrics);
+        _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
         string refusal = config.Connect.Enabled ? InsecureMethods.NotAllowed : PrimaryRouting.MeshDisabled;
         RpcRegistry insecure = InsecureMethods.Create(
-            services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : settings.ConfigureAsync);
-        _insecure = new RpcServer(insecure, new RpcServerSettings(), timers, _logger, metrics);
+            services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : ConfigureAsync);
+        _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(services.Snapshots);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
         _switch = new ProtocolSwitch(this, tls, timers, _logger) { HandshakeTimeout = config.Limits.RpcHandshakeTimeout };
+
+        RpcRegistry Track(RpcRegistry registry) => audit is null ? registry : AuditOrigin.Track(registry);
+
+        ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(AutoConfigRequest request) =>
+            audit is null ? settings!.ConfigureAsync(request) : AuditedServices.ConfigureAsync(audit, request, settings!.ConfigureAsync);
     }
 
     /// <summary>Starts accepting connections. Returns the bound port, which the OS picks if the configured port is 0.</summary>
@@ -140,7 +148,11 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         }
     }
 
-    Task IProtocolHandlers.OnSnapshotAsync(TcpConnection connection) => _snapshots.ServeAsync(connection, _stopping.Token);
+    async Task IProtocolHandlers.OnSnapshotAsync(TcpConnection connection)
+    {
+        if (_config.Audit is not null) AuditOrigin.Current = new AuditOrigin("rpc", connection.RemoteEndPoint);
+        await _snapshots.ServeAsync(connection, _stopping.Token);
+    }
 
     Task IProtocolHandlers.OnRaftAsync(TcpConnection connection)
     {

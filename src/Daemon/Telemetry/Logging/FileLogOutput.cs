@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Telemetry.Logging;
 /// </summary>
 internal sealed class FileLogOutput : ILogOutput
 {
-    private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+    private const UnixFileMode DefaultMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
     private const int WriteMax = 64 * 1024;
 
     // The errno values ENOSPC and EDQUOT.
@@ -24,6 +24,7 @@ internal sealed class FileLogOutput : ILogOutput
     private readonly TimeSpan _rotateDuration;
     private readonly long _rotateBytes;
     private readonly int _maxFiles;
+    private readonly UnixFileMode _mode;
     private readonly TimeProvider _time;
     private FileStream? _file;
     private long _created;
@@ -32,8 +33,9 @@ internal sealed class FileLogOutput : ILogOutput
 
     /// <exception cref="IOException">The file cannot be created, for any reason other than a full disk.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to create the file is denied.</exception>
-    public FileLogOutput(LoggingConfig config, TimeProvider time)
+    public FileLogOutput(LoggingConfig config, TimeProvider time, UnixFileMode mode = DefaultMode)
     {
+        _mode = mode;
         _names = new LogFileNames(config.File);
         _rotateDuration = config.RotateDuration > TimeSpan.Zero ? config.RotateDuration : DefaultRotateDuration;
         _rotateBytes = config.RotateBytes;
@@ -115,7 +117,7 @@ internal sealed class FileLogOutput : ILogOutput
             Access = FileAccess.Write,
             Share = FileShare.ReadWrite | FileShare.Delete,
             BufferSize = 0,
-            UnixCreateMode = Mode,
+            UnixCreateMode = _mode,
         };
         _file = new FileStream(_names.New(_time.GetUtcNow()), options);
         _created = _time.GetTimestamp();

@@ -44,19 +44,21 @@ internal sealed class LogPump : ITelemetrySink
         }
     }
 
-    public void Write(in LogLine line)
+    /// <summary>Queues a line. Returns false if it was dropped.</summary>
+    public bool Write(in LogLine line)
     {
         lock (_gate)
         {
             if (_isEnding || _lines.Count == LinesMax || _bytes >= BytesMax)
             {
                 Interlocked.Increment(ref _dropped);
-                return;
+                return false;
             }
 
             _lines.Enqueue(line);
             _bytes += line.Text.Length;
             if (_isIdle) Monitor.Pulse(_gate);
+            return true;
         }
     }
 
