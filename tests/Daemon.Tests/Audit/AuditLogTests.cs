@@ -85,7 +85,7 @@ public sealed class AuditLogTests
 
     [Theory]
     [InlineData("", "exactly one audit.sink")]
-    [InlineData("""sink "a" { path = "a" } sink "b" { path = "b" }""", "exactly one audit.sink")]
+    [InlineData("""sink = { a = { path = "a" }, b = { path = "b" } }""", "exactly one audit.sink")]
     [InlineData("""sink "a" { type = "file" }""", "audit.sink.a.path cannot be empty")]
     [InlineData("""sink "a" { path = "a" type = "syslog" }""", "audit.sink.a.type")]
     [InlineData("""sink "a" { path = "a" delivery_guarantee = "enforced" }""", "audit.sink.a.delivery_guarantee")]

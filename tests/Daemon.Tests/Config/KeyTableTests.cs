@@ -93,6 +93,7 @@ public sealed class KeyTableTests
         ["addresses.grpc"] = "ports { grpc = 8502, grpc_tls = 8503 }",
         ["addresses.https"] = "ports { https = 8501 }",
         ["tls.grpc"] = "ports { grpc = 8502 }",
+        ["audit.enabled"] = "audit { sink \"a\" { path = \"audit.json\" } }",
         ["auto_config."] = "cert_file = \"c\"",
         ["auto_encrypt."] = "auto_encrypt { allow_tls = true }",
         ["limits.request_limits"] = "limits { request_limits { mode = \"permissive\" } }",
@@ -158,6 +159,8 @@ public sealed class KeyTableTests
 
         if (key.Effect == KeyEffect.Enterprise) Assert.All(loaded, static one => Assert.Contains(one.Warnings, static warning => warning.Contains("Enterprise", StringComparison.Ordinal)));
         if (key.Effect != KeyEffect.Effective || path == "raft_protocol") return;
+        // A sink takes effect only as a whole, which AuditLogTests covers.
+        if (path.StartsWith("audit.sink", StringComparison.Ordinal)) return;
         string before = Dump(Load(path, null).Config);
         Assert.Contains(loaded, one => Dump(one.Config) != before);
     }
