@@ -93,6 +93,7 @@ internal static class AuditObjects
         .Add(OperatorMethods.RaftRemovePeerByAddress, static (log, request, _) => log.Add("remove", "server", request.Address))
         .Add(OperatorMethods.RaftRemovePeerById, static (log, request, _) => log.Add("remove", "server", request.Id))
         .Add(OperatorMethods.RaftTransferLeader, static (log, request, _) => log.Add("transfer-leader", "server", request.Id))
+        .Add(OperatorMethods.RaftRaiseLevel, static (log, request, _) => log.Add("raise", "state-level", $"{request.Level}"))
         .Add(OperatorMethods.RaftGoOn, static (log, request, _) => log.Add("recover", "cluster", request.Cluster))
         .Add(OperatorMethods.RaftRecover, static (log, request, _) =>
         {
