@@ -13,19 +13,13 @@ public sealed class AuditTests
     public async Task Writes_through_a_client_are_logged_on_both_agents_without_secrets_or_values()
     {
         using var cluster = new ClosedCluster();
-        int grpcPort = Ports.Free();
-        using Agent server = await Agent.StartAsync(new AgentOptions
-        {
-            Flags = [cluster.ServerFlag, Sink, $"-hcl=ports {{ grpc = {grpcPort} grpc_tls = -1 }}"],
-        });
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag, Sink] });
         string intro = cluster.Issuer.TokenOf("c1");
         await File.WriteAllTextAsync(cluster.IntroFile("c1"), intro);
         using Agent client = ClosedCluster.Launch("c1", [.. cluster.ClientFlags("c1", server.ServerPort), Sink]);
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         string manager = (await client.Api.Get($"/v1/acl/token/self?{Token}")).Json.GetProperty("AccessorID").GetString()!;
         string[] secrets = [Token[6..], ClosedCluster.GossipKey, intro, Value, Base64(Value), .. await WriteAsync(client.Api)];
-        using (var grpc = new GrpcClient(grpcPort, new() { RemoteCertificateValidationCallback = static (_, presented, _, _) => presented is not null }))
-            await grpc.CallAsync("acl.ACLService/Login", [.. GrpcClient.Field(1, "unknown"), .. GrpcClient.Field(2, Value)]);
 
         string[] onClient = await StopAndReadAsync(client, secrets), onServer = await StopAndReadAsync(server, secrets);
         Assert.Contains($"http PUT /v1/kv/ {manager} success: set key app/a", onClient);
@@ -39,15 +33,23 @@ public sealed class AuditTests
         Assert.Contains($"rpc Txn.Apply {Anonymous} denied: set key app/b, delete-tree key old/", onServer);
         Assert.Contains($"rpc Snapshot.Restore {manager} success: restore snapshot ", onServer);
         Assert.Contains("rpc AutoConfig.InitialConfiguration  success: enroll node c1", onServer);
-        Assert.Contains(onServer, static line => line.StartsWith("grpc ACL.Login ", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Requests_that_the_configuration_blocks_are_logged()
+    public async Task Blocked_endpoints_and_grpc_logins_are_logged()
     {
-        using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = [Sink, """-hcl=http_config { block_endpoints = ["/v1/kv"] }"""] });
+        int port = Ports.Free();
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Flags = [Sink, $"-grpc-port={port}", """-hcl=http_config { block_endpoints = ["/v1/kv"] }"""],
+        });
         (await agent.Api.Delete("/v1/kv/a")).Expect(403);
-        Assert.Contains("http DELETE /v1/kv/  denied: delete key a", await StopAndReadAsync(agent, []));
+        using var grpc = new GrpcClient(port);
+        await grpc.CallAsync("acl.ACLService/Login", [.. GrpcClient.Field(1, "unknown"), .. GrpcClient.Field(2, Value)]);
+
+        string[] events = await StopAndReadAsync(agent, [Value]);
+        Assert.Contains("http DELETE /v1/kv/  denied: delete key a", events);
+        Assert.Contains("grpc ACL.Login  error: login auth-method unknown", events);
     }
 
     /// <summary>Makes writes whose paths, queries, bodies, responses or errors hold secrets, and returns those secrets.</summary>

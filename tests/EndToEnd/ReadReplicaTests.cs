@@ -23,7 +23,7 @@ public sealed class ReadReplicaTests
         // Only a follower reports a last contact, and only the replica has the subscription.
         await Until.True(async () => await LastContactAsync(client, "stale") != "0", "a stale read from the replica");
         Assert.Equal("0", await LastContactAsync(client, ""));
-        (await client.Api.Get($"/v1/health/service/consul?stale&index=1&wait=1s&{Token}")).Expect(200);
+        (await client.Api.Get($"/v1/health/service/consul?stale&index=1&wait=1m&{Token}")).Expect(200);
         await Until.True(async () => await GaugeAsync(replica, "grpc.server.streams") == 1, "a subscription on the replica");
 
         JsonElement state = (await voter.Api.Get($"/v1/operator/autopilot/state?{Token}")).Expect(200).Json;
