@@ -29,6 +29,8 @@ internal static class AuditObjects
             log.MarkConflict(!applied && request.Op is KvsOp.Cas or KvsOp.DeleteCas or KvsOp.Lock or KvsOp.Unlock);
         })
         .Add(TxnMethods.Apply, AddTransaction)
+        .Add(KvHistoryMethods.ApplyRule, static (log, request, _) => log.Add(request.Op, "history", Encoding.UTF8.GetString(request.Key)))
+        .Add(KvHistoryMethods.Rollback, AddRollback)
         .Add(CatalogMethods.Register, static (log, request, _) =>
         {
             log.Add("register", "node", request.Node);
@@ -114,6 +116,13 @@ internal static class AuditObjects
 
         if (response?.Errors is { Count: > 0 } errors)
             log.Outcome = errors.Any(static error => RpcErrors.IsAclDenied(error.What)) ? AuditOutcome.Denied : AuditOutcome.Conflict;
+    }
+
+    private static void AddRollback(AuditEvent log, KvHistoryRequest request, KvRollbackResult? result)
+    {
+        log.Add(request.DryRun ? "plan-rollback" : "rollback", request.Recurse ? "prefix" : "key", Encoding.UTF8.GetString(request.Key));
+        if (request.DryRun || result is null) return;
+        foreach (KvRollbackChange change in result.Changes) log.Add(change.Action, "key", change.Key);
     }
 
     private static bool IsChange(string verb) =>

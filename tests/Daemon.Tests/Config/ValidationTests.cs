@@ -125,6 +125,7 @@ public sealed class ValidationTests
     [InlineData("bootstrap_expect = 3", "bootstrap_expect > 0: expecting 3 servers")]
     [InlineData("acl_enforce_version_8 = true", "config key \"acl_enforce_version_8\" is deprecated and should be removed")]
     [InlineData("acl_datacenter = \"dc1\"\nacl { enabled = false }", "The 'acl_datacenter' field is deprecated. Use the 'primary_datacenter' field instead.")]
+    [InlineData("server = false read_replica = true", "'read_replica' is ignored: it requires 'server = true'")]
     [InlineData("ui = true", "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.")]
     [InlineData("ui_dir = \"/x\"", "The 'ui_dir' field is deprecated. Use the 'ui_config.dir' field instead.")]
     [InlineData("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max: \"1h\" is not a duration of at least 6h0m0s")]

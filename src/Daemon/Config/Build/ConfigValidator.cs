@@ -141,7 +141,6 @@ internal static class ConfigValidator
     private static void CheckReadReplica(AgentConfig config)
     {
         ServerConfig server = config.Server;
-        if (!server.Enabled) throw new ConfigException("'read_replica = true' requires 'server = true'");
         string? conflict = server.Bootstrap ? "'bootstrap = true'"
             : server.BootstrapExpect == 1 ? "'bootstrap_expect = 1'"
             : server.Restore.Length > 0 ? "'restore'"

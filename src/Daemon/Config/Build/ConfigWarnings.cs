@@ -78,6 +78,7 @@ internal static class ConfigWarnings
         foreach (string recursor in config.Dns.Recursors.Where(static address => !IsHostAndPort(address)))
             warnings.Add($"Invalid recursor address: {GoText.Quote(recursor)} is not a host with an optional port number");
         if (Unsupported.CheckPartition(reader.Text("partition")) is { } error) warnings.Add($"'partition' is ignored: {error}");
+        if (reader.Flag("read_replica") && !config.Server.Enabled) warnings.Add("'read_replica' is ignored: it requires 'server = true'");
     }
 
     private static bool IsHostAndPort(string address) => IPEndPoint.TryParse(address, out _)

@@ -43,7 +43,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         Enabled = reader.Flag("server"),
         Bootstrap = reader.Flag("bootstrap"),
         BootstrapExpect = reader.Int("bootstrap_expect"),
-        ReadReplica = reader.Flag("read_replica"),
+        ReadReplica = reader.Flag("read_replica") && reader.Flag("server"),
         Restore = reader.Text("restore"),
         SessionTtlMin = PositiveDuration("session_ttl_min"),
         RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
