@@ -81,14 +81,14 @@ def start_pool(stack, program, size):
     return servers, clients
 
 
-def measure(options, program):
+def measure(options, program, size):
     with contextlib.ExitStack() as stack:
-        servers, clients = start_pool(stack, program, options.agents)
+        servers, clients = start_pool(stack, program, size)
         started, views = time.time(), [View(agent) for agent in servers + clients]
         yield "starting the agents", f"{time.monotonic() - clients[0].begin:.1f} s"
 
         deadline, late = started + options.timeout, f"after {options.timeout} s"
-        quiet = wait_until_quiet(options.agents, deadline)
+        quiet = wait_until_quiet(size, deadline)
         yield "from the last start until gossip is idle", f"{time.time() - started:.0f} s" if quiet else f"not {late}"
 
         share = 100 * cores_used(clients, options.idle) / len(clients)
@@ -96,7 +96,7 @@ def measure(options, program):
         yield "memory per client agent (PSS)", f"{statistics.mean(client.proportional_megabytes() for client in clients):.1f} MB"
 
         # The logs have the times of the joins, so waiting for them can come after the other measurements.
-        complete = wait_for_all(views, lambda view: len(view.joined) == options.agents, deadline)
+        complete = wait_for_all(views, lambda view: len(view.joined) == size, deadline)
         times = sorted(max(0, max(view.joined.values()) - started) for view in complete)
         for percent in (50, 99, 100):
             needed = math.ceil(len(views) * percent / 100)
@@ -117,11 +117,20 @@ def measure(options, program):
         yield "running agents that were ever declared failed", str(len(accused))
 
 
-def section(options, programs):
-    yield [f"{thousands(options.agents)} agents", "Consul.Fast", "Consul"]
+def table(options, programs, size):
+    yield [f"{thousands(size)} agents", "Consul.Fast", "Consul"]
     rows = {}
     for program in programs:
-        for name, value in measure(options, program):
+        for name, value in measure(options, program, size):
             print(f"{pathlib.Path(program).name}: {name}: {value}", file=sys.stderr, flush=True)
             rows.setdefault(name, [name]).append(value)
     yield from rows.values()
+
+
+def large(options, programs):
+    """Runs without Consul, whose agents saturate a small machine before the pool is complete."""
+    return table(options, programs[:1], options.agents)
+
+
+def compared(options, programs):
+    return table(options, programs, options.compared_agents)
