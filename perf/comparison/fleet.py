@@ -2,7 +2,7 @@
 import contextlib, json, resource, subprocess, sys, time
 from .isolation import spawn
 from .pages import thousands
-from .servers import ROOT, cluster, cores_used, settle
+from .servers import ROOT, cluster, cores_used, process_cpu, settle, total_cpu
 
 SERVERS, CHANGES = 3, 5
 # File descriptors that a server or a load generator needs besides the clients' connections.
@@ -18,6 +18,9 @@ class ClientGroup(contextlib.AbstractContextManager):
             sys.exit("perf/Load is not built; run: dotnet build perf/Load -c Release")
         flags = ["-work=client-group", f"-address={server.host}:8300", f"-first={numbers.start}", f"-connections={len(numbers)}"]
         self._process = spawn("dotnet", assembly, *flags, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+
+    def cpu(self):
+        return process_cpu(self._process.pid)
 
     def read(self):
         return self._process.stdout.readline() or sys.exit("a load generator has failed")
@@ -65,18 +68,21 @@ def section(options, programs):
         for group in groups:
             group.read()
         yield ["all have registered, created a session and started their queries", f"{time.monotonic() - begin:.1f} s"]
+        loaded_term = term()
         settle(servers, interval=1, timeout=10)
         yield ["the leader's CPU while nothing changes", f"{100 * cores_used([leader], options.idle):.1f} % of a core"]
 
-        delays = []
+        delays, cpu_before = [], (total_cpu(servers), total_cpu(groups))
         for version in range(1, CHANGES + 1):
             delays.append(time_change(leader, groups, version))
             settle(servers, interval=0.5, timeout=5)
         yield ["a change has reached all: median; slowest of five", f"{sorted(delays)[CHANGES // 2]:.2f} s; {max(delays):.2f} s"]
+        cpu = [(total_cpu(processes) - before) / CHANGES for processes, before in zip((servers, groups), cpu_before)]
+        yield ["CPU time per change: the servers; the load generators", f"{cpu[0]:.2f} s; {cpu[1]:.2f} s"]
         yield ["the leader's memory; its peak", f"{thousands(leader.megabytes())} MB; {thousands(leader.megabytes('VmHWM'))} MB"]
         yield ["the larger follower's memory", f"{thousands(max(server.megabytes() for server in servers[1:]))} MB"]
 
         for group in groups:
             group.stop()
         yield ["sessions or registrations lost", str(sum(int(group.read()) for group in groups))]
-        yield ["elections", str(term() - first_term)]
+        yield ["elections: while the clients register; afterwards", f"{loaded_term - first_term}; {term() - loaded_term}"]

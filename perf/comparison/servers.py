@@ -22,6 +22,11 @@ def until(what, condition, pause=0.05):
     sys.exit(f"waited a minute for {what}{reason}")
 
 
+def process_cpu(pid):
+    """Returns user plus system CPU time in seconds, from the kernel's per-process clock."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 def total_cpu(processes):
     return sum(process.cpu() for process in processes)
 
@@ -65,8 +70,7 @@ class Process(contextlib.AbstractContextManager):
             return response.read()
 
     def cpu(self):
-        """Returns user plus system CPU time in seconds, from the kernel's per-process clock."""
-        return time.clock_gettime(~self.pid << 3 | 2)
+        return process_cpu(self.pid)
 
     def megabytes(self, kind="VmRSS"):
         return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split(kind + ":")[1].split()[0]) * 1024 / 1e6

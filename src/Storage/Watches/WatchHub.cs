@@ -17,6 +17,8 @@ public sealed class WatchHub(TimerWheel timers)
     private ulong _publishedVersion;
     private ulong _publishedIndex;
 
+    public TimerWheel Timers => timers;
+
     /// <summary>The number of parked queries.</summary>
     public int Sleeping => Volatile.Read(ref _sleeping);
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -18,7 +19,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     private volatile Found? _found;
     private long _loggedAt = long.MinValue;
 
-    public TimeProvider Time => server.Time;
+    public TimerWheel Timers => server.Store.Watches.Timers;
 
     /// <inheritdoc cref="Config.Runtime.ServerConfig.LimitQueryTime"/>
     public TimeSpan LimitQueryTime(TimeSpan requested) => server.Config.Server.LimitQueryTime(requested);

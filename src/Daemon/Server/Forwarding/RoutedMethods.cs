@@ -47,7 +47,7 @@ internal sealed class RoutedMethods(
                 return Fail(dropped);
             // This agent's own callers may cancel their queries and modify the results, so they share nothing.
             if (limiter is not null) return Forward(request);
-            return (_shared ??= new(method, Forward, leader.Route.LimitQueryTime, leader.Route.Time)).ForwardAsync(request);
+            return (_shared ??= new(method, Forward, leader.Route.LimitQueryTime, leader.Route.Timers)).ForwardAsync(request);
         }
 
         private ValueTask<RpcResult<TReply>> Forward(TRequest request)

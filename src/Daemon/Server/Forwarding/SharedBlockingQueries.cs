@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -18,11 +19,13 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="limitWait">Returns the wait time that applies to a requested one, without jitter.</param>
 internal sealed class SharedBlockingQueries<TRequest, TReply>(
     ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> forward, Func<TimeSpan, TimeSpan> limitWait,
-    TimeProvider time)
+    TimerWheel timers)
 {
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _encoded = new();
-    private readonly Dictionary<byte[], Round> _rounds = new(BytesComparer.Instance);
+
+    /// <summary>The queries that joined each RPC in flight, by the encoded request.</summary>
+    private readonly Dictionary<byte[], List<JoinedQuery>> _rounds = new(BytesComparer.Instance);
 
     /// <summary>Forwards a request. Consistent queries are not shared, because lock holders must learn of a failure promptly.</summary>
     public ValueTask<RpcResult<TReply>> ForwardAsync(TRequest request)
@@ -30,45 +33,44 @@ internal sealed class SharedBlockingQueries<TRequest, TReply>(
         if (method.AsRead(request) is not { MinQueryIndex: > 0, RequireConsistent: false } query || !method.IsRepeatable(request))
             return forward(request);
         TimeSpan wait = limitWait(query.MaxQueryTime);
-        Round round = Join(request, out bool isNew, subscribeIfNew: false);
-        return isNew ? LeadAsync(round, request, wait) : FollowAsync(round, request, wait);
+        (JoinedQuery? joined, byte[]? key) = Join(request, joinsNewRound: false);
+        return joined is null ? RunAsync(key!, request, wait) : WaitAsync(joined, request, wait);
     }
 
-    private Round Join(TRequest request, out bool isNew, bool subscribeIfNew)
+    /// <summary>Joins the round of an identical request. If there is none, opens one and returns its key; the caller must run it.</summary>
+    private (JoinedQuery? Joined, byte[]? Key) Join(TRequest request, bool joinsNewRound)
     {
+        (JoinedQuery? joined, byte[]? key) = (null, null);
         lock (_gate)
         {
             _encoded.ResetWrittenCount();
             method.WriteRequest(new MsgPackWriter(_encoded), request);
-            isNew = !_rounds.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(_encoded.WrittenSpan, out Round? round);
-            if (round is null)
-            {
-                round = new Round(_encoded.WrittenSpan.ToArray());
-                _rounds.Add(round.Key, round);
-            }
-
-            if (!isNew || subscribeIfNew) round.Followers ??= new();
-            return round;
+            if (!_rounds.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(_encoded.WrittenSpan, out List<JoinedQuery>? round))
+                _rounds.Add(key = _encoded.WrittenSpan.ToArray(), round = []);
+            if (key is null || joinsNewRound) round.Add(joined = new JoinedQuery());
         }
+
+        return (joined, key);
     }
 
     /// <summary>Forwards the first query of a round, and returns its own reply.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcResult<TReply>> LeadAsync(Round round, TRequest request, TimeSpan wait)
+    private async ValueTask<RpcResult<TReply>> RunAsync(byte[] key, TRequest request, TimeSpan wait)
     {
-        long start = time.GetTimestamp();
+        long start = timers.Time.GetTimestamp();
         try
         {
             return await forward(request);
         }
         finally
         {
-            lock (_gate) _rounds.Remove(round.Key);
-            if (round.Followers is { } followers) _ = ReadAgainAsync(followers, request, time.GetElapsedTime(start) >= wait);
+            List<JoinedQuery>? round;
+            lock (_gate) _rounds.Remove(key, out round);
+            if (round is [_, ..]) _ = CompleteAsync(round, request, hasWaited: timers.Time.GetElapsedTime(start) >= wait);
         }
     }
 
-    private async Task ReadAgainAsync(TaskCompletionSource<Outcome> followers, TRequest request, bool hasWaited)
+    private async Task CompleteAsync(List<JoinedQuery> round, TRequest request, bool hasWaited)
     {
         try
         {
@@ -76,41 +78,46 @@ internal sealed class SharedBlockingQueries<TRequest, TReply>(
             // Encoding thousands of replies must not hold up the connection that delivered this one.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             bool isUnchanged = result.Error is null && result.Meta.Index == method.AsRead(request)!.MinQueryIndex;
-            followers.SetResult(new Outcome(result, HasTimedOut: hasWaited && isUnchanged));
+            var outcome = new Outcome(result, HasTimedOut: hasWaited && isUnchanged);
+            foreach (JoinedQuery query in round) query.Ending.TrySetResult(outcome);
         }
         catch (Exception ex)
         {
-            followers.SetException(ex);
+            foreach (JoinedQuery query in round) query.Ending.TrySetException(ex);
         }
     }
 
     /// <summary>Waits for the round's outcome. A query that outlasts its round spends the rest of its wait time in the next one.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<RpcResult<TReply>> FollowAsync(Round round, TRequest request, TimeSpan wait)
+    private async ValueTask<RpcResult<TReply>> WaitAsync(JoinedQuery joined, TRequest request, TimeSpan wait)
     {
-        long start = time.GetTimestamp();
-        TimeSpan limit = BlockingQuery.AddJitter(wait);
-        for (TimeSpan left = limit; ;)
+        long start = timers.Time.GetTimestamp();
+        TimeSpan limit = BlockingQuery.AddJitter(wait), left = limit;
+        while (true)
         {
-            Task<Outcome> ending = round.Followers!.Task;
-            await ((Task)ending).WaitAsync(left, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!ending.IsCompleted) return await forward(HoldTimer.WithoutWait(request));
-            Outcome outcome = await ending;
-            left = limit - time.GetElapsedTime(start);
+            timers.Schedule(joined, left);
+            Outcome? outcome = await joined.Ending.Task;
+            timers.Cancel(joined);
+            if (outcome is null) return await forward(HoldTimer.WithoutWait(request));
+            left = limit - timers.Time.GetElapsedTime(start);
             if (!outcome.HasTimedOut || left <= TimeSpan.Zero) return outcome.Result;
-            round = Join(request, out bool isNew, subscribeIfNew: true);
-            if (isNew) _ = LeadAsync(round, request, wait).AsTask();
+
+            // The next round waits for the full time. If it ended with this query, all other queries would have to rejoin each time.
+            (JoinedQuery? next, byte[]? key) = Join(request, joinsNewRound: true);
+            if (key is not null) _ = RunAsync(key, request, wait).AsTask();
+            joined = next!;
         }
     }
 
-    private readonly record struct Outcome(RpcResult<TReply> Result, bool HasTimedOut);
+    private sealed record Outcome(RpcResult<TReply> Result, bool HasTimedOut);
 
-    /// <summary>One forwarded blocking query, and the queries that joined it.</summary>
-    private sealed class Round(byte[] key)
+    private sealed class JoinedQuery : TimerEntry, IThreadPoolWorkItem
     {
-        public byte[] Key => key;
+        /// <summary>Completes with null if the query's own wait time ends first.</summary>
+        public TaskCompletionSource<Outcome?> Ending { get; } = new();
 
-        /// <summary>Null until a query joins.</summary>
-        public TaskCompletionSource<Outcome>? Followers { get; set; }
+        void IThreadPoolWorkItem.Execute() => Ending.TrySetResult(null);
+
+        protected override void OnTimer() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 }

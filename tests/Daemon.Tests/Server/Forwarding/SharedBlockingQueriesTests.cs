@@ -2,20 +2,28 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
 /// <summary>Tests which forwarded blocking queries share an RPC, and which reply each of them receives.</summary>
-public sealed class SharedBlockingQueriesTests
+public sealed class SharedBlockingQueriesTests : IDisposable
 {
     private static readonly TimeSpan s_wait = TimeSpan.FromSeconds(160);
 
     private readonly FakeTimeProvider _time = new();
     private readonly Channel<SentRpc> _sent = Channel.CreateUnbounded<SentRpc>();
+    private readonly TimerWheel _timers;
     private readonly SharedBlockingQueries<KeyRequest, DirEntry?> _queries;
 
-    public SharedBlockingQueriesTests() => _queries = new(KvsMethods.Get, Forward, static _ => s_wait, _time);
+    public SharedBlockingQueriesTests()
+    {
+        _timers = new TimerWheel(_time);
+        _queries = new(KvsMethods.Get, Forward, static _ => s_wait, _timers);
+    }
+
+    public void Dispose() => _timers.Dispose();
 
     [Fact]
     public async Task Queries_that_join_receive_a_reply_that_was_requested_after_they_arrived()
