@@ -73,7 +73,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         Assert.Equal(["a", "b"], Strings(registered, "Changes", "ServiceID"));
         using SseClient resumed = await agents.OpenAsync(route, target, registered.Id);
         using SseClient outdated = await agents.OpenAsync(route, target, empty.Id);
-        Assert.Equal(2, (await outdated.ExpectAsync("resync")).Json.GetProperty("Instances").GetArrayLength());
+        Assert.Equal(registered.Data, (await outdated.ExpectAsync("change")).Data);
 
         await PutAsync("catalog/register", $$"""
             {"Node":"{{service}}","Address":"10.0.0.1","Check":{"Name":"c","ServiceID":"b","Status":"critical"} }
@@ -160,7 +160,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         return (token.GetProperty("SecretID").GetString()!, token.GetProperty("AccessorID").GetString()!);
     }
 
-    /// <summary>A server and a client agent that all tests share. Only the client agent reads health from views.</summary>
+    /// <summary>A server and a client agent that all tests share.</summary>
     public sealed class Agents : IAsyncLifetime, IDisposable
     {
         private readonly TestAuthority _authority = new();

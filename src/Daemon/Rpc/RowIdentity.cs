@@ -14,18 +14,7 @@ internal sealed class RowIdentity : IEqualityComparer<CheckServiceNode>, IEquali
     public static bool HaveSameTags(ServiceTags left, ServiceTags right) =>
         ReferenceEquals(left, right) || (left.Service == right.Service && left.Tags.SequenceEqual(right.Tags));
 
-    public bool Equals(CheckServiceNode? x, CheckServiceNode? y)
-    {
-        if (ReferenceEquals(x, y)) return true;
-        if (x is null || y is null || !ReferenceEquals(x.Node, y.Node) || !ReferenceEquals(x.Service, y.Service)) return false;
-        if (x.Checks.Count != y.Checks.Count) return false;
-        for (int i = 0; i < x.Checks.Count; i++)
-        {
-            if (!ReferenceEquals(x.Checks[i], y.Checks[i])) return false;
-        }
-
-        return true;
-    }
+    public bool Equals(CheckServiceNode? x, CheckServiceNode? y) => x is null || y is null ? ReferenceEquals(x, y) : x.HasSameRows(y);
 
     public int GetHashCode(CheckServiceNode obj)
     {

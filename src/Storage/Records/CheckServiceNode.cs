@@ -18,7 +18,22 @@ public sealed record ServiceInstance(
 public sealed record CheckServiceNode(
     [property: Field(Number = 1)] Node Node,
     [property: Field(Number = 2)] NodeService Service,
-    [property: Field(EmptyAsNil = true, Number = 3)] IReadOnlyList<HealthCheck> Checks);
+    [property: Field(EmptyAsNil = true, Number = 3)] IReadOnlyList<HealthCheck> Checks)
+{
+    /// <summary>Returns whether both consist of the same row objects. Rows are immutable, so they then have the same content.</summary>
+    public bool HasSameRows(CheckServiceNode other)
+    {
+        if (ReferenceEquals(this, other)) return true;
+        if (!ReferenceEquals(Node, other.Node) || !ReferenceEquals(Service, other.Service) || Checks.Count != other.Checks.Count)
+            return false;
+        for (int i = 0; i < Checks.Count; i++)
+        {
+            if (!ReferenceEquals(Checks[i], other.Checks[i])) return false;
+        }
+
+        return true;
+    }
+}
 
 /// <summary>A node with all of its services and checks.</summary>
 [ConsulStruct]

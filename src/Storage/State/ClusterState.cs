@@ -17,14 +17,14 @@ public sealed partial class ClusterState
     private string? _kvTableIndexText;
 
     /// <param name="lastIndex">The index of the last applied command; ignored without a previous state.</param>
-    /// <param name="kvLog">The change log of a new lineage; ignored with a previous state.</param>
-    internal ClusterState(StateTables tables, ulong version, ClusterState? previous, ulong lastIndex = 0, KvChangeLog? kvLog = null)
+    /// <param name="logs">The change logs of a new lineage; ignored with a previous state.</param>
+    internal ClusterState(StateTables tables, ulong version, ClusterState? previous, ulong lastIndex = 0, ChangeLogs? logs = null)
     {
         Tables = tables;
         Version = version;
-        KvLog = previous?.KvLog ?? kvLog ?? new KvChangeLog(maxBytes: 0);
+        Logs = previous?.Logs ?? logs ?? new ChangeLogs(0, 0);
         KvTableIndex = Math.Max(IndexOf(IndexNames.Kvs), IndexOf(IndexNames.Tombstones));
-        LastIndex = previous is null ? Math.Max(KvTableIndex, LastRestoreIndex(watches: null)) : lastIndex;
+        LastIndex = previous is null ? Math.Max(Math.Max(KvTableIndex, DumpIndex), LastRestoreIndex(watches: null)) : lastIndex;
         if (previous is not null && previous.KvTableIndex == KvTableIndex) _kvTableIndexText = previous._kvTableIndexText;
         _lists = previous is not null && ReferenceEquals(previous.Tables.ServicesByName, tables.ServicesByName)
             ? previous._lists
@@ -37,7 +37,7 @@ public sealed partial class ClusterState
     public ulong Version { get; }
 
     /// <summary>An identity shared by all states derived from one another; a snapshot restore starts a new lineage.</summary>
-    public object Lineage => KvLog;
+    public object Lineage => Logs;
 
     /// <summary>max(kvs, tombstones): the index reported for a missing key.</summary>
     public ulong KvTableIndex { get; }

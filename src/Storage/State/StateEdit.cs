@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -11,8 +12,8 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal sealed partial class StateEdit(StateTables tables)
 {
-    /// <summary>The capacity that <see cref="KvChanges"/> retains after a large batch.</summary>
-    private const int RetainedKvChanges = 4096;
+    /// <summary>The capacity that a list of changes retains after a large batch.</summary>
+    private const int RetainedChanges = 4096;
 
     public ByteMapEdit<DirEntry> Kv { get; } = new(tables.Kv);
 
@@ -59,6 +60,12 @@ internal sealed partial class StateEdit(StateTables tables)
 
     /// <summary>The keys that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
     public List<KvChange> KvChanges { get; } = [];
+
+    /// <summary>The nodes, instances and checks that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
+    public List<CatalogChange> CatalogChanges { get; } = [];
+
+    /// <summary>The Raft index of the current command.</summary>
+    public ulong CommandIndex { get; set; }
 
     /// <summary>What changed since the last <see cref="NextBatch"/>.</summary>
     public ChangeSet Changes { get; } = new();
@@ -111,26 +118,39 @@ internal sealed partial class StateEdit(StateTables tables)
         Autopilot = version.Autopilot;
     }
 
-    public Savepoint Save() => new(Freeze(), Changes.Count, KvChanges.Count, LockDelays.Count);
+    public Savepoint Save() => new(Freeze(), Changes.Count, KvChanges.Count, CatalogChanges.Count, LockDelays.Count);
 
     public void Rollback(Savepoint savepoint)
     {
         Reset(savepoint.Tables);
         Changes.Truncate(savepoint.ChangeCount);
-        KvChanges.RemoveRange(savepoint.KvChangeCount, KvChanges.Count - savepoint.KvChangeCount);
-        LockDelays.RemoveRange(savepoint.LockDelayCount, LockDelays.Count - savepoint.LockDelayCount);
+        CollectionsMarshal.SetCount(KvChanges, savepoint.KvChangeCount);
+        CollectionsMarshal.SetCount(CatalogChanges, savepoint.CatalogChangeCount);
+        CollectionsMarshal.SetCount(LockDelays, savepoint.LockDelayCount);
     }
+
+    /// <summary>Records a change to a row of the catalog.</summary>
+    /// <param name="before">The row that the change replaces or removes; null if there is none.</param>
+    public void RecordCatalogChange(CatalogTable table, string node, byte[] key, object? before) =>
+        CatalogChanges.Add(new CatalogChange(CommandIndex, table, node, key, before));
 
     /// <summary>Starts a new batch and clears the recorded changes.</summary>
     public void NextBatch()
     {
         Changes.Clear();
-        KvChanges.Clear();
-        if (KvChanges.Capacity > RetainedKvChanges) KvChanges.Capacity = RetainedKvChanges;
+        Clear(KvChanges);
+        Clear(CatalogChanges);
         LockDelays.Clear();
         _batch++;
     }
 
+    private static void Clear<T>(List<T> changes)
+    {
+        changes.Clear();
+        if (changes.Capacity > RetainedChanges) changes.Capacity = RetainedChanges;
+    }
+
     /// <summary>The state that a failed command rolls back to.</summary>
-    public readonly record struct Savepoint(StateTables Tables, int ChangeCount, int KvChangeCount, int LockDelayCount);
+    public readonly record struct Savepoint(
+        StateTables Tables, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int LockDelayCount);
 }

@@ -22,13 +22,15 @@ public sealed class StateStore(
 {
     public const int DefaultKvLogBytes = 4 << 20;
 
+    private const int CatalogLogBytes = 4 << 20;
+
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly ApplyTimings _timings = new(metrics ?? NoMetrics.Instance);
     private readonly ChunkAssembler _chunks = new();
     private readonly KvLookahead _lookahead = new();
     private readonly LockDelayTable _lockDelays = new(time);
     private readonly StateEdit _edit = new(StateTables.Empty);
-    private ClusterState _current = new(StateTables.Empty, version: 1, previous: null, kvLog: new KvChangeLog(kvLogBytes));
+    private ClusterState _current = new(StateTables.Empty, version: 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
 
     /// <summary>The pending chunks from before the batch, saved for rollback if the batch changes them.</summary>
     private List<KeyValuePair<ulong, ChunkedOperation>>? _chunksBefore;
@@ -94,8 +96,9 @@ public sealed class StateStore(
         _chunks.Restore(chunks);
         _lockDelays.Clear();
         WriteResults.Load(tables);
-        var state = new ClusterState(tables, _current.Version + 1, previous: null, kvLog: new KvChangeLog(kvLogBytes));
-        state.KvLog.StartAt(state.LastIndex, replacesState: _current.Version > 1);
+        var state = new ClusterState(tables, _current.Version + 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
+        state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
+        state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
         Volatile.Write(ref _current, state);
         Watches.Abandon(_current.Version);
     }
@@ -133,6 +136,7 @@ public sealed class StateStore(
         long start = Stopwatch.GetTimestamp();
         _edit.Operation = "";
         int firstKvChange = _edit.KvChanges.Count;
+        _edit.CommandIndex = index;
         object? result = RaftCommands.Apply(_edit, index, command);
         KvHistoryWriter.Record(_edit, index, firstKvChange);
         if (result is UnknownCommand unknown)
@@ -161,7 +165,8 @@ public sealed class StateStore(
     {
         // Record lock-delays before readers can see that the keys are unlocked.
         foreach ((byte[] key, TimeSpan delay) in _edit.LockDelays) _lockDelays.Add(key, delay);
-        _current.KvLog.Append(firstIndex, _edit.KvChanges);
+        _current.Logs.Kv.Append(firstIndex, _edit.KvChanges, static change => new KvLogEntry(change.Index, change.Key, change.After));
+        _current.Logs.Catalog.Append(firstIndex, _edit.CatalogChanges, static change => change);
         var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current, lastIndex);
         Volatile.Write(ref _current, state);
         Watches.Publish(_edit.Changes, state.Version, lastIndex);

@@ -143,7 +143,7 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
     public async Task Server_without_the_method_causes_a_clear_error()
     {
         _intercept = static _ => RpcResult<KvChangeSet>.Fail("rpc error making call: rpc: can't find method KVS.Changes");
-        Assert.Equal(KvChangeFeeds.NotSupported, Of(await NextAsync(0)));
+        Assert.Equal(ChangeFetcher.NotSupported, Of(await NextAsync(0)));
     }
 
     private async ValueTask<RpcResult<KvChangeSet>> ForwardAsync(KvChangesRequest request)

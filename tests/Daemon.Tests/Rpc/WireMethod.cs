@@ -52,6 +52,7 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Of(CatalogMethods.NodeServiceList),
         Of(HealthMethods.ChecksInState),
         Of(HealthMethods.NodeChecks),
+        Of(HealthMethods.Changes),
         Of(HealthMethods.ServiceChecks),
         Of(HealthMethods.ServiceNodes),
         Of(KvsMethods.Apply),

@@ -46,7 +46,7 @@ public sealed class WireVectorTests
             "ACL.Apply", "ACL.Get", "ACL.GetPolicy", "ACL.List", "ACL.PolicyBatchRead", "ACL.PolicyRead", "ACL.RoleBatchRead",
             "ACL.RoleDelete", "ACL.TokenBatchRead", "ACL.TokenClone",
             "Catalog.Deregister", "Catalog.GatewayServices", "FederationState.Apply", "FederationState.Get", "FederationState.List",
-            "FederationState.ListMeshGateways", "Health.ServiceChecks", "Intention.Get", "Internal.GatewayIntentions",
+            "FederationState.ListMeshGateways", "Health.Changes", "Health.ServiceChecks", "Intention.Get", "Internal.GatewayIntentions",
             "Internal.GatewayServiceDump", "Internal.IntentionUpstreams", "Internal.KeyPage", "Internal.NodeDump",
             "Internal.ServiceBriefs", "Internal.ServiceSummaries",
             "Internal.ServiceTopology", "KVS.Changes", "Operator.AutopilotSetConfiguration", "Operator.RaftGoOn",

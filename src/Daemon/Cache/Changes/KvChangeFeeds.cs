@@ -23,8 +23,6 @@ internal sealed class KvChangeFeeds(
     RpcServices services, DeliveryAuthorizer authorizer, string datacenter, TimerWheel timers, IMetrics metrics, ILogger logger)
     : IDisposable
 {
-    public const string NotSupported = "Change streams are not supported by a server that runs Consul or an earlier release; upgrade it";
-
     /// <summary>Beyond this many subscriptions, each further consumer has its own RPC.</summary>
     private const int MaxFeeds = 4096;
 
@@ -109,19 +107,8 @@ internal sealed class KvChangeFeeds(
         return copy;
     }
 
-    /// <summary>Makes one RPC, and repeats it on the leader if the server is too stale or cannot validate the index.</summary>
-    private async ValueTask<RpcResult<KvChangeSet>> FetchAsync(KvChangesRequest request)
-    {
-        RpcResult<KvChangeSet> result = await services.CallAsync(KvsMethods.Changes, request);
-        if (result.Error is { } error) return RpcErrors.IsUnknownMethod(error) ? RpcResult<KvChangeSet>.Fail(NotSupported) : result;
-        bool isTooStale = request.IsTooStale(result.Meta.LastContact);
-        if (!isTooStale && !(request.AllowStale && result.Value.Behind)) return result;
-        QueryRequest retry = request.CopyWithoutBlocking();
-        retry.RequireLeader();
-        RpcResult<KvChangeSet> confirmed = await FetchAsync((KvChangesRequest)retry);
-        // A stale stream outlasts the loss of the leader.
-        return !isTooStale && RpcErrors.IsNoLeader(confirmed.Error ?? "") ? result : confirmed;
-    }
+    private ValueTask<RpcResult<KvChangeSet>> FetchAsync(KvChangesRequest request) =>
+        ChangeFetcher.FetchAsync(services, KvsMethods.Changes, request);
 
     private KvChangeFeed? Find(in KvFeedKey key, ResolvedToken? caller)
     {
@@ -179,7 +166,7 @@ internal sealed class KvChangeFeeds(
             RpcResult<KvChangeSet> reply = await FetchAsync(upstream);
             if (reply.Error is { } error)
             {
-                if (++failures > HiddenFailures || error == NotSupported || RpcErrors.IsAclDenied(error)) return error;
+                if (++failures > HiddenFailures || error == ChangeFetcher.NotSupported || RpcErrors.IsAclDenied(error)) return error;
                 await Task.Delay(s_backoff, timers.Time, upstream.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
             }

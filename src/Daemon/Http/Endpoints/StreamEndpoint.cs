@@ -1,5 +1,4 @@
 using System.Text;
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Views;
@@ -13,9 +12,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/stream/</c>: changes as Server-Sent Events.</summary>
-/// <param name="views">Null if the streaming backend is disabled.</param>
-internal sealed class StreamEndpoint(
-    EventStreams streams, RpcServices services, KvChangeFeeds changes, ServiceViews? views, DeliveryAuthorizer authorizer)
+internal sealed class StreamEndpoint(EventStreams streams, RpcServices services, KvChangeFeeds changes)
 {
     private const string LastEventId = "Last-Event-ID";
 
@@ -111,17 +108,8 @@ internal sealed class StreamEndpoint(
             || !TryParseFilter(exchange, request, out Predicate<CheckServiceNode>? filter, out bool passing))
             return;
         string service = request.ServiceName;
-        bool isLocal = request.Datacenter.Length == 0;
-        // The servers hide unreadable instances, so such a stream would stay silent. Another datacenter may apply other policies.
-        if (isLocal && await authorizer.ResolveAsync(request.Token) is { Error: null } caller
-            && !caller.Authorizer.MayRead(AccessResource.Service, service))
-        {
-            exchange.Error(RpcErrors.PermissionDenied);
-            return;
-        }
-
-        bool usesWanAddresses = !isLocal && exchange.Options.Node.TranslateWanAddresses;
+        bool usesWanAddresses = request.Datacenter.Length > 0 && exchange.Options.Node.TranslateWanAddresses;
         string subject = $"health {passing} {service.Length} {service} {CacheKeys.NarrowingOf(request)}";
-        await RespondAsync(exchange, streams, request, subject, new HealthFeed(services, views, request, filter, usesWanAddresses));
+        await RespondAsync(exchange, streams, request, subject, new HealthFeed(services, request, filter, usesWanAddresses));
     }
 }

@@ -46,7 +46,7 @@ internal sealed class EventStreams : IDisposable
     internal ILogger Logger { get; }
 
     /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
-    public static bool IsTransient(string error) => !RpcErrors.IsAclDenied(error) && error != KvChangeFeeds.NotSupported;
+    public static bool IsTransient(string error) => !RpcErrors.IsAclDenied(error) && error != ChangeFetcher.NotSupported;
 
     /// <summary>Opens a stream and reads its first events. The caller must run the stream, which closes itself.</summary>
     /// <param name="subject">See <see cref="TopicKey.Subject"/>.</param>

@@ -4,9 +4,10 @@ namespace Consul.Fast.Daemon.Http.Streams;
 internal interface IEventFeed
 {
     /// <summary>Returns the events after a stream's position without blocking, or a resync if they are unknown.</summary>
-    ValueTask<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position, CancellationToken cancellation);
+    ValueTask<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position, CancellationToken cancellation) =>
+        FollowAsync(position, wait: TimeSpan.FromTicks(1), cancellation);
 
-    /// <summary>Waits for the events after a position. Called sequentially, each time with the end of the previous batch.</summary>
+    /// <summary>Waits for the events after a position. A wait time of zero selects the default.</summary>
     ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation);
 }
 

@@ -11,12 +11,6 @@ namespace Consul.Fast.Daemon.Http.Streams;
 /// <param name="scope">Names the key or prefix, its datacenter, the token and the consistency mode.</param>
 internal sealed class KvFeed(KvChangeFeeds changes, KvChangesRequest scope) : IEventFeed
 {
-    /// <summary>The shortest wait time; zero would select the default.</summary>
-    private static readonly TimeSpan s_noWait = TimeSpan.FromTicks(1);
-
-    public ValueTask<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position, CancellationToken cancellation) =>
-        FollowAsync(position, s_noWait, cancellation);
-
     public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation) =>
         await EncodeAsync(await changes.NextAsync(CreateRequest(position, wait, cancellation)));
 
@@ -24,7 +18,7 @@ internal sealed class KvFeed(KvChangeFeeds changes, KvChangesRequest scope) : IE
     {
         if (result.Error is { } error) return RpcResult<EventBatch>.Fail(error);
         KvChangeSet set = result.Value;
-        var end = new StreamPosition(Math.Max(set.Index, 1), set.View == KvChangeSet.FullView ? "" : set.View);
+        StreamPosition end = StreamPosition.After(set);
         if (set.Resync)
         {
             await HeavyWorkQueue.Payloads.EnterAsync();
@@ -54,7 +48,7 @@ internal sealed class KvFeed(KvChangeFeeds changes, KvChangesRequest scope) : IE
         Token = scope.Token,
         AllowStale = scope.AllowStale,
         MinQueryIndex = position.Index,
-        View = position.View.Length == 0 ? KvChangeSet.FullView : position.View,
+        View = position.RequestView,
         MaxQueryTime = wait,
         Cancellation = cancellation,
     };

@@ -1,13 +1,19 @@
 using System.Globalization;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The position that a client resumes from. As an event ID, it is the index, followed by a hyphen and the view if any.</summary>
 /// <param name="Index">0 is the position of a client that has no state.</param>
-/// <param name="View">Identifies the permissions of a token that may read only part of a prefix; otherwise empty.</param>
+/// <param name="View">Identifies the permissions of a token that may read only part of the stream; otherwise empty.</param>
 internal readonly record struct StreamPosition(ulong Index, string View)
 {
     public static readonly StreamPosition None = new(0, "");
+
+    /// <summary>The view in the form that <see cref="ChangesRequest"/> takes.</summary>
+    public string RequestView => View.Length == 0 ? KvChangeSet.FullView : View;
+
+    public static StreamPosition After(IChangeSet set) => new(Math.Max(set.Index, 1), set.View == KvChangeSet.FullView ? "" : set.View);
 
     public static bool TryParse(string text, out StreamPosition position)
     {

@@ -2,6 +2,34 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
+/// <summary>Requests the changes to a service's instances.</summary>
+[ConsulStruct]
+public sealed class HealthChangesRequest : ChangesRequest
+{
+    public string ServiceName { get; set; } = "";
+}
+
+/// <summary>The next part of a service's change stream.</summary>
+[ConsulStruct]
+public sealed record HealthChangeSet : IChangeSet
+{
+    public static readonly HealthChangeSet None = new();
+
+    public ulong Index { get; init; }
+
+    public string View { get; init; } = "";
+
+    public bool Resync { get; init; }
+
+    public bool Behind { get; init; }
+
+    /// <summary>In a resync, all instances.</summary>
+    public IReadOnlyList<CheckServiceNode> Instances { get; init; } = [];
+
+    /// <summary>The changes in commit order; empty in a resync.</summary>
+    public IReadOnlyList<HealthCommit> Commits { get; init; } = [];
+}
+
 /// <summary>The data of a health stream's <c>resync</c> event.</summary>
 [ConsulStruct]
 public sealed record HealthResync(ulong Index, IReadOnlyList<CheckServiceNode> Instances);

@@ -49,4 +49,17 @@ internal static class HealthMethods
         },
         Conditional = ConditionalRead.List<CheckServiceNode>(RowIdentity.Comparer),
     };
+
+    /// <summary>Returns the changes to a service's instances after an index, or all instances if those are not all available.</summary>
+    public static readonly ServiceMethod<HealthChangesRequest, HealthChangeSet> Changes = new(
+        "Health.Changes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        HealthChangesRequestCodec.Write, HealthChangesRequestCodec.Read,
+        ReplyForm.Value("Changes", HealthChangeSetCodec.Write, HealthChangeSetCodec.Read, HealthChangeSet.None))
+    {
+        Access = new("node:read, service:read")
+        {
+            IsByService = true,
+            Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.ServiceName),
+        },
+    };
 }

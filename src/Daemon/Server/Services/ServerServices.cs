@@ -29,8 +29,8 @@ internal static class ServerServices
         new VirtualIpService(queries, commands, virtualIps).AddTo(table);
         new HealthService(server, queries).AddTo(table);
         new KvsService(server, queries, commands).AddTo(table);
-        new KvChangesService(server, queries).AddTo(table);
         new KvHistoryService(server, queries, commands).AddTo(table);
+        new ChangesService(server, queries).AddTo(table);
         new SessionService(server, queries, commands, sessions).AddTo(table);
         new KvLineageService(queries).AddTo(table);
         new TxnService(server, queries, commands, virtualIps).AddTo(table);

@@ -3,30 +3,27 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>Diffs two lists of a service's instances.</summary>
+/// <summary>Diffs two lists of a service's instances. Relies on unchanged rows being the same object in both lists.</summary>
 internal static class InstanceChanges
 {
     /// <summary>
     /// Returns the events for the differences. Deregistrations come first, because an instance may reappear under a differently cased name.
     /// </summary>
-    /// <param name="hasChanged">Compares two versions of an instance; null compares their rows by identity.</param>
     public static List<SubscriptionEvent> Between(
-        IReadOnlyList<CheckServiceNode> before, IReadOnlyList<CheckServiceNode> now, ulong index,
-        Func<CheckServiceNode, CheckServiceNode, bool>? hasChanged = null)
+        IReadOnlyList<CheckServiceNode> before, IReadOnlyList<CheckServiceNode> now, ulong index)
     {
-        hasChanged ??= HasChanged;
         var events = new List<SubscriptionEvent>();
         int start = 0;
         int common = Math.Min(before.Count, now.Count);
         for (; start < common && IsSameInstance(before[start], now[start]); start++)
-            if (hasChanged(before[start], now[start])) events.Add(SubscriptionEvent.Register(index, now[start]));
+            if (HasChanged(before[start], now[start])) events.Add(SubscriptionEvent.Register(index, now[start]));
         if (start == before.Count && start == now.Count) return events;
         var left = new Dictionary<(string Node, string Service), CheckServiceNode>();
         for (int i = start; i < before.Count; i++) left.Add(KeyOf(before[i]), before[i]);
         var registered = new List<SubscriptionEvent>();
         for (int i = start; i < now.Count; i++)
         {
-            if (!left.Remove(KeyOf(now[i]), out CheckServiceNode? earlier) || hasChanged(earlier, now[i]))
+            if (!left.Remove(KeyOf(now[i]), out CheckServiceNode? earlier) || HasChanged(earlier, now[i]))
                 registered.Add(SubscriptionEvent.Register(index, now[i]));
         }
 
@@ -39,16 +36,5 @@ internal static class InstanceChanges
 
     private static bool IsSameInstance(CheckServiceNode left, CheckServiceNode right) => KeyOf(left) == KeyOf(right);
 
-    private static bool HasChanged(CheckServiceNode before, CheckServiceNode now)
-    {
-        if (ReferenceEquals(before, now)) return false;
-        if (!ReferenceEquals(before.Node, now.Node) || !ReferenceEquals(before.Service, now.Service)) return true;
-        if (before.Checks.Count != now.Checks.Count) return true;
-        for (int i = 0; i < now.Checks.Count; i++)
-        {
-            if (!ReferenceEquals(before.Checks[i], now.Checks[i])) return true;
-        }
-
-        return false;
-    }
+    private static bool HasChanged(CheckServiceNode before, CheckServiceNode now) => !before.HasSameRows(now);
 }

@@ -107,6 +107,8 @@ internal static class KnownMetrics
         new(Counter, "health.service.query-tag", "Queries for healthy instances with one tag", ServerOnly: true),
         new(Counter, "health.service.query-tags", "Queries for healthy instances with a list of tags", ServerOnly: true),
         new(Sample, "intention.apply", "Milliseconds to handle an intention update"),
+        new(Counter, "health.changes.query", "Health stream RPCs that this server handled", ServerOnly: true),
+        new(Counter, "health.changes.resync", "Health streams that could not resume and got all instances", ServerOnly: true),
         new(Sample, "kvs.apply", "Milliseconds to handle a KV update"),
         new(Counter, "kvs.changes.query", "Change stream RPCs that this server handled", ServerOnly: true),
         new(Counter, "kvs.changes.resync", "Change streams that could not resume and got the full contents", ServerOnly: true),

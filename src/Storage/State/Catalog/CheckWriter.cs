@@ -85,8 +85,10 @@ internal static class CheckWriter
 
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, node, checkId);
-        edit.Checks.Remove(key.Span);
-        edit.Changes.Add(WatchTable.Checks, key.ToArray());
+        byte[] row = key.ToArray();
+        edit.Checks.Remove(row);
+        edit.Changes.Add(WatchTable.Checks, row);
+        edit.RecordCatalogChange(CatalogTable.Checks, node, row, check);
         ReportState(edit, check);
         RemoveSecondary(edit, check);
         edit.SetIndex(IndexNames.Checks, index);
@@ -107,6 +109,7 @@ internal static class CheckWriter
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, check.Node, check.CheckId);
         byte[] row = key.ToArray();
+        edit.RecordCatalogChange(CatalogTable.Checks, check.Node, row, edit.Checks.Get(row));
         edit.Checks.Set(row, check);
         SessionChecks.Add(edit, check);
         edit.Changes.Add(WatchTable.Checks, row);

@@ -20,6 +20,18 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<CheckServiceNode>>(index, instances);
     }
 
+    /// <summary>Returns the changes to a service's instances between an index and this state, in commit order.</summary>
+    /// <returns>Null if the change log no longer has all changes after the index.</returns>
+    public List<HealthCommit>? ReadHealthChanges(string service, ulong after)
+    {
+        var changes = new List<CatalogChange>();
+        return Logs.Catalog.TryRead(after, LastIndex, static _ => true, limit: long.MaxValue, changes, out _)
+            ? new ServiceRewind(Tables, service).FindCommits(changes) : null;
+    }
+
+    /// <summary>Watches every change to a service's instances.</summary>
+    public static void WatchHealth(string service, WatchSet watches) => WatchRow(watches, IndexNames.ServicePrefix, service);
+
     public HealthCheck? NodeCheck(string node, string checkId)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);

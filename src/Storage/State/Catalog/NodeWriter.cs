@@ -79,8 +79,10 @@ internal static class NodeWriter
 
         key.Clear();
         key.AddLower(node.Name);
-        edit.Nodes.Remove(key.Span);
-        edit.Changes.Add(WatchTable.Nodes, key.ToArray());
+        byte[] row = key.ToArray();
+        edit.Nodes.Remove(row);
+        edit.Changes.Add(WatchTable.Nodes, row);
+        edit.RecordCatalogChange(CatalogTable.Nodes, node.Name, row, node);
         RemoveId(edit, node);
         edit.SetIndex(IndexNames.Nodes, index);
         SessionWriter.InvalidateByNode(edit, index, node.Name);
@@ -113,6 +115,7 @@ internal static class NodeWriter
         key.AddLower(node.Name);
         byte[] row = key.ToArray();
         if (edit.Nodes.TryGet(row, out Node? replaced)) RemoveId(edit, replaced);
+        edit.RecordCatalogChange(CatalogTable.Nodes, node.Name, row, replaced);
         edit.Nodes.Set(row, node);
         edit.Changes.Add(WatchTable.Nodes, row);
         if (node.Id.Length == 0) return;

@@ -68,8 +68,10 @@ internal static class ServiceWriter
         edit.SetIndex(IndexNames.Checks, index);
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, node, serviceId);
-        edit.Services.Remove(key.Span);
-        edit.Changes.Add(WatchTable.Services, key.ToArray());
+        byte[] row = key.ToArray();
+        edit.Services.Remove(row);
+        edit.Changes.Add(WatchTable.Services, row);
+        edit.RecordCatalogChange(CatalogTable.Services, node, row, service);
         edit.ServicesByName.Remove(NameKey(node, service));
         RemoveByConnect(edit, node, service);
         edit.ReportService(WatchTable.Instances, service.Service);
@@ -100,6 +102,7 @@ internal static class ServiceWriter
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, node, service.Id);
         byte[] row = key.ToArray();
+        edit.RecordCatalogChange(CatalogTable.Services, node, row, edit.Services.Get(row));
         edit.Services.Set(row, service);
         edit.Changes.Add(WatchTable.Services, row);
         edit.ServicesByName.Set(NameKey(node, service), service);

@@ -38,6 +38,7 @@ public sealed class RouteTests : IAsyncLifetime
         await Reads(new NodeSpecificRequest { Node = "a" }, HealthMethods.NodeChecks);
         await Reads(new ServiceSpecificRequest { ServiceName = "a" }, HealthMethods.ServiceChecks);
         await Reads(new ServiceSpecificRequest { ServiceName = "a" }, HealthMethods.ServiceNodes);
+        await Reads(new HealthChangesRequest { ServiceName = "a" }, HealthMethods.Changes);
         await Reads(new KeyRequest { Key = "a"u8.ToArray() }, KvsMethods.Get);
         await Reads(new KeyRequest { Key = "a"u8.ToArray() }, KvsMethods.List);
         await Reads(new KvChangesRequest { Recurse = true }, KvsMethods.Changes);

@@ -9,35 +9,48 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The <c>KVS.Changes</c> RPC: a blocking query that returns changes instead of contents. Thread safe.</summary>
-internal sealed class KvChangesService(IServerContext server, BlockingQuery queries)
+/// <summary><c>KVS.Changes</c> and <c>Health.Changes</c>: blocking queries that return changes instead of contents. Thread safe.</summary>
+internal sealed class ChangesService(IServerContext server, BlockingQuery queries)
 {
     /// <summary>How long a request waits for this server to apply its index, and how often it polls a log that is not settled.</summary>
     private static readonly TimeSpan s_catchUpTime = TimeSpan.FromSeconds(1);
 
     private readonly LeaderGate _gate = queries.Gate;
-    private readonly IMetricSeries _requests = server.Metrics.Series(MetricKind.Counter, "kvs.changes.query");
-    private readonly IMetricSeries _resyncs = server.Metrics.Series(MetricKind.Counter, "kvs.changes.resync");
+    private readonly Counters _kv = new(server.Metrics, "kvs.changes.query", "kvs.changes.resync");
+    private readonly Counters _health = new(server.Metrics, "health.changes.query", "health.changes.resync");
 
-    public void AddTo(MethodTable table) => table.Serve(KvsMethods.Changes, ChangesAsync);
+    public void AddTo(MethodTable table) => table
+        .Serve(KvsMethods.Changes, ReadKeysAsync)
+        .Serve(HealthMethods.Changes, ReadHealthAsync);
 
-    private async ValueTask<RpcResult<KvChangeSet>> ChangesAsync(KvChangesRequest request, ResolvedToken caller)
+    private ValueTask<RpcResult<KvChangeSet>> ReadKeysAsync(KvChangesRequest request, ResolvedToken caller)
     {
-        if (request.Recurse && KvsService.RefuseList(server, caller, request.Key) is { } denial) return RpcResult<KvChangeSet>.Fail(denial);
-        if (!request.Recurse && request.Key.IsEmpty) return RpcResult<KvChangeSet>.Fail(KvsService.KeyMissing);
-        _requests.Record(1);
-        var reader = new KvChangeReader(request, caller);
-        RpcResult<KvChangeSet> result = await ReadAsync(request, reader);
+        string? error = request.Recurse ? KvsService.RefuseList(server, caller, request.Key)
+            : request.Key.IsEmpty ? KvsService.KeyMissing : null;
+        if (error is not null) return new(RpcResult<KvChangeSet>.Fail(error));
+        return ServeAsync(request, caller, new KvChangeReader(request, caller), _kv);
+    }
+
+    private ValueTask<RpcResult<HealthChangeSet>> ReadHealthAsync(HealthChangesRequest request, ResolvedToken caller) =>
+        ServeAsync(request, caller, new HealthChangeReader(request, caller), _health);
+
+    private async ValueTask<RpcResult<TSet>> ServeAsync<TSet>(
+        ChangesRequest request, ResolvedToken caller, ChangeReader<TSet> reader, Counters counters)
+        where TSet : class, IChangeSet
+    {
+        counters.Requests.Record(1);
+        RpcResult<TSet> result = await ReadAsync(request, reader);
         if (result.Error is not null) return result;
-        if (result.Value.Resync && request.MinQueryIndex > 0) _resyncs.Record(1);
-        return RpcResult<KvChangeSet>.Ok(result.Value, _gate.Meta(result.Value.Index) with
+        if (result.Value.Resync && request.MinQueryIndex > 0) counters.Resyncs.Record(1);
+        return RpcResult<TSet>.Ok(result.Value, _gate.Meta(result.Value.Index) with
         {
             FilteredByAcls = reader.HasHidden && !caller.IsAnonymous,
             Origin = ResultOrigin.Local,
         });
     }
 
-    private async ValueTask<RpcResult<KvChangeSet>> ReadAsync(KvChangesRequest request, KvChangeReader reader)
+    private async ValueTask<RpcResult<TSet>> ReadAsync<TSet>(ChangesRequest request, ChangeReader<TSet> reader)
+        where TSet : class, IChangeSet
     {
         TimeSpan limit = BlockingQuery.AddJitter(server.Config.Server.LimitQueryTime(request.MaxQueryTime));
         long start = server.Time.GetTimestamp();
@@ -47,7 +60,7 @@ internal sealed class KvChangesService(IServerContext server, BlockingQuery quer
         {
             // An index beyond the leader's log comes from another cluster, but a deposed leader must not conclude that.
             bool confirms = request.RequireConsistent || (_gate.IsLeader && reader.Position > server.Consensus.Status.LastLogIndex);
-            if (await AwaitReadableAsync(confirms, request.Cancellation) is { } error) return RpcResult<KvChangeSet>.Fail(error);
+            if (await AwaitReadableAsync(confirms, request.Cancellation) is { } error) return RpcResult<TSet>.Fail(error);
             if (!Thread.CurrentThread.IsThreadPoolThread) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             // The status is published after the state, so the state has every command up to this applied index.
             RaftStatus status = server.Consensus.Status;
@@ -58,11 +71,11 @@ internal sealed class KvChangesService(IServerContext server, BlockingQuery quer
             TimeSpan left = (isBehind && limit > s_catchUpTime ? s_catchUpTime : limit) - server.Time.GetElapsedTime(start);
             if (isOver || left <= TimeSpan.Zero) return reader.Unchanged(isBehind);
 
-            bool polls = !state.IsKvLogSettled && left > s_catchUpTime;
+            bool polls = !state.AreChangeLogsSettled && left > s_catchUpTime;
             watches ??= reader.CreateWatches(state);
             WakeReason reason =
                 await server.Store.Watches.WaitAsync(watches, state.Version, polls ? s_catchUpTime : left, progress, request.Cancellation);
-            if (state.IsKvLogSettled && !isBehind) reader.Skip(progress);
+            if (state.AreChangeLogsSettled && !isBehind) reader.Skip(progress);
             isOver = reason == WakeReason.Cancelled || (reason == WakeReason.TimedOut && !polls && !isBehind);
         }
     }
@@ -70,5 +83,12 @@ internal sealed class KvChangesService(IServerContext server, BlockingQuery quer
     /// <summary>A leader that is restoring a snapshot may still roll it back, so even a stale read waits for the outcome.</summary>
     private ValueTask<string?> AwaitReadableAsync(bool confirms, CancellationToken cancellation) => confirms
         ? _gate.ConfirmAsync(cancellation)
-        : server.Store.Current.IsKvLogSettled ? default : _gate.AwaitSettledAsync(cancellation);
+        : server.Store.Current.AreChangeLogsSettled ? default : _gate.AwaitSettledAsync(cancellation);
+
+    private sealed class Counters(IMetrics metrics, string requests, string resyncs)
+    {
+        public IMetricSeries Requests { get; } = metrics.Series(MetricKind.Counter, requests);
+
+        public IMetricSeries Resyncs { get; } = metrics.Series(MetricKind.Counter, resyncs);
+    }
 }

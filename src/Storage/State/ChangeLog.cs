@@ -1,17 +1,16 @@
-using Consul.Fast.Storage.Records;
-
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// A ring of the latest KV changes, local to one server. The apply loop appends a batch before it publishes the batch's state. Readers take
+/// A ring of the latest changes, local to one server. The apply loop appends a batch before it publishes the batch's state. Readers take
 /// no lock: they copy what they need, and then check that the writer has not evicted any of it.
 /// </summary>
 /// <param name="maxBytes">Bounds the size of the retained changes, and their number at one per <see cref="BytesPerSlot"/>.</param>
-internal sealed class KvChangeLog(long maxBytes)
+internal sealed class ChangeLog<T>(long maxBytes)
+    where T : struct, ILoggedChange
 {
     private const int BytesPerSlot = 256;
 
-    private KvLogEntry[] _slots = [];
+    private T[] _slots = [];
     private long _start;
     private long _end;
     private long _bytes;
@@ -25,7 +24,7 @@ internal sealed class KvChangeLog(long maxBytes)
     public ulong SettledAt => Volatile.Read(ref _settledAt);
 
     /// <summary>Starts the log at a snapshot. Must be called before the log is shared.</summary>
-    /// <param name="index">An index after which the snapshot has no KV changes.</param>
+    /// <param name="index">An index after which the snapshot has no changes for this log.</param>
     /// <param name="replacesState">
     /// Whether the snapshot replaces earlier state. It may then come from another history, whose indexes overlap with those that readers
     /// hold, so the log begins only at the next command.
@@ -33,7 +32,7 @@ internal sealed class KvChangeLog(long maxBytes)
     public void StartAt(ulong index, bool replacesState) => (_floor, _settledAt) = (index, replacesState ? ulong.MaxValue : 0);
 
     /// <param name="firstIndex">The index of the batch's first command.</param>
-    public void Append(ulong firstIndex, List<KvChange> changes)
+    public void Append<TChange>(ulong firstIndex, List<TChange> changes, Func<TChange, T> toEntry)
     {
         if (_settledAt == ulong.MaxValue)
         {
@@ -42,12 +41,12 @@ internal sealed class KvChangeLog(long maxBytes)
         }
 
         if (changes.Count == 0) return;
-        if (_slots.Length == 0) _slots = new KvLogEntry[Math.Max(1, maxBytes / BytesPerSlot)];
+        if (_slots.Length == 0) _slots = new T[Math.Max(1, maxBytes / BytesPerSlot)];
         long end = _end;
-        foreach (KvChange change in changes)
+        foreach (TChange change in changes)
         {
             if (end - _start == _slots.Length) EvictOldest();
-            var entry = new KvLogEntry(change.Index, change.Key, change.After);
+            T entry = toEntry(change);
             _slots[end++ % _slots.Length] = entry;
             _bytes += entry.Size;
             while (_bytes > maxBytes) EvictOldest();
@@ -56,17 +55,17 @@ internal sealed class KvChangeLog(long maxBytes)
         Volatile.Write(ref _end, end);
     }
 
-    /// <summary>Implements <see cref="ClusterState.TryReadKvChanges"/> for the state at <paramref name="head"/>.</summary>
-    public bool TryRead(ulong after, ulong head, KvSelector selector, long limit, List<KvLogEntry> found, out ulong through)
+    /// <summary>Collects the matching changes after one index and up to another; see <see cref="ClusterState.TryReadKvChanges"/>.</summary>
+    public bool TryRead(ulong after, ulong head, Func<T, bool> matches, long limit, List<T> found, out ulong through)
     {
         through = Math.Max(after, head);
         if (after >= head) return true;
         long end = Volatile.Read(ref _end), bytes = 0;
         for (long position = FindFirst(after, end); position < end; position++)
         {
-            KvLogEntry entry = _slots[position % _slots.Length];
-            if (entry.Index > head || entry.Key is null) break;
-            if (!selector.Matches(entry.Key)) continue;
+            T entry = _slots[position % _slots.Length];
+            if (entry.Index > head || entry.Index == 0) break;
+            if (!matches(entry)) continue;
             if (bytes >= limit && entry.Index != found[^1].Index)
             {
                 through = entry.Index - 1;
@@ -100,7 +99,7 @@ internal sealed class KvChangeLog(long maxBytes)
 
     private void EvictOldest()
     {
-        ref KvLogEntry slot = ref _slots[_start++ % _slots.Length];
+        ref T slot = ref _slots[_start++ % _slots.Length];
         // The fence makes the new floor visible to every reader that sees the slot change.
         Interlocked.Exchange(ref _floor, slot.Index);
         _bytes -= slot.Size;
@@ -108,24 +107,20 @@ internal sealed class KvChangeLog(long maxBytes)
     }
 }
 
-/// <summary>A change in the KV change log.</summary>
-/// <param name="Index">The Raft index of the command. The changes of a transaction share it.</param>
-/// <param name="Entry">The new entry; null if the key was deleted.</param>
-public readonly record struct KvLogEntry(ulong Index, byte[] Key, DirEntry? Entry)
+/// <summary>An entry of a <see cref="ChangeLog{T}"/>. A reader may see a torn entry, on which these members must not throw.</summary>
+internal interface ILoggedChange
 {
-    /// <summary>The approximate size of a change, in memory or encoded.</summary>
-    public int Size => SizeOf(Key, Entry);
+    /// <summary>The Raft index of the command. The changes of a transaction share it.</summary>
+    ulong Index { get; }
 
-    /// <inheritdoc cref="Size"/>
-    public static int SizeOf(byte[] key, DirEntry? entry) => 128 + key.Length + (entry?.Value?.Length ?? 0);
+    /// <summary>The approximate size of the change in bytes.</summary>
+    int Size { get; }
 }
 
-/// <summary>Selects one key, or all keys with a prefix.</summary>
-public readonly struct KvSelector(ReadOnlyMemory<byte> key, bool isPrefix)
+/// <summary>The change logs of one lineage of states.</summary>
+internal sealed class ChangeLogs(long kvBytes, long catalogBytes)
 {
-    public ReadOnlySpan<byte> Key => key.Span;
+    public ChangeLog<KvLogEntry> Kv { get; } = new(kvBytes);
 
-    public bool IsPrefix => isPrefix;
-
-    public bool Matches(ReadOnlySpan<byte> other) => isPrefix ? other.StartsWith(Key) : other.SequenceEqual(Key);
+    public ChangeLog<CatalogChange> Catalog { get; } = new(catalogBytes);
 }

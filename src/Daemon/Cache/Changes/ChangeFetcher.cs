@@ -1,0 +1,27 @@
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Cache.Changes;
+
+/// <summary>Requests the next part of a change stream from the servers.</summary>
+internal static class ChangeFetcher
+{
+    public const string NotSupported = "Change streams are not supported by a server that runs Consul or an earlier release; upgrade it";
+
+    /// <summary>Makes one RPC, and repeats it on the leader if the server is too stale or cannot validate the index.</summary>
+    public static async ValueTask<RpcResult<TSet>> FetchAsync<TRequest, TSet>(
+        RpcServices services, ServiceMethod<TRequest, TSet> method, TRequest request)
+        where TRequest : ChangesRequest
+        where TSet : IChangeSet
+    {
+        RpcResult<TSet> result = await services.CallAsync(method, request);
+        if (result.Error is { } error) return RpcErrors.IsUnknownMethod(error) ? RpcResult<TSet>.Fail(NotSupported) : result;
+        bool isTooStale = request.IsTooStale(result.Meta.LastContact);
+        if (!isTooStale && !(request.AllowStale && result.Value.Behind)) return result;
+        QueryRequest retry = request.CopyWithoutBlocking();
+        retry.RequireLeader();
+        RpcResult<TSet> confirmed = await FetchAsync(services, method, (TRequest)retry);
+        // A stale stream outlasts the loss of the leader.
+        return !isTooStale && RpcErrors.IsNoLeader(confirmed.Error ?? "") ? result : confirmed;
+    }
+}

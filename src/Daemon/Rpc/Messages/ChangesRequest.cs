@@ -1,0 +1,34 @@
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+/// <summary>Requests the changes after <see cref="QueryRequest.MinQueryIndex"/>, or for index 0 the full contents.</summary>
+public abstract class ChangesRequest : QueryRequest
+{
+    /// <summary>The <see cref="IChangeSet.View"/> of the previous reply. Another view causes a resync; empty skips that check.</summary>
+    public string View { get; set; } = "";
+
+    /// <summary>Keeps the index, which is the caller's position, and shortens the wait instead. Zero would select the default.</summary>
+    internal override QueryRequest CopyWithoutBlocking()
+    {
+        QueryRequest copy = Copy();
+        copy.MaxQueryTime = TimeSpan.FromTicks(1);
+        return copy;
+    }
+
+    internal bool Accepts(string view) => View.Length == 0 || View == view;
+}
+
+/// <summary>The reply to a <see cref="ChangesRequest"/>.</summary>
+public interface IChangeSet
+{
+    /// <summary>The index to resume from. It also advances while nothing in the stream changes.</summary>
+    ulong Index { get; }
+
+    /// <summary>Identifies the permissions that filtered the stream.</summary>
+    string View { get; }
+
+    /// <summary>Whether the reply has the full contents, which replace everything that the caller has.</summary>
+    bool Resync { get; }
+
+    /// <summary>Whether the server has not applied the caller's index. Only the leader can tell whether that index is valid.</summary>
+    bool Behind { get; }
+}

@@ -1,0 +1,60 @@
+using System.Security.Cryptography;
+using System.Text;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>One request's position in a change log, and the part of the log that its token may read. Not thread safe.</summary>
+/// <param name="readsAll">Whether the caller may read everything that the request selects.</param>
+internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken caller, bool readsAll)
+    where TSet : class, IChangeSet
+{
+    private const int ViewBytes = 8;
+
+    /// <summary>The index up to which the caller has every change that it may read.</summary>
+    public ulong Position { get; protected set; } = request.MinQueryIndex;
+
+    /// <summary>Whether ACLs have hidden a row or a change.</summary>
+    public bool HasHidden { get; protected set; }
+
+    protected string View { get; } = readsAll
+        ? KvChangeSet.FullView : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(caller.PermissionsVersion)), 0, ViewBytes);
+
+    /// <summary>Returns the changes after the position, a resync if there would be a gap, or null if nothing has changed.</summary>
+    public TSet? Read(ClusterState state) =>
+        request.MinQueryIndex >= state.LastRestoreIndex(watches: null) && request.Accepts(View) && TryReadChanges(state, out TSet? changes)
+            ? changes : Resync(state, Position);
+
+    /// <summary>Returns the full contents.</summary>
+    /// <param name="applied">An index that the server is known to have applied, below which the reply's index must not fall.</param>
+    public TSet Resync(ClusterState state, ulong applied) => ReadContents(state, Math.Max(Math.Max(state.LastIndex, applied), 1));
+
+    /// <summary>Returns the reply for a wait that ended without a change.</summary>
+    /// <param name="isBehind">A server that is behind has not compared the views, so the caller keeps its own.</param>
+    public TSet Unchanged(bool isBehind) => CreateEmpty(isBehind ? request.View : View, isBehind);
+
+    /// <summary>Returns the topics whose change ends a wait: the selected rows and the restore marker.</summary>
+    public WatchSet CreateWatches(ClusterState state)
+    {
+        var watches = new WatchSet();
+        Watch(watches);
+        state.LastRestoreIndex(watches);
+        return watches;
+    }
+
+    /// <summary>Skips the commands that were applied during a wait, so that writes to other rows cannot cause a resync.</summary>
+    public void Skip(WatchProgress progress) => Position = Math.Max(Position, progress.UnchangedThrough);
+
+    /// <summary>Reads the changes after the position, and advances it. Returns false if the log no longer has all of them.</summary>
+    /// <param name="changes">Null if nothing that the caller may read has changed.</param>
+    protected abstract bool TryReadChanges(ClusterState state, out TSet? changes);
+
+    protected abstract TSet ReadContents(ClusterState state, ulong index);
+
+    protected abstract TSet CreateEmpty(string view, bool isBehind);
+
+    protected abstract void Watch(WatchSet watches);
+}
