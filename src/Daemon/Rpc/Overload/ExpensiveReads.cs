@@ -38,7 +38,7 @@ internal sealed class ExpensiveReads
 
     /// <summary>Blocking, cached and change reads share their work, and anti-entropy depends on the reads of one node.</summary>
     private static bool IsExempt(QueryRequest request) =>
-        request.MinQueryIndex > 0 || request.UseCache || request is KvChangesRequest or NodeSpecificRequest;
+        request.MinQueryIndex > 0 || request.UseCache || request is ChangesRequest or NodeSpecificRequest;
 
     /// <summary>Returns a positive hash of what the request reads.</summary>
     private static int Hash(QueryRequest request)
