@@ -44,7 +44,7 @@ public sealed class BlockingCallTests
         [("src/Net/Http2/Http2Connection.Send.cs", Waits)] = "checked to be complete, or called back",
         [("src/Net/Yamux/YamuxSession.Send.cs", Waits)] = "checked to be complete, or called back",
         [("src/Net/Rpc/RpcClientStream.cs::Send", Waits)] = "checked to be complete",
-        [("src/Net/Rpc/RpcMethodOfT.cs::InvokeAsync", Waits)] = "checked to be complete",
+        [("src/Net/Rpc/RpcMethodOfT.cs::ServeAsync", Waits)] = "checked to be complete",
 
         [("src/Daemon/Http/Streams/StreamTopic.cs::IsCurrent", Waits)] = "checked to be complete",
         [("src/Daemon/Http/Direct/DirectSession.cs::FlushAsync", Waits)] = "checked to be complete",
