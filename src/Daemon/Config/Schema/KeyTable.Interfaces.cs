@@ -61,7 +61,7 @@ internal static partial class KeyTable
                 + "quarter of that limit, at most 512 descriptors, is never available to clients."),
         new("limits.https_handshake_timeout", KeyType.Duration, Default: "5s",
             Description: "The timeout for the TLS handshake of an HTTPS connection."),
-        new("limits.kv_change_log_size", KeyType.UInt, Default: 4 * 1024 * 1024,
+        new("limits.kv_change_log_size", KeyType.UInt, Default: Storage.State.StateStore.DefaultKvLogBytes,
             Description: "The bytes of recent KV changes that a server retains for [change streams](../use/change-streams.md), at most "
                 + "1 GiB. The log holds at most one change per 256 bytes of this size."),
         new("limits.kv_max_value_size", KeyType.UInt, Reloadable: true, Default: 512 * 1024,
