@@ -45,7 +45,7 @@ internal sealed class KvChangeFeeds(
     private readonly IMetricSeries _subscriptions = metrics.Series(MetricKind.Gauge, "kvs.changes.subscriptions");
     private readonly Lock _gate = new();
     private int _count;
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
 
     /// <summary>The number of upstream subscriptions.</summary>
     public int Count => Volatile.Read(ref _count);
@@ -70,6 +70,9 @@ internal sealed class KvChangeFeeds(
             TimeSpan left = limit - timers.Time.GetElapsedTime(start);
             KvChangeFeed? feed = Find(key, caller);
             RpcResult<KvChangeSet>? next = feed is null ? null : await feed.NextAsync(after, view, left, request.Cancellation);
+            // A shutdown ends the wait like a timeout, as it does for other blocking queries.
+            if (next is null && feed is not null && _isDisposed)
+                return RpcResult<KvChangeSet>.Ok(new KvChangeSet { Index = after, View = view }, new QueryMeta { Index = after });
             if (next is null)
             {
                 // The first RPC only catches up. If the consumer still cannot join, it waits on a server.
@@ -94,7 +97,7 @@ internal sealed class KvChangeFeeds(
             _isDisposed = true;
         }
 
-        foreach (KvChangeFeed feed in _feeds.Values) feed.End(RpcErrors.Canceled);
+        foreach (KvChangeFeed feed in _feeds.Values) feed.End(error: null);
         _stop.Cancel();
         _stop.Dispose();
     }
