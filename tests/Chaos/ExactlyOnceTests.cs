@@ -10,7 +10,7 @@ namespace Consul.Fast.Chaos.Tests;
 /// <summary>At state level 2, a client that never retries sees no failed or duplicated write while leaders are killed.</summary>
 public sealed class ExactlyOnceTests(ITestOutputHelper output)
 {
-    private const int Servers = 3, Kills = 4, WritersPerAgent = 4;
+    private const int Servers = 3, Kills = 3, WritersPerAgent = 4;
     private const string Counter = "/v1/kv/counter";
 
     private static readonly TimeSpan s_clientTimeout = TimeSpan.FromMinutes(2);

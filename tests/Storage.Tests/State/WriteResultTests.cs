@@ -107,10 +107,11 @@ public sealed class WriteResultTests : IDisposable
     [Fact]
     public void Failed_batch_retains_no_result()
     {
+        byte[] truncated = [(byte)CommandType.Envelope, 0x81];
         LogEntry[] batch =
         [
             new(1, 1, EntryType.Command, Wrap(Id(1), 0, Kv(KvsOp.Set, "v"))),
-            new(2, 1, EntryType.Command, new byte[] { (byte)CommandType.Envelope, 0x81 }),
+            new(2, 1, EntryType.Command, truncated),
         ];
         Assert.Throws<FatalApplyException>(() => _bed.Store.Apply(batch, new object?[2]));
         Assert.False(IsRetained(Id(1)));

@@ -34,6 +34,9 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     /// <summary>The time until the session may expire, unless it is renewed.</summary>
     public TimeSpan TimeLeft => _session!.TimeLeft;
 
+    /// <summary>Whether renewals have failed for a whole TTL, without the agent reporting that the session has ended.</summary>
+    public bool IsCutOff => TimeLeft == TimeSpan.Zero && !_session!.IsInvalidated;
+
     protected KeyClient Keys { get; } = new(client);
 
     protected string Session => _session!.Id;

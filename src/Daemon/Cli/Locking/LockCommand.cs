@@ -115,8 +115,8 @@ internal sealed class LockCommand : ClientCommand
         CommandOutcome outcome = CommandOutcome.Interrupted;
         if (interrupts.Token.IsCancellationRequested) context.Error.WriteLine("Shutdown triggered during lock acquisition");
         else outcome = await child.RunAsync(holding, interrupts);
-        // Without a working session there is nothing to release, or no agent to release it through.
-        if (outcome == CommandOutcome.LockLost && holding.TimeLeft == TimeSpan.Zero) return ExitCode.Error;
+        // There is no agent to release the lock through.
+        if (outcome == CommandOutcome.LockLost && holding.IsCutOff) return ExitCode.Error;
         if (await ReleaseAsync(holding, progress) is { } error) return context.Fail(error);
         return outcome switch
         {
