@@ -27,7 +27,7 @@ public sealed class ExactlyOnceTests
 
         (await PutAsync(client, "/v1/session/create", Session, "key-1")).Expect(403);
         Answer raft = await server.Api.Get($"/v1/operator/raft/configuration?{Manager}");
-        Assert.False(raft.Expect(200).Json.TryGetProperty("StateLevel", out _));
+        Assert.NotEqual(2, raft.Expect(200).Json.GetProperty("StateLevel").GetInt32());
 
         Answer[] racing = await Task.WhenAll(
             Enumerable.Range(0, 8).Select(n => PutAsync(n % 2 == 0 ? client : server, $"/v1/session/create?{app}", Session, "key-1")));
