@@ -18,7 +18,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
     private readonly FakeTimeProvider _time = new();
     private TestServer _server = null!;
 
-    private ulong Index => _server.Raft.LastIndex;
+    private ulong LastIndex => _server.Raft.LastIndex;
 
     private KvHistoryRule StoredRule => Assert.Single(_server.Store.Current.KvHistoryRules(watches: null).Value);
 
@@ -33,13 +33,13 @@ public sealed class HistoryApiTests : IAsyncLifetime
         await PutAsync(Rule, """{"MaxBytes":1000}""");
         string[] before = await ReadValuesAsync("/v1/kv/app/?recurse");
         await _server.DeleteAsync("/v1/kv/?recurse");
-        ulong deleted = Index;
+        ulong deleted = LastIndex;
         Assert.Equal(before, await ReadValuesAsync($"/v1/kv-history/app/?recurse&at={deleted - 1}"));
         Reply preview = await PutAsync($"/v1/kv-rollback/app/?recurse&at={deleted - 1}&dry-run");
-        Assert.Equal((deleted, deleted), (preview.Json.GetProperty("Index").GetUInt64(), Index));
+        Assert.Equal((deleted, deleted), (preview.Json.GetProperty("Index").GetUInt64(), LastIndex));
 
         Reply done = await PutAsync($"/v1/kv-rollback/app/?recurse&at={deleted - 1}&cas={deleted}");
-        Assert.Equal((deleted + 1, 1000), (Index, done.Json.GetProperty("Changes").GetArrayLength()));
+        Assert.Equal((deleted + 1, 1000), (LastIndex, done.Json.GetProperty("Changes").GetArrayLength()));
         Assert.Equal(before, await ReadValuesAsync("/v1/kv/app/?recurse"));
     }
 
@@ -47,15 +47,15 @@ public sealed class HistoryApiTests : IAsyncLifetime
     public async Task Version_from_before_the_rule_can_be_restored_but_its_prefix_cannot()
     {
         await PutAsync("/v1/kv/app/a?flags=7", "good");
-        ulong good = Index;
+        ulong good = LastIndex;
         await PutAsync(Rule);
         await PutAsync("/v1/kv/app/a", "bad");
         Assert.Equal(
-            $$"""[{"Key":"app/a","Index":{{Index}},"Deleted":false,"Flags":0,"Value":"YmFk","Time":"2000-01-01T00:00:00Z"},"""
+            $$"""[{"Key":"app/a","Index":{{LastIndex}},"Deleted":false,"Flags":0,"Value":"YmFk","Time":"2000-01-01T00:00:00Z"},"""
             + $$"""{"Key":"app/a","Index":{{good}},"Deleted":false,"Flags":7,"Value":"Z29vZA=="}]""",
             (await _server.GetAsync("/v1/kv-history/app/a")).Body.Trim());
         JsonElement newest = Assert.Single((await _server.GetAsync("/v1/kv-history/app/a?limit=1&keys")).Json.EnumerateArray());
-        Assert.Equal((Index, JsonValueKind.Null), (newest.GetProperty("Index").GetUInt64(), newest.GetProperty("Value").ValueKind));
+        Assert.Equal((LastIndex, JsonValueKind.Null), (newest.GetProperty("Index").GetUInt64(), newest.GetProperty("Value").ValueKind));
 
         Reply prefix = await _server.PutAsync($"/v1/kv-rollback/app/?recurse&at={good}");
         Assert.Equal((410, $"KV history is incomplete: the oldest index is {StoredRule.CreateIndex}"), (prefix.Status, prefix.Body));
@@ -69,7 +69,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
         await PutAsync(Rule);
         string first = await _server.CreateSessionAsync("""{"Behavior":"delete"}"""), second = await _server.CreateSessionAsync();
         await PutAsync($"/v1/kv/app/ephemeral?acquire={first}", "1");
-        ulong at = Index;
+        ulong at = LastIndex;
         await PutAsync($"/v1/session/destroy/{first}");
         await PutAsync($"/v1/kv/app/leader?acquire={second}", "2");
         await PutAsync("/v1/kv/app/plain", "3");
@@ -85,7 +85,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
     {
         await PutAsync(Rule);
         await PutAsync("/v1/kv/app/a?ttl=10s", "1");
-        ulong at = Index;
+        ulong at = LastIndex;
         const long Ttl = 10 * GoDuration.Second;
         await _server.Commands.ProposeAsync(new KvExpiryRequest { WriteIndex = at, Limit = 1 }, KvExpiryRequest.Encode);
         await _server.Commands.ProposeAsync(new KvExpiryRequest { Now = Ttl, Limit = 1 }, KvExpiryRequest.Encode);
@@ -124,13 +124,13 @@ public sealed class HistoryApiTests : IAsyncLifetime
         await FillAsync(2500);
         _time.Advance(TimeSpan.FromHours(1));
         await PutAsync("/v1/kv/app/recent", "1");
-        ulong recent = Index;
+        ulong recent = LastIndex;
         var pruner = new KvHistoryPruner(_server.Store, _server.Commands, _time, NullLogger.Instance);
         await pruner.StartAsync(default);
         _time.Advance(KvHistoryPruner.Interval);
         await Until.True(() => StoredRule.Versions == 1, "the old versions to be pruned");
         await pruner.StopAsync();
-        Assert.Equal((recent - 1, recent + 2), (StoredRule.OldestIndex, Index));
+        Assert.Equal((recent - 1, recent + 2), (StoredRule.OldestIndex, LastIndex));
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
         await Until.True(() => _server.Store.Watches.Sleeping == 1, "the query to block");
         await PutAsync("/v1/kv/app/a", "1");
         Reply reply = await blocked;
-        Assert.Equal((Index, 1), (reply.Index, reply.Json.GetArrayLength()));
+        Assert.Equal((LastIndex, 1), (reply.Index, reply.Json.GetArrayLength()));
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
     private (byte[] Archive, ulong Index, HistoryModel Model) _backup;
     private (byte[] State, ulong Index) _checkpoint;
 
-    private ulong Index => _server.Raft.LastIndex;
+    private ulong LastIndex => _server.Raft.LastIndex;
 
     public async Task InitializeAsync() => _server = await TestServer.StartAsync(time: _time);
 
@@ -41,8 +41,8 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         _random = new Random(seed);
         var limits = new { HistoryModel.MaxVersions, HistoryModel.MaxBytes, MaxAge = $"{HistoryModel.MaxAgeSeconds}s" };
         await PutAsync("/v1/operator/kv-history/" + HistoryModel.Prefix, JsonSerializer.Serialize(limits));
-        _model = new HistoryModel(Index);
-        _checkpoint = (Capture(_server.Store), Index);
+        _model = new HistoryModel(LastIndex);
+        _checkpoint = (Capture(_server.Store), LastIndex);
         await SaveAsync();
         for (int step = 0; step < Steps; step++)
         {
@@ -129,7 +129,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
     private async Task RollBackAsync()
     {
         (string target, Func<string, bool> selects, ulong at) = PickRead();
-        ulong cas = _random.Next(2) == 0 ? Index : Math.Max(at, PickIndex());
+        ulong cas = _random.Next(2) == 0 ? LastIndex : Math.Max(at, PickIndex());
         Reply preview = await _server.PutAsync($"/v1/kv-rollback/{target}&cas={cas}&dry-run");
         Reply reply = await _server.PutAsync($"/v1/kv-rollback/{target}&cas={cas}");
         Assert.Equal(preview.Status, reply.Status);
@@ -160,13 +160,13 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         _model = pruned;
     }
 
-    private async Task SaveAsync() => _backup = (await _server.Http.Client.GetByteArrayAsync("/v1/snapshot"), Index, _model);
+    private async Task SaveAsync() => _backup = (await _server.Http.Client.GetByteArrayAsync("/v1/snapshot"), LastIndex, _model);
 
     private async Task RestoreAsync()
     {
         Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", _backup.Archive)).Status);
-        _model = _backup.Model.Restore(_backup.Index, Index);
-        _checkpoint = (Capture(_server.Store), Index);
+        _model = _backup.Model.Restore(_backup.Index, LastIndex);
+        _checkpoint = (Capture(_server.Store), LastIndex);
     }
 
     /// <summary>Rebuilds the state from the last checkpoint and the log since then, in one batch, as a restarted server does.</summary>
@@ -183,7 +183,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         ];
         restarted.Apply(entries, new object?[entries.Length]);
         Assert.Equal(Describe(_server.Store), Describe(restarted));
-        _checkpoint = (Capture(restarted), Index);
+        _checkpoint = (Capture(restarted), LastIndex);
     }
 
     private async Task CheckVersionsAsync()
@@ -232,14 +232,15 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         return ($"{key}?at={at}{(recurse ? "&recurse" : "")}", Select(key, recurse), at);
     }
 
-    private ulong PickIndex() => Index - (ulong)_random.Next((int)Math.Min(Index, 30));
+    private ulong PickIndex() => LastIndex - (ulong)_random.Next((int)Math.Min(LastIndex, 30));
 
     private string Pick(string[] items) => items[_random.Next(items.Length)];
 
     private Entry CreateEntry(string key) =>
         new($"{_random.Next()}{new string('x', _random.Next(200))}", _model.Keys.GetValueOrDefault(key)?.Session ?? "");
 
-    private void Commit(params IEnumerable<(string Key, Entry? Entry)> writes) => _model = _model.Commit(Index, _time.GetUtcNow(), writes);
+    private void Commit(params IEnumerable<(string Key, Entry? Entry)> writes) =>
+        _model = _model.Commit(LastIndex, _time.GetUtcNow(), writes);
 
     private async Task PutAsync(string target, string body)
     {
