@@ -1,6 +1,5 @@
 using System.Text;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
@@ -12,7 +11,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/stream/</c>: changes as Server-Sent Events.</summary>
-internal sealed class StreamEndpoint(EventStreams streams, RpcServices services, KvChangeFeeds changes)
+internal sealed class StreamEndpoint(EventStreams streams, RpcServices services)
 {
     private const string LastEventId = "Last-Event-ID";
 
@@ -98,7 +97,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         var request = new KvChangesRequest { Key = key, Recurse = exchange.Query.Has("recurse") };
         if (!TryParseOptions(exchange, request) || !(request.Recurse || exchange.RequireArgument("Missing key name"))) return default;
         string subject = $"kv {request.Recurse} {request.AllowStale} {Encoding.Latin1.GetString(key)}";
-        return RespondAsync(exchange, streams, request, subject, new KvFeed(changes, request));
+        return RespondAsync(exchange, streams, request, subject, new KvFeed(services, request));
     }
 
     private async ValueTask StreamHealthAsync(HttpExchange exchange)

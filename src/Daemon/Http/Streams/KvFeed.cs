@@ -1,18 +1,21 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The events of a key or prefix: one for each commit in the servers' change log.</summary>
+/// <remarks>The topic already shares this feed among its streams, so <see cref="KvChangeFeeds"/> would only add memory.</remarks>
 /// <param name="scope">Names the key or prefix, its datacenter, the token and the consistency mode.</param>
-internal sealed class KvFeed(KvChangeFeeds changes, KvChangesRequest scope) : IEventFeed
+internal sealed class KvFeed(RpcServices services, KvChangesRequest scope) : IEventFeed
 {
     public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation) =>
-        await EncodeAsync(await changes.NextAsync(CreateRequest(position, wait, cancellation)));
+        await EncodeAsync(await ChangeFetcher.FetchAsync(services, KvsMethods.Changes, CreateRequest(position, wait, cancellation)));
 
     private static async ValueTask<RpcResult<EventBatch>> EncodeAsync(RpcResult<KvChangeSet> result)
     {
