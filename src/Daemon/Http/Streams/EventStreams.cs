@@ -89,8 +89,10 @@ internal sealed class EventStreams : IDisposable
     /// <summary>Returns null if a topic's token still has the permissions that the topic started with, otherwise the error.</summary>
     internal async ValueTask<string?> AuthorizeAsync(TopicKey key)
     {
-        ResolvedToken? caller = await _authorizer.ResolveAsync(key.Token, key.Datacenter);
-        return caller is null || caller.PermissionsVersion == key.Permissions ? null : caller.Error ?? PermissionsChanged;
+        if (await _authorizer.ResolveAsync(key.Token, key.Datacenter) is not { } caller) return null;
+        if (caller.Error is { } error) return error;
+        // A slow first lookup leaves the version unknown. The servers still authorize every batch, and resync when the view changes.
+        return key.Permissions is null || caller.PermissionsVersion == key.Permissions ? null : PermissionsChanged;
     }
 
     internal void Close(EventStream stream)
