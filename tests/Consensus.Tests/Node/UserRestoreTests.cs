@@ -96,7 +96,7 @@ public class UserRestoreTests
         cluster.Network.Lose = null;
         cluster.Network.Rejoin(leader);
         await cluster.ConvergeAsync(110);
-        Assert.DoesNotContain(cluster[leader].Snapshots.List(), s => s.Index == 5001);
+        await Until.True(() => cluster[leader].Snapshots.List().All(static snapshot => snapshot.Index != 5001));
         // The restore stays discarded after a restart.
         await cluster.StopAsync(leader);
         await cluster.StartAsync(leader);
