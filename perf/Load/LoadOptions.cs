@@ -10,10 +10,6 @@ internal enum Work
     /// All connections run a blocking query on one key, which is changed repeatedly. Measures the time from change to response.
     /// </summary>
     Watch,
-    /// <summary>All connections run a blocking query on a prefix of 10,000 keys, which change one at a time.</summary>
-    Prefix,
-    /// <summary>The same, with the delta form of the query.</summary>
-    Changes,
     /// <summary>
     /// All connections subscribe to one service, whose instances change one at a time. Measures the time from change to event.
     /// </summary>
@@ -44,8 +40,8 @@ internal sealed record LoadOptions
     public const string Usage = """
         What `consul-fast bench` does not measure: waiting clients, and the port of the servers.
 
-        usage: load [-work=watch|prefix|changes|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20]
-                    [-rpc=8300] [-token=SECRET] [-pid=N]
+        usage: load [-work=watch|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20] [-rpc=8300]
+                    [-token=SECRET] [-pid=N]
                load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
                load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
                load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0]

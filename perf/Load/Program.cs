@@ -16,7 +16,6 @@ if (options.Work == Work.ClientGroup)
 LoadReport report = await (options.Work switch
 {
     Work.Watch => WatchRun.ExecuteAsync(options),
-    Work.Prefix or Work.Changes => PrefixRun.ExecuteAsync(options),
     Work.Subscribe => SubscriptionRun.ExecuteAsync(options),
     Work.Tokens => TokenRun.ExecuteAsync(options),
     Work.Clients => ClientsRun.ExecuteAsync(options),
