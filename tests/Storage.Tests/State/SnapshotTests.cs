@@ -90,7 +90,7 @@ public sealed class SnapshotTests : IDisposable
         Fill(_bed);
         byte[] saved = _bed.Snapshot();
         Assert.Contains("ends inside", FaultOf(saved[..^3]));
-        Assert.Equal("Unrecognized msg type 60 (record at byte 12 of the state stream)", FaultOf([.. saved[..12], 60, 0x80]));
+        Assert.Equal("Unrecognized msg type 63 (record at byte 12 of the state stream)", FaultOf([.. saved[..12], 63, 0x80]));
         Assert.Contains("not valid msgpack", FaultOf([.. saved[..12], 2, 0xc1]));
         Assert.Equal(saved, _bed.Snapshot());
     }
