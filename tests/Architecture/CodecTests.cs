@@ -48,6 +48,7 @@ public sealed class CodecTests
     private static readonly Dictionary<string, string> s_json = new()
     {
         ["src/Daemon/Json/RecordJson.cs"] = "an entry of the key-value store, whose key is bytes",
+        ["src/Daemon/Json/KvChangeJson.cs"] = "changes to keys, which are bytes in records and text in JSON",
         ["src/Daemon/Agent/Persistence/PersistedJson.cs"] = "files of the agent",
         ["src/Daemon/Audit/AuditEvent.cs"] = "lines of the audit log",
         ["src/Daemon/AutoJoin/Providers/AwsProvider.cs"] = "requests to the ECS API",

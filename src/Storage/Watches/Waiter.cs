@@ -15,7 +15,7 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
     /// <summary>Why the query was woken; null while it is parked.</summary>
     public WakeReason? Reason { get; set; }
 
-    public WatchProgress? Progress { get; init; }
+    public WaitProgress? Progress { get; init; }
 
     public CancellationTokenRegistration Cancellation { get; set; }
 

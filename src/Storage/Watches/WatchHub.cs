@@ -32,7 +32,7 @@ public sealed class WatchHub(TimerWheel timers)
 
     /// <summary>Waits like the other overload, and updates <paramref name="progress"/> when the wait ends.</summary>
     public ValueTask<WakeReason> WaitAsync(
-        WatchSet watches, ulong seenVersion, TimeSpan timeout, WatchProgress? progress, CancellationToken cancellation)
+        WatchSet watches, ulong seenVersion, TimeSpan timeout, WaitProgress? progress, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(watches);
         var waiter = new Waiter(this) { Progress = progress };
@@ -53,7 +53,7 @@ public sealed class WatchHub(TimerWheel timers)
     /// <summary>
     /// Wakes the waiters affected by a batch. Called by the apply loop once the state of <paramref name="version"/> is visible to readers.
     /// </summary>
-    /// <param name="index">The Raft index of the batch's last command, for <see cref="WatchProgress"/>.</param>
+    /// <param name="index">The Raft index of the batch's last command, for <see cref="WaitProgress"/>.</param>
     public void Publish(ChangeSet changes, ulong version, ulong index = 0)
     {
         ArgumentNullException.ThrowIfNull(changes);

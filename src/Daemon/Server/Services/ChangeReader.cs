@@ -46,7 +46,7 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     }
 
     /// <summary>Skips the commands that were applied during a wait, so that writes to other rows cannot cause a resync.</summary>
-    public void Skip(WatchProgress progress) => Position = Math.Max(Position, progress.UnchangedThrough);
+    public void Skip(WaitProgress progress) => Position = Math.Max(Position, progress.UnchangedThrough);
 
     /// <summary>Reads the changes after the position, and advances it. Returns false if the log no longer has all of them.</summary>
     /// <param name="changes">Null if nothing that the caller may read has changed.</param>

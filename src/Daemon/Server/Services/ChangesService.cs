@@ -55,7 +55,7 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
         TimeSpan limit = BlockingQuery.AddJitter(server.Config.Server.LimitQueryTime(request.MaxQueryTime));
         long start = server.Time.GetTimestamp();
         WatchSet? watches = null;
-        var progress = new WatchProgress();
+        var progress = new WaitProgress();
         for (bool isOver = false; ;)
         {
             // An index beyond the leader's log comes from another cluster, but a deposed leader must not conclude that.
