@@ -136,7 +136,7 @@ public sealed class RpcTlsTests : IDisposable
     [Fact]
     public async Task Stalled_handshake_times_out()
     {
-        using Agent agent = await StartAsync(("limits", new JsonObject { ["rpc_handshake_timeout"] = "300ms" }));
+        using Agent agent = await StartAsync(("limits", new JsonObject { ["rpc_handshake_timeout"] = "2s" }));
         foreach (byte mode in (byte[])[RpcBytes.Tls, TlsInsecure])
         {
             await using RpcPeer peer = await RpcPeer.ConnectAsync(agent.ServerPort, mode);

@@ -75,6 +75,7 @@ public sealed class RevocationTests
         var data = new MatrixRequests(agent);
         await data.FillAsync();
         await data.StartAuthorityAsync();
+        await agent.ManageAsync("PUT", "/v1/operator/kv-history/foo/");
         return agent;
     }
 
@@ -89,6 +90,7 @@ public sealed class RevocationTests
     private static string[] Arguments(GuardedAgent agent, Route route) => route.Pattern switch
     {
         "/v1/kv/" => ["foo/a", "foo/a?raw", "foo/?recurse", "foo/?keys"],
+        "/v1/kv-history/" => ["foo/a", "foo/?recurse"],
         "/v1/config/" => ["service-defaults", "service-defaults/web"],
         "/v1/health/state/" => ["any"],
         "/v1/session/info/" => [agent.Server.Store.Current.Sessions(null).Value[0].Id],

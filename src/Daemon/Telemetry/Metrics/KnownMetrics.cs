@@ -25,6 +25,7 @@ internal static class KnownMetrics
         new(Sample, "api.http", "Milliseconds to handle an HTTP request, by method and path"),
         new(Gauge, "autopilot.failure_tolerance", "Number of voters that can fail without losing quorum", ServerOnly: true),
         new(Gauge, "autopilot.healthy", "1 if all servers are healthy, otherwise 0; reported by the leader", ServerOnly: true),
+        new(Gauge, "autopilot.healthy_read_replicas", "Number of healthy read replicas", ServerOnly: true),
         new(Sample, "catalog.deregister", "Milliseconds to handle a catalog deregistration"),
         new(Sample, "catalog.register", "Milliseconds to handle a catalog registration"),
         new(Counter, "catalog.connect.not-found", "Catalog queries for Connect-capable instances that found none"),
