@@ -19,13 +19,14 @@ public sealed class KvHistoryTests
         string accessor = (await client.Api.Get($"/v1/acl/token/self?{ClosedCluster.Manager}")).Json.GetProperty("AccessorID").ToString();
 
         await RunAsync(client, "operator kv-history set", "-max-age=24h", "app/");
+        await RunAsync(client, "operator kv-history set", "-max-versions=50", "app/");
         for (int i = 0; i < 200; i++) (await client.Api.Put($"/v1/kv/app/{i}?{ClosedCluster.Manager}", $"a\n{i}")).Expect(200);
         (await client.Api.Delete($"/v1/kv/app/?recurse&{ClosedCluster.Manager}")).Expect(200);
         await server.KillAsync();
         server.Start();
         await ClosedCluster.WritesAsync(client.Api, client.Output);
 
-        Assert.Matches("\"app/\" +100 +24h0m0s +67108864 +400 ", await RunAsync(client, "operator kv-history list"));
+        Assert.Matches("\"app/\" +50 +24h0m0s +67108864 +400 ", await RunAsync(client, "operator kv-history list"));
         string deletion = (await RunAsync(client, "kv history", "-recurse", "app/")).Split('\n')[1];
         Assert.Matches($@"^\d+ +20\S+Z +{accessor} +deleted 200 keys$", deletion);
         ulong before = ulong.Parse(deletion.Split(' ')[0], CultureInfo.InvariantCulture) - 1;
@@ -45,6 +46,8 @@ public sealed class KvHistoryTests
         string done = await RunAsync(client, "kv rollback", [.. rollback, "-cas", $"-modify-index={written}", "app/"]);
         Assert.EndsWith($"Success! Rolled back to index {before}: 200 changed\n", done, StringComparison.Ordinal);
         Assert.Empty(await RunAsync(client, "kv diff", "-recurse", $"-from={before}", "app/"));
+        await RunAsync(client, "kv put", "-ttl=1h", "app/7", "a\n7");
+        Assert.EndsWith("(TTL set to 1h0m0s)\n", await RunAsync(client, "kv diff", $"-from={before}", "app/7"), StringComparison.Ordinal);
         await Until.True(
             async () => (await server.Api.Get($"/v1/agent/metrics?{ClosedCluster.Manager}")).Text.Contains(
                 "state.kv_history.versions", StringComparison.Ordinal),

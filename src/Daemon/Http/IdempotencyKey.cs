@@ -24,7 +24,7 @@ internal static class IdempotencyKey
         if (!IsValid(keys))
             exchange.BadRequest($"Invalid {Header}: expected one value of 1 to {MaxLength} printable ASCII characters without spaces");
         else if (!IsHonoredBy(route))
-            exchange.BadRequest($"{Header} is not supported by this endpoint, only by KV, transaction, session and catalog writes");
+            exchange.BadRequest($"{Header} is not supported by this endpoint, only by writes to /v1/kv, txn, session and catalog");
         else return false;
         return true;
     }

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class KvChangesEndpoint
 {
     private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess);
-    private static readonly string[] s_conflicts = ["keys", "raw", "separator", "cached"];
+    private static readonly string[] s_conflicts = ["keys", "raw", "separator", "cached", "at"];
 
     private readonly ReadRoute<KvChangesRequest, KvChangeSet> _route;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -48,9 +47,9 @@ internal sealed class HistoryRuleSetCommand : HistoryCommand
 
     public HistoryRuleSetCommand()
     {
-        _maxVersions = Flags.Int("max-versions", "The number of previous versions to retain per key.", KvHistoryRule.DefaultMaxVersions);
-        _maxAge = Flags.Duration("max-age", "How long a version is retained after it was replaced.", KvHistoryRule.DefaultMaxAgeNs);
-        _maxBytes = Flags.Int("max-bytes", "The total size of the versions under the prefix.", KvHistoryRule.DefaultMaxBytes);
+        _maxVersions = Flags.Int("max-versions", "The number of previous versions to retain per key; 100 in a new rule.");
+        _maxAge = Flags.Duration("max-age", "How long a version is retained after it was replaced; 168h in a new rule.");
+        _maxBytes = Flags.Int("max-bytes", "The total size of the versions under the prefix, in bytes; 67108864 in a new rule.");
     }
 
     public override string Name => "operator kv-history set";
@@ -60,7 +59,7 @@ internal sealed class HistoryRuleSetCommand : HistoryCommand
     protected override string Usage => """
         Usage: consul-fast operator kv-history set [options] PREFIX
 
-          Creates a history rule, or replaces all its limits. The prefix / covers all
+          Creates a history rule, or changes the given limits. The prefix / covers all
           keys. Rules cannot overlap. Every token that can read a key can also read its
           previous values.
         """;
@@ -69,13 +68,25 @@ internal sealed class HistoryRuleSetCommand : HistoryCommand
 
     protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
     {
+        // The API replaces all limits, and resetting one to its default could prune versions.
+        JsonElement[] existing = Read(
+            await client.GetAsync(RulesPath, new QueryText()),
+            root => root.Items().Where(rule => rule.Text("Prefix") == key).Select(static rule => rule.Clone()).ToArray());
         using var body = new StringContent(CliJson.Text(writer =>
         {
             writer.WriteStartObject();
-            writer.WriteNumber("MaxVersions", _maxVersions.Value);
-            writer.WriteString("MaxAge", GoDuration.Format(_maxAge.Value));
-            writer.WriteNumber("MaxBytes", _maxBytes.Value);
+            WriteLimit("MaxVersions", _maxVersions.Value, writer.WriteNumberValue);
+            WriteLimit("MaxAge", _maxAge.Value, age => writer.WriteStringValue(GoDuration.Format(age)));
+            WriteLimit("MaxBytes", _maxBytes.Value, writer.WriteNumberValue);
             writer.WriteEndObject();
+
+            void WriteLimit(string name, long given, Action<long> write)
+            {
+                if (given == 0 && existing.Length == 0) return;
+                writer.WritePropertyName(name);
+                if (given == 0) existing[0].GetProperty(name).WriteTo(writer);
+                else write(given);
+            }
         }));
         Check(await client.PutAsync(RulePathOf(key), body: body));
         context.Out.WriteLine($"Success! Recording history for prefix {GoText.Quote(key)}");

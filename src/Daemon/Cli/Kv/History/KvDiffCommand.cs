@@ -32,7 +32,7 @@ internal sealed class KvDiffCommand : HistoryCommand
         """;
 
     protected override string? Validate(string[] arguments) =>
-        RequireKey(arguments, _recurse.Value) ?? (_from.Value == 0 ? "Error! Missing -from index" : null);
+        RequireKey(arguments, _recurse.Value) ?? (_from.Value == 0 ? "Error! -from must be an index above 0" : null);
 
     protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
     {
@@ -62,6 +62,8 @@ internal sealed class KvDiffCommand : HistoryCommand
     {
         if (before is null || after is null) yield return before is null ? "(created)" : "(deleted)";
         else if (before.Flags != after.Flags) yield return $"(flags changed from {before.Flags} to {after.Flags})";
+        if (before is not null && after is not null && before.Ttl != after.Ttl)
+            yield return after.Ttl.Length == 0 ? "(TTL removed)" : $"(TTL set to {after.Ttl})";
         byte[] left = before?.Value ?? [], right = after?.Value ?? [];
         if (left.AsSpan().SequenceEqual(right)) yield break;
         if (!Utf8.IsValid(left) || !Utf8.IsValid(right))

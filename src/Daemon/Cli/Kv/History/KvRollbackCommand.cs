@@ -37,7 +37,7 @@ internal sealed class KvRollbackCommand : HistoryCommand
         """;
 
     protected override string? Validate(string[] arguments) =>
-        _at.Value == 0 ? "Error! Missing -at index"
+        _at.Value == 0 ? "Error! -at must be an index above 0"
         : _cas.Value != (_modifyIndex.Value > 0) ? "Error! -cas and -modify-index must be used together"
         : RequireKey(arguments, _recurse.Value);
 
@@ -57,6 +57,8 @@ internal sealed class KvRollbackCommand : HistoryCommand
         context.Out.WriteLine(_dryRun.Value
             ? $"Dry run: {summary}. To apply exactly these changes, replace -dry-run with -cas -modify-index={result.Index}"
             : $"Success! Rolled back to index {_at.Value}: {summary}");
+        if (result.Changes.Count == 0 && !_recurse.Value && key.EndsWith('/'))
+            context.Error.WriteLine($"To roll back the keys under {TerminalText.Escape(key)}, add -recurse");
     }
 
     private static KvRollbackChange ReadChange(JsonElement change) => new() { Key = change.Text("Key"), Action = change.Text("Action") };
