@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.NetworkInformation;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
@@ -107,15 +106,12 @@ internal sealed class LabNetwork : IDisposable
     /// <summary>Derives a subnet from the process ID, skipping subnets that other runs use.</summary>
     private static string FreeSubnet()
     {
-        HashSet<string> taken =
-        [
-            .. NetworkInterface.GetAllNetworkInterfaces().SelectMany(each => each.GetIPProperties().UnicastAddresses)
-                .Select(each => each.Address.ToString()),
-        ];
+        // The runtime's enumeration of interfaces can throw while other tests delete theirs.
+        if (!Tool.TryRun(out string addresses, "ip", "-4", "-oneline", "addr", "show")) throw new InvalidOperationException(addresses);
         for (int attempt = 0; attempt < 256; attempt++)
         {
             string subnet = string.Create(CultureInfo.InvariantCulture, $"10.214.{(Environment.ProcessId + attempt) % 256}");
-            if (!taken.Contains($"{subnet}.1")) return subnet;
+            if (!addresses.Contains($" {subnet}.1/", StringComparison.Ordinal)) return subnet;
         }
 
         throw new InvalidOperationException("No subnet of 10.214.0.0/16 is free.");
