@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>
 /// Derives what each command did to a service's instances, by undoing the catalog's changes on a private version of its tables. The apply
-/// loop therefore records only rows, and does no work for services that nobody follows. Not thread safe.
+/// loop therefore records only rows, and does no work for services without a stream. Not thread safe.
 /// </summary>
 internal sealed class ServiceRewind(StateTables tables, string service)
 {
