@@ -11,8 +11,8 @@ public sealed class LayerTests
     /// <summary>Lowest layer first; <c>Host</c> wires them all together.</summary>
     private static readonly string[] s_layers =
     [
-        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Pools", "Outbound",
-        "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Dns", "Http", "Cli", "Watch", "Host",
+        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools",
+        "Outbound", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Dns", "Http", "Cli", "Watch", "Host",
     ];
 
     /// <summary>Files that depend on a higher layer. The list may only shrink.</summary>

@@ -1,0 +1,56 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Envoy.Snapshot;
+
+/// <summary>A proxy or gateway that is registered with this agent, merged with its central configuration.</summary>
+internal sealed record LocalProxyQuery(string ProxyId) : MeshQuery<NodeService>;
+
+/// <summary>The HTTP and gRPC checks of a local service that its proxy exposes.</summary>
+internal sealed record ExposedChecksQuery(string ServiceId) : MeshQuery<IReadOnlyList<ExposePath>>;
+
+internal sealed record RootsQuery : MeshQuery<IndexedCARoots>;
+
+/// <param name="DnsNames">Additional names in the certificate, separated by commas.</param>
+internal sealed record LeafQuery(string Service, string DnsNames = "") : MeshQuery<IssuedCert>;
+
+/// <summary>The intentions whose destination matches the service, highest precedence first.</summary>
+internal sealed record IntentionsQuery(string Service) : MeshQuery<IReadOnlyList<Intention>>;
+
+/// <summary>The services that the intentions allow a service to connect to.</summary>
+internal sealed record AllowedUpstreamsQuery(string Service) : MeshQuery<IReadOnlyList<ServiceName>>;
+
+/// <summary>A discovery chain. The optional members override the config entries.</summary>
+internal sealed record ChainQuery(
+    string Service, string Datacenter, string Protocol = "", long ConnectTimeoutNs = 0, string MeshGatewayMode = "")
+    : MeshQuery<CompiledDiscoveryChain>;
+
+/// <summary>The instances of a service with their checks, healthy or not.</summary>
+/// <param name="Connect">Selects the proxies and Connect-native instances of the service.</param>
+internal sealed record InstancesQuery(string Service, string Datacenter, bool Connect, string Filter = "", string Tag = "")
+    : MeshQuery<IReadOnlyList<CheckServiceNode>>;
+
+/// <summary>The Connect instances that a prepared query returns.</summary>
+internal sealed record PreparedInstancesQuery(string Name, string Datacenter) : MeshQuery<IReadOnlyList<CheckServiceNode>>;
+
+/// <summary>The mesh gateways in the catalog of a datacenter.</summary>
+internal sealed record MeshGatewaysQuery(string Datacenter) : MeshQuery<IReadOnlyList<CheckServiceNode>>;
+
+/// <summary>The mesh gateways of every datacenter, according to the federation states.</summary>
+internal sealed record FederatedGatewaysQuery : MeshQuery<DatacenterIndexedCheckServiceNodes>;
+
+internal sealed record DatacentersQuery : MeshQuery<IReadOnlyList<string>>;
+
+/// <summary>The names of all services in the local datacenter.</summary>
+internal sealed record ServiceNamesQuery : MeshQuery<IReadOnlyList<ServiceName>>;
+
+/// <summary>The services that are linked to an ingress or terminating gateway.</summary>
+internal sealed record GatewayServicesQuery(string Gateway) : MeshQuery<IReadOnlyList<GatewayService>>;
+
+/// <summary>The central configuration of a service: its service defaults merged with the proxy defaults.</summary>
+internal sealed record ServiceSettingsQuery(string Service) : MeshQuery<ServiceConfigResponse>;
+
+/// <summary>The config entry with this name, if it exists, or all entries of the kind if the name is empty.</summary>
+internal sealed record ConfigEntriesQuery(string Kind, string Name = "") : MeshQuery<IReadOnlyList<IConfigEntry>>;
