@@ -27,6 +27,12 @@ internal sealed record ChainQuery(
     string Service, string Datacenter, string Protocol = "", long ConnectTimeoutNs = 0, string MeshGatewayMode = "")
     : MeshQuery<CompiledDiscoveryChain>;
 
+/// <summary>A discovery chain, for a reader that continues without it.</summary>
+internal sealed record OptionalChainQuery(string Service, string Datacenter) : MeshQuery<OptionalChain>;
+
+/// <param name="Chain">Null if the token may not read the service, or if Connect is disabled on the servers.</param>
+internal sealed record OptionalChain(CompiledDiscoveryChain? Chain);
+
 /// <summary>The instances of a service with their checks, healthy or not.</summary>
 /// <param name="Connect">Selects the proxies and Connect-native instances of the service.</param>
 internal sealed record InstancesQuery(string Service, string Datacenter, bool Connect, string Filter = "", string Tag = "")
