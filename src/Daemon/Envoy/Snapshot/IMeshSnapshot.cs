@@ -10,6 +10,10 @@ internal interface IMeshSnapshot
     T? Get<T>(MeshQuery<T> query)
         where T : class;
 
+    /// <summary>Returns whether a source has no value because it is denied or invalid, rather than loading or unreachable.</summary>
+    bool IsRejected<T>(MeshQuery<T> query)
+        where T : class;
+
     /// <summary>Reports a setting that is ignored or adjusted. A warning is logged once, not for every computation.</summary>
     void Warn(string message);
 }

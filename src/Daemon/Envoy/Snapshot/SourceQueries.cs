@@ -28,7 +28,14 @@ internal sealed record ChainQuery(
     : MeshQuery<CompiledDiscoveryChain>;
 
 /// <summary>A discovery chain, for a reader that continues without it.</summary>
-internal sealed record OptionalChainQuery(string Service, string Datacenter) : MeshQuery<OptionalChain>;
+internal sealed record OptionalChainQuery(string Service, string Datacenter) : DerivedQuery<OptionalChain>
+{
+    public override OptionalChain? Compute(IMeshSnapshot snapshot)
+    {
+        var query = new ChainQuery(Service, Datacenter);
+        return snapshot.Get(query) is var chain && (chain is not null || snapshot.IsRejected(query)) ? new OptionalChain(chain) : null;
+    }
+}
 
 /// <param name="Chain">Null if the token may not read the service, or if Connect is disabled on the servers.</param>
 internal sealed record OptionalChain(CompiledDiscoveryChain? Chain);
