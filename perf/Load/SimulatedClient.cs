@@ -100,7 +100,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         }
     }
 
-    /// <summary>Sends an RPC. If a second server is configured, a failed RPC is retried there.</summary>
+    /// <summary>Sends an RPC. A failed RPC is retried, on the second server if one is configured.</summary>
     private async Task<TReply> CallAsync<TRequest, TReply>(RpcMethodCall<TRequest, TReply> method, TRequest request)
     {
         long? failed = null;
@@ -109,9 +109,9 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
             RpcResponse<TReply> response = await pool.CallAsync(_server, method, request, stop);
             if (response.IsSuccess) return response.Value;
             stop.ThrowIfCancellationRequested();
-            if (options.NextHost.Length == 0 || Stopwatch.GetElapsedTime(failed ??= Stopwatch.GetTimestamp()) > s_patience)
+            if (Stopwatch.GetElapsedTime(failed ??= Stopwatch.GetTimestamp()) > s_patience)
                 throw new InvalidOperationException($"{_node}: {response.Error}");
-            _server = Server(number, options.NextHost, options.Port);
+            if (options.NextHost.Length > 0) _server = Server(number, options.NextHost, options.Port);
             await Task.Delay(s_pause * (1 + Random.Shared.NextDouble()), stop);
         }
     }
