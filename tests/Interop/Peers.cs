@@ -22,6 +22,7 @@ internal static class Peers
     public static string? Missing(string peer) => peer switch
     {
         PythonConsul.Name => PythonConsul.Missing,
+        NodePackages.Name => NodePackages.Missing,
         GoPrograms.Name => GoPrograms.Missing,
         SerfAgent.Name => SerfAgent.Missing,
         ConsulAgent.Name => ConsulAgent.Missing,
