@@ -1,4 +1,7 @@
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Snapshot;
 
 namespace Consul.Fast.Daemon.Envoy.Resources;
 
@@ -14,6 +17,19 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
     public ReadOnlySpan<byte> Encoded => encoded;
 
     public IReadOnlyList<string> Children => children;
+
+    /// <summary>Encodes a resource, and reads its name and its children from the JSON, whose members must be in snake case.</summary>
+    /// <exception cref="ResourceException">The JSON does not fit the type.</exception>
+    public static XdsResource Create(ResourceType type, JsonObject json)
+    {
+        byte[] encoded = ProtoJson.Encode(type.Message, json);
+        string name = (string?)json[type == ResourceType.Endpoints ? "cluster_name" : "name"] ?? "";
+        string[] children = type == ResourceType.Listener ? [.. ListenerJson.GetRouteNames(json)]
+            : type == ResourceType.Cluster && json["eds_cluster_config"] is { } eds
+                ? [(string?)eds["service_name"] is { Length: > 0 } service ? service : name]
+                : [];
+        return new XdsResource(name, encoded, children);
+    }
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
 

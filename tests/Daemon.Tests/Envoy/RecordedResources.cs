@@ -1,0 +1,127 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Tests.Envoy;
+
+/// <summary>Converts the resources of Consul 1.10 into those expected from this agent. Every intended difference is listed here.</summary>
+internal static class RecordedResources
+{
+    private const string HttpProtocolOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
+
+    private static readonly Dictionary<string, string> s_filterTypes = new()
+    {
+        ["envoy.filters.http.router"] = "http.router.v3.Router",
+        ["envoy.filters.http.grpc_http1_bridge"] = "http.grpc_http1_bridge.v3.Config",
+        ["envoy.filters.listener.tls_inspector"] = "listener.tls_inspector.v3.TlsInspector",
+        ["envoy.filters.listener.original_dst"] = "listener.original_dst.v3.OriginalDst",
+        ["envoy.filters.network.sni_cluster"] = "network.sni_cluster.v3.SniCluster",
+    };
+
+    /// <param name="recorded">A resource from a recording, or from <see cref="ProtoDecoder"/>. It is not modified.</param>
+    /// <returns>The resource in the form that <see cref="ProtoDecoder"/> returns.</returns>
+    public static JsonObject Upgrade(string message, JsonObject recorded, EnvoyVersion version)
+    {
+        JsonObject resource = Convert(ProtoType.Get(message), recorded, version)!.AsObject();
+        resource.Remove(ProtoJson.TypeKey);
+        return ProtoDecoder.Canonicalize(message, resource);
+    }
+
+    /// <summary>The recordings write wrappers and durations as ordinary messages.</summary>
+    private static JsonNode? Convert(ProtoType? type, JsonNode? node, EnvoyVersion version)
+    {
+        if (type?.Name == ProtoType.Any) type = ProtoType.Get(ProtoJson.GetMessageName(node)!);
+        if (type is null || node is not JsonObject json) return node?.DeepClone();
+        if (type.IsWrapper) return json["value"]?.DeepClone() ?? (type.Fields[0].TypeName == "bool" ? false : (JsonNode)0);
+        if (type.Name == "google.protobuf.Duration")
+            return ProtoJson.Duration((((long?)json["seconds"] ?? 0) * GoDuration.Second) + ((long?)json["nanos"] ?? 0));
+        if (type.IsWellKnown) return json.DeepClone();
+        var converted = new JsonObject();
+        foreach ((string name, JsonNode? value) in json)
+        {
+            ProtoField? field = type.FindField(name);
+            converted[name] = field switch
+            {
+                { IsList: true } => new JsonArray([.. value!.AsArray().Select(item => Convert(field.Type, item, version))]),
+                { MapKey: not null } => new JsonObject(
+                    value!.AsObject().Select(entry => KeyValuePair.Create(entry.Key, Convert(field.Type, entry.Value, version)))),
+                _ => Convert(field?.Type, value, version),
+            };
+        }
+
+        string shortName = type.Name[(type.Name.LastIndexOf('.') + 1)..];
+        AdoptNewerBehavior(shortName, converted, version);
+        if (!version.NeedsLegacyMatchers) ReplaceLegacyMatchers(shortName, converted);
+        return converted;
+    }
+
+    private static void AdoptNewerBehavior(string message, JsonObject json, EnvoyVersion version)
+    {
+        switch (message)
+        {
+            case "Filter" or "HttpFilter" or "ListenerFilter" when s_filterTypes.TryGetValue((string)json["name"]!, out string? type):
+                json["typed_config"] = ProtoJson.Any($"envoy.extensions.filters.{type}");
+                break;
+            case "Cluster" when json.Remove("http2_protocol_options", out JsonNode? options):
+                var config = new JsonObject { ["explicit_http_config"] = new JsonObject { ["http2_protocol_options"] = options } };
+                json["typed_extension_protocol_options"] =
+                    new JsonObject { [HttpProtocolOptions] = ProtoJson.Any(HttpProtocolOptions, config) };
+                break;
+            case "OutlierDetection" when version.Minor >= 31:
+                json["always_eject_one_host"] = true;
+                break;
+            case "RouteConfiguration":
+                json.Remove("validate_clusters");
+                break;
+            case "FilterChain" when ListenerJson.FindConnectionManager(json) is { } manager:
+                UpgradeHttpChain(json, manager);
+                break;
+        }
+    }
+
+    private static void UpgradeHttpChain(JsonObject chain, JsonObject manager)
+    {
+        bool HasFilter(string name) =>
+            ListenerJson.GetItems(manager, "http_filters").Any(filter => (string?)filter["name"] == $"envoy.filters.http.{name}");
+
+        string prefix = (string)manager["stat_prefix"]!;
+        bool isPublic = prefix == "public_listener";
+        manager["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" });
+        if (HasFilter("rbac")) manager["normalize_path"] = true;
+        if ((isPublic || prefix.StartsWith("ingress_upstream", StringComparison.Ordinal))
+            && chain["transport_socket"]?["typed_config"]?["common_tls_context"] is { } tls)
+        {
+            tls["alpn_protocols"] = manager.ContainsKey("http2_protocol_options") ? new JsonArray("h2", "http/1.1") : new("http/1.1");
+        }
+
+        if (!isPublic || HasFilter("grpc_stats")) return;
+        manager["forward_client_cert_details"] = "APPEND_FORWARD";
+        manager["set_current_client_cert_details"] =
+            new JsonObject { ["subject"] = true, ["cert"] = true, ["chain"] = true, ["dns"] = true, ["uri"] = true };
+    }
+
+    private static void ReplaceLegacyMatchers(string message, JsonObject json)
+    {
+        switch (message)
+        {
+            case "CertificateValidationContext" when json.Remove("match_subject_alt_names", out JsonNode? names):
+                json["match_typed_subject_alt_names"] = new JsonArray(
+                    [.. names!.AsArray().Select(static name => new JsonObject { ["san_type"] = "URI", ["matcher"] = name!.DeepClone() })]);
+                break;
+            case "HeaderMatcher":
+                foreach (string kind in new[] { "exact", "prefix", "suffix", "safe_regex" })
+                {
+                    if (json.Remove($"{kind}_match", out JsonNode? value)) json["string_match"] = new JsonObject { [kind] = value };
+                }
+
+                break;
+            case "RegexMatcher":
+                json.Remove("google_re2");
+                break;
+            case "WeightedCluster":
+                json.Remove("total_weight");
+                break;
+        }
+    }
+}
