@@ -1,0 +1,61 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
+
+namespace Consul.Fast.Daemon.Envoy.Common;
+
+/// <summary>Builds HTTP connection manager filters. Their settings are in the member <c>typed_config</c>.</summary>
+internal static class ConnectionManagers
+{
+    private const string TracingKey = "envoy_listener_tracing_json";
+
+    /// <summary>Builds a connection manager whose routes arrive on the ADS stream.</summary>
+    public static JsonObject WithRds(ProxyContext proxy, string statPrefix, string protocol, string routeName) => Create(
+        statPrefix, protocol, "rds", new JsonObject { ["route_config_name"] = routeName, ["config_source"] = proxy.CreateConfigSource() });
+
+    /// <summary>Builds a connection manager with one inline route.</summary>
+    public static JsonObject WithRoute(string statPrefix, string protocol, string routeName, string hostName, JsonObject route) => Create(
+        statPrefix, protocol, "route_config",
+        new JsonObject { ["name"] = routeName, ["virtual_hosts"] = new JsonArray(Routes.VirtualHost(hostName, new JsonArray(route))) });
+
+    /// <summary>Applies the proxy's custom tracing configuration, if it has one.</summary>
+    public static JsonObject WithTracing(this JsonObject filter, ProxyContext proxy)
+    {
+        if (proxy.Config.Text(TracingKey) is { Length: > 0 } json)
+            filter["typed_config"]!["tracing"] = EscapeHatch.Tracing(TracingKey, json);
+        return filter;
+    }
+
+    /// <summary>Passes the client's certificate on in <c>x-forwarded-client-cert</c>, unless the mesh config entry forbids it.</summary>
+    public static JsonObject WithClientCertificate(this JsonObject filter, ProxyContext proxy, string protocol)
+    {
+        if (protocol == AppProtocols.Grpc || proxy.Mesh.Http is { SanitizeXForwardedClientCert: true }) return filter;
+        JsonNode manager = filter["typed_config"]!;
+        manager["forward_client_cert_details"] = "APPEND_FORWARD";
+        manager["set_current_client_cert_details"] =
+            new JsonObject { ["subject"] = true, ["cert"] = true, ["chain"] = true, ["dns"] = true, ["uri"] = true };
+        return filter;
+    }
+
+    private static JsonObject Create(string statPrefix, string protocol, string routesField, JsonObject routes) =>
+        Listeners.Filter("network.http_connection_manager", "HttpConnectionManager", new JsonObject
+        {
+            ["stat_prefix"] = Listeners.CleanStatPrefix(statPrefix),
+            [routesField] = routes,
+            ["http_filters"] = CreateHttpFilters(protocol).ToJsonArray(),
+            // Envoy propagates the traces of applications, but starts none.
+            ["tracing"] = new JsonObject { ["random_sampling"] = new JsonObject() },
+            ["http2_protocol_options"] = AppProtocols.IsHttp2(protocol) ? new JsonObject() : null,
+            ["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" }),
+        });
+
+    private static IEnumerable<JsonObject> CreateHttpFilters(string protocol)
+    {
+        if (protocol == AppProtocols.Grpc)
+        {
+            yield return Listeners.Filter("http.grpc_stats", "FilterConfig", new JsonObject { ["stats_for_all_methods"] = true });
+            yield return Listeners.Filter("http.grpc_http1_bridge", "Config");
+        }
+
+        yield return Listeners.Filter("http.router", "Router");
+    }
+}

@@ -1,0 +1,117 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Envoy.Common;
+
+/// <summary>Builds TLS contexts and the transport sockets that hold them.</summary>
+internal static class TlsContexts
+{
+    private const string Package = "envoy.extensions.transport_sockets.tls.v3.";
+    private const string NewestVersion = "TLSv1_3";
+
+    /// <summary>Builds the transport socket for connections to other proxies.</summary>
+    /// <param name="identities">The SPIFFE IDs that the peer may have. If there are none, any certificate of the mesh is accepted.</param>
+    public static JsonObject MeshUpstream(ProxyContext proxy, IssuedCert leaf, string sni, IEnumerable<string> identities)
+    {
+        JsonObject common = FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Outgoing);
+        MatchNames(proxy, common, "URI", identities.Distinct().Order(StringComparer.Ordinal));
+        return Upstream(common, sni);
+    }
+
+    /// <summary>Builds the transport socket for connections from other proxies, which must present a certificate.</summary>
+    /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
+    public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, string protocol = "") =>
+        Downstream(FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming), protocol, requireClientCertificate: true);
+
+    public static JsonObject Upstream(JsonObject common, string sni) =>
+        Socket("UpstreamTlsContext", new JsonObject { ["common_tls_context"] = common, ["sni"] = sni });
+
+    /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
+    public static JsonObject Downstream(JsonObject common, string protocol, bool requireClientCertificate)
+    {
+        if (AppProtocols.IsHttp(protocol))
+            common["alpn_protocols"] = AppProtocols.IsHttp2(protocol) ? new JsonArray("h2", "http/1.1") : new JsonArray("http/1.1");
+        return Socket(
+            "DownstreamTlsContext",
+            new JsonObject { ["common_tls_context"] = common, ["require_client_certificate"] = requireClientCertificate });
+    }
+
+    /// <summary>Builds a <c>CommonTlsContext</c> that presents the leaf certificate and trusts the mesh's roots.</summary>
+    public static JsonObject FromLeaf(ProxyContext proxy, IssuedCert leaf, MeshDirectionalTlsConfig? settings) => new()
+    {
+        ["tls_params"] = Parameters(proxy, settings),
+        ["tls_certificates"] = new JsonArray(
+            new JsonObject { ["certificate_chain"] = Inline([leaf.CertPem]), ["private_key"] = Inline([leaf.PrivateKeyPem]) }),
+        ["validation_context"] = new JsonObject { ["trusted_ca"] = Inline(proxy.Roots.Roots.Select(static root => root.RootCert)) },
+    };
+
+    /// <summary>Restricts the validation context of a <c>CommonTlsContext</c> to certificates with one of these names.</summary>
+    /// <param name="type"><c>URI</c> or <c>DNS</c>.</param>
+    public static void MatchNames(ProxyContext proxy, JsonObject common, string type, IEnumerable<string> names)
+    {
+        IEnumerable<JsonObject> matchers = names.Select(static name => new JsonObject { ["exact"] = name });
+        JsonNode validation = common["validation_context"]!;
+        if (proxy.Version.NeedsLegacyMatchers)
+        {
+            validation["match_subject_alt_names"] = matchers.ToJsonArray();
+            return;
+        }
+
+        validation["match_typed_subject_alt_names"] =
+            matchers.Select(matcher => new JsonObject { ["san_type"] = type, ["matcher"] = matcher }).ToJsonArray();
+    }
+
+    /// <summary>Builds <c>tls_params</c>.</summary>
+    /// <exception cref="ResourceException">Envoy supports none of the cipher suites.</exception>
+    public static JsonObject Parameters(ProxyContext proxy, MeshDirectionalTlsConfig? settings)
+    {
+        if (settings is null) return [];
+        // Envoy's default maximum for outgoing connections is TLS 1.2, which would be below this minimum.
+        string maximum = settings is { MinVersion: NewestVersion, MaxVersion: "" or "TLS_AUTO" } ? NewestVersion : settings.MaxVersion;
+        return new JsonObject
+        {
+            ["tls_minimum_protocol_version"] = settings.MinVersion.Length > 0 ? settings.MinVersion : null,
+            ["tls_maximum_protocol_version"] = maximum.Length > 0 ? maximum : null,
+            ["cipher_suites"] = settings.CipherSuites is { } suites ? CipherSuites(proxy, suites) : null,
+        };
+    }
+
+    private static JsonArray CipherSuites(ProxyContext proxy, IReadOnlyList<string> suites)
+    {
+        foreach (string unknown in suites.Where(static suite => TranslateCipherSuite(suite) is null))
+            proxy.Warn($"ignoring the cipher suite {unknown}, which Envoy does not support");
+
+        // An empty list would enable Envoy's default suites.
+        return suites.Select(TranslateCipherSuite).OfType<string>().ToJsonArray() is { Count: > 0 } names
+            ? names : throw new ResourceException($"Envoy supports none of the configured cipher suites: {string.Join(", ", suites)}");
+    }
+
+    /// <summary>Translates an IANA name to the OpenSSL name that Envoy uses.</summary>
+    private static string? TranslateCipherSuite(string suite) => suite switch
+    {
+        "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256" => "ECDHE-ECDSA-AES128-GCM-SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384" => "ECDHE-ECDSA-AES256-GCM-SHA384",
+        "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256" => "ECDHE-ECDSA-CHACHA20-POLY1305",
+        "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA" => "ECDHE-ECDSA-AES128-SHA",
+        "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA" => "ECDHE-ECDSA-AES256-SHA",
+        "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256" => "ECDHE-RSA-AES128-GCM-SHA256",
+        "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384" => "ECDHE-RSA-AES256-GCM-SHA384",
+        "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256" => "ECDHE-RSA-CHACHA20-POLY1305",
+        "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA" => "ECDHE-RSA-AES128-SHA",
+        "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA" => "ECDHE-RSA-AES256-SHA",
+        "TLS_RSA_WITH_AES_128_GCM_SHA256" => "AES128-GCM-SHA256",
+        "TLS_RSA_WITH_AES_256_GCM_SHA384" => "AES256-GCM-SHA384",
+        "TLS_RSA_WITH_AES_128_CBC_SHA" => "AES128-SHA",
+        "TLS_RSA_WITH_AES_256_CBC_SHA" => "AES256-SHA",
+        _ => null,
+    };
+
+    private static JsonObject Socket(string context, JsonObject fields) =>
+        new() { ["name"] = "tls", ["typed_config"] = ProtoJson.Any(Package + context, fields) };
+
+    private static JsonObject Inline(IEnumerable<string> pemBlocks) =>
+        new() { ["inline_string"] = string.Concat(pemBlocks.Select(static pem => pem.EndsWith('\n') ? pem : pem + "\n")) };
+}

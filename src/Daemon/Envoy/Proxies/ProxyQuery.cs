@@ -1,0 +1,34 @@
+using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Sidecar;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Envoy.Proxies;
+
+/// <summary>
+/// All resources of a proxy or gateway that is registered with this agent. It is computed for every endpoint change, so it only collects
+/// resources that other queries have encoded.
+/// </summary>
+internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version) : DerivedQuery<ProxyResources>
+{
+    public override ProxyResources? Compute(IMeshSnapshot snapshot)
+    {
+        if (snapshot.Get(new ProxyLayoutQuery(ProxyId, Version)) is not { } layout) return null;
+
+        // An assignment is left out until it has been loaded, so that it does not hold back the other resources.
+        var endpoints = new ResourceSet(layout.Assignments.Select(snapshot.Get).OfType<XdsResource>());
+        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes);
+    }
+}
+
+/// <summary>The clusters, listeners and routes of a proxy or gateway.</summary>
+internal sealed record ProxyLayoutQuery(string ProxyId, EnvoyVersion Version) : DerivedQuery<ProxyLayout>
+{
+    public override ProxyLayout? Compute(IMeshSnapshot snapshot) => snapshot.Get(new LocalProxyQuery(ProxyId)) switch
+    {
+        null => null,
+        { Kind: ServiceKinds.ConnectProxy } sidecar => SidecarResources.Generate(snapshot, sidecar, Version),
+        { } other => throw new ResourceException($"service {ProxyId} has the unsupported kind \"{other.Kind}\""),
+    };
+}

@@ -1,0 +1,51 @@
+using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Envoy.Sidecar;
+
+/// <summary>Generates the resources of a <c>connect-proxy</c>.</summary>
+internal static class SidecarResources
+{
+    /// <returns>Null until the certificates, the intentions and the mesh config entry have been loaded.</returns>
+    public static ProxyLayout? Generate(IMeshSnapshot snapshot, NodeService service, EnvoyVersion version)
+    {
+        ServiceProxy settings = service.Proxy;
+        bool isTransparent = settings.Mode == "transparent";
+        var proxy = ProxyContext.Load(snapshot, service, version);
+        IssuedCert? leaf = snapshot.Get(new LeafQuery(settings.DestinationServiceName));
+        IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(settings.DestinationServiceName));
+        IReadOnlyList<ExposePath>? checks =
+            settings.Expose.Checks ? snapshot.Get(new ExposedChecksQuery(settings.DestinationServiceId)) : [];
+        IReadOnlyList<Upstream> upstreams = Upstream.LoadAll(snapshot, service, isTransparent);
+        if (proxy is null || leaf is null || intentions is null) return null;
+
+        var layout = new ProxyLayoutBuilder();
+        var inbound = new InboundResources(layout, proxy);
+        (bool blocksInbound, bool blocksOutbound) = UnsupportedSettings.Check(proxy);
+        inbound.AddLocalCluster();
+        if (!blocksInbound) inbound.AddPublicListener(leaf, intentions);
+        foreach (ExposePath path in (settings.Expose.Paths ?? []).Concat(checks ?? [])) inbound.AddExposedPath(path);
+        if (blocksOutbound) return layout.Build();
+
+        OutboundListener? outbound = isTransparent ? new OutboundListener(proxy, leaf) : null;
+        foreach (Upstream upstream in upstreams)
+        {
+            // An invalid upstream must not stop updates of certificates, intentions and the other upstreams.
+            try
+            {
+                layout.AddAll(new UpstreamResources(proxy, leaf, upstream).Generate(outbound));
+            }
+            catch (ResourceException ex)
+            {
+                proxy.Warn($"ignoring upstream {upstream.Id}: {ex.Message}");
+            }
+        }
+
+        outbound?.AddTo(layout);
+        return layout.Build();
+    }
+}
