@@ -71,9 +71,9 @@ internal sealed partial class ProtoEncoder
     }
 
     private double AsReal(JsonNode? value) =>
-        double.TryParse(GetLiteral(value), NumberStyles.Float, CultureInfo.InvariantCulture, out double real)
+        double.TryParse(GetLiteral(value), NumberStyles.Float, CultureInfo.InvariantCulture, out double real) && double.IsFinite(real)
             ? real
-            : throw Error("expected a number");
+            : throw Error("expected a finite number");
 
     private string AsText(JsonNode? value) =>
         value is JsonValue scalar && scalar.TryGetValue(out string? text) ? text : throw Error("expected a string");
