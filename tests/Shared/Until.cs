@@ -23,6 +23,10 @@ internal static class Until
         Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "", TimeSpan? deadline = null) =>
         PollAsync(condition, () => what, deadline ?? Deadline);
 
+    /// <inheritdoc cref="True(Func{bool}, Func{string}, TimeSpan?)"/>
+    public static Task True(Func<Task<bool>> condition, Func<string> what, TimeSpan? deadline = null) =>
+        PollAsync(condition, what, deadline ?? Deadline);
+
     /// <summary>Advances the clock by one step after each poll that finds the condition false.</summary>
     public static Task AdvanceUntil(
         this FakeTimeProvider time, TimeSpan step, Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>

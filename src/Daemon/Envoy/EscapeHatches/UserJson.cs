@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Envoy.EscapeHatches;
 /// <summary>Rewrites valid proto3 JSON into the form that the generators produce.</summary>
 internal static class UserJson
 {
-    /// <summary>Renames the fields to snake case, removes null fields, and adds the typed configs that Envoy 1.22 and later require.</summary>
+    /// <summary>Renames the fields to snake case, removes null fields, and adds the typed configs that current Envoy requires.</summary>
     public static void Normalize(ProtoType? type, JsonNode? node)
     {
         if (type?.Name == ProtoType.Any) type = ProtoType.Find(ProtoJson.GetMessageName(node)!);

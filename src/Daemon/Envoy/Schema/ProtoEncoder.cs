@@ -7,7 +7,7 @@ using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Daemon.Envoy.Schema;
 
-/// <summary>Encodes one message from proto3 JSON. Fields are written in the order of their numbers, and maps in that of their keys.</summary>
+/// <summary>Encodes one message from proto3 JSON. Fields are sorted by number, and maps by key.</summary>
 internal sealed partial class ProtoEncoder
 {
     private const string TypedStruct = "xds.type.v3.TypedStruct";

@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Envoy.Rbac;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+using CsCheck;
+
+namespace Consul.Fast.Daemon.Tests.Envoy;
+
+public sealed class IntentionEnforcerTests : IDisposable
+{
+    private static readonly string[] s_sources =
+        ["a", "a.b", "a-b", "a+", "aa", "a b", "a%20b", "a|aa", "(a)", "a$", "[a]", "a?", "é", @"a\"];
+    private static readonly string[] s_paths = ["/", "/a", "/a/b", "/b"];
+    private static readonly string[] s_values = ["x.y", "X.Y", "x-y", "ax.y", "x.yb", "z,x.y,z"];
+    private static readonly string[] s_methods = ["GET", "PUT", "POST"];
+    private static readonly IntentionJwtRequirement s_jwt = new() { Providers = [new() { Name = "okta" }] };
+
+    private readonly FakeSnapshot _snapshot = new();
+
+    public void Dispose() => _snapshot.Dispose();
+
+    [Fact]
+    public void Policies_decide_like_the_first_matching_intention() => Gen.Int.Holds(
+        seed =>
+        {
+            var random = new Random(seed);
+            IReadOnlyList<Intention> intentions = IntentionList.Sorted(Enumerable.Range(0, random.Next(8))
+                .Select(_ => CreateIntention(random)).DistinctBy(static i => (i.SourcePeer, i.SourceName, i.DestinationName)));
+            (bool defaultAllow, bool isHttp) = (random.Next(2) == 0, random.Next(4) > 0);
+            var version = new EnvoyVersion(Pick(random, [18, 22, 35]));
+            _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
+            JsonObject chain = Protect(new(_snapshot, intentions, null, version), isHttp);
+            JsonNode config = chain["filters"]![0]!["typed_config"]!;
+            JsonNode rules = (isHttp ? config["http_filters"]![0]!["typed_config"]! : config)["rules"]!;
+            foreach (string source in s_sources.SelectMany(static source => Enumerable.Repeat(source, 4)))
+            {
+                var headers = new Dictionary<string, string> { [":method"] = Pick(random, s_methods) };
+                if (random.Next(5) > 0) headers["h"] = Pick(random, s_values);
+                var request = new RbacModel(new SpiffeService("td.consul", "dc2", source).ToString(), Pick(random, s_paths), headers);
+                bool expected = Decide(IntentionDecision.Find(intentions, source, "web"), isHttp ? request : null) ?? defaultAllow;
+                if (expected != request.IsAllowedBy(rules)) Assert.Fail($"{request} should be allowed: {expected}\n{rules}");
+            }
+        },
+        rounds: 500);
+
+    [Fact]
+    public void Jwt_requirement_is_reported()
+    {
+        Intention intention = new() { SourceName = "a", DestinationName = "web", Action = "allow", Jwt = s_jwt };
+        Protect(new(_snapshot, [intention], null, EnvoyVersion.Latest), isHttp: true);
+        Assert.Contains("JWT requirements are not supported", Assert.Single(_snapshot.Warnings));
+    }
+
+    [Fact]
+    public void Paths_are_normalized_unless_the_mesh_entry_disables_it()
+    {
+        JsonNode Manager(RequestNormalizationMeshConfig? settings)
+        {
+            var entry = new MeshConfigEntry { Http = new() { Incoming = new() { RequestNormalization = settings } } };
+            return Protect(new(_snapshot, [], entry, EnvoyVersion.Latest), isHttp: true)["filters"]![0]!["typed_config"]!;
+        }
+
+        Assert.True((bool)Manager(null)["normalize_path"]!);
+        JsonNode manager = Manager(new()
+        {
+            InsecureDisablePathNormalization = true,
+            MergeSlashes = true,
+            PathWithEscapedSlashesAction = "UNESCAPE_AND_FORWARD",
+            HeadersWithUnderscoresAction = "DROP_HEADER",
+        });
+        Assert.False((bool)manager["normalize_path"]!);
+        Assert.True((bool)manager["merge_slashes"]!);
+        Assert.Equal("UNESCAPE_AND_FORWARD", (string?)manager["path_with_escaped_slashes_action"]);
+        Assert.Equal("DROP_HEADER", (string?)manager["common_http_protocol_options"]!["headers_with_underscores_action"]);
+    }
+
+    private static JsonObject Protect(IntentionEnforcer enforcer, bool isHttp)
+    {
+        var manager = new JsonObject { ["typed_config"] = ProtoJson.Any(ListenerJson.ConnectionManager) };
+        var chain = new JsonObject { ["filters"] = new JsonArray(manager) };
+        enforcer.Protect(chain, isHttp);
+        return ProtoDecoder.Canonicalize("envoy.config.listener.v3.FilterChain", chain);
+    }
+
+    /// <param name="request">Null for a TCP connection.</param>
+    /// <returns>Null if the default action applies.</returns>
+    private static bool? Decide(Intention? intention, RbacModel? request)
+    {
+        if (intention is null) return null;
+        if (intention.Jwt is not null) return false;
+        if (intention.Permissions is not { } permissions) return intention.Action == "allow";
+        if (request is null || permissions.Any(static permission => permission.Jwt is not null)) return false;
+        return permissions.FirstOrDefault(permission => Matches(permission.Http!, request)) is { } first ? first.Action == "allow" : null;
+    }
+
+    private static bool Matches(IntentionHttpPermission http, RbacModel request) =>
+        (http.PathExact == "" || request.Path == http.PathExact)
+        && request.Path.StartsWith(http.PathPrefix, StringComparison.Ordinal)
+        && (http.PathRegex == "" || Regex.IsMatch(request.Path, $"^({http.PathRegex})$"))
+        && (http.Methods?.Contains(request.Headers[":method"]) ?? true)
+        && (http.Header ?? []).All(header => Matches(header, request.Headers.GetValueOrDefault(header.Name)));
+
+    private static bool Matches(HttpHeaderMatch header, string? value)
+    {
+        if (header.Present) return value is null == header.Invert;
+        StringComparison comparison = header.IgnoreCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        return value is not null && header.Invert != (
+            (header.Exact == "" || value.Equals(header.Exact, comparison)) && value.StartsWith(header.Prefix, comparison)
+            && value.EndsWith(header.Suffix, comparison) && value.Contains(header.Contains, comparison)
+            && (header.Regex == "" || Regex.IsMatch(value, $"^({header.Regex})$")));
+    }
+
+    private static Intention CreateIntention(Random random)
+    {
+        string source = random.Next(4) == 0 ? "*" : Pick(random, s_sources);
+        string destination = random.Next(3) == 0 ? "*" : "web";
+        bool hasPermissions = destination != "*" && random.Next(2) == 0;
+        return new Intention
+        {
+            SourceName = source,
+            SourcePeer = random.Next(10) == 0 ? "peer" : "",
+            DestinationName = destination,
+            Precedence = (destination == "*" ? 6 : 9) - (source == "*" ? 1 : 0),
+            Action = hasPermissions ? "" : Pick(random, ["allow", "deny"]),
+            Permissions = hasPermissions ? [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => CreatePermission(random))] : null,
+            Jwt = random.Next(20) == 0 ? s_jwt : null,
+        };
+    }
+
+    private static IntentionPermission CreatePermission(Random random)
+    {
+        string path = Pick(random, s_paths);
+        IntentionHttpPermission http = Pick<IntentionHttpPermission>(
+            random, [new(), new(), new() { PathExact = path }, new() { PathPrefix = path }, new() { PathRegex = "/a.*|/b" }]);
+        var header = new HttpHeaderMatch("h", false, "", "", "", "", Invert: random.Next(4) == 0) { IgnoreCase = random.Next(2) == 0 };
+        HttpHeaderMatch[] headers =
+        [
+            header with { Exact = "x.y" }, header with { Prefix = "x.y" }, header with { Suffix = "x.y" }, header with { Contains = "x.y" },
+            header with { Regex = "x.y", IgnoreCase = false }, header with { Present = true, IgnoreCase = false },
+        ];
+        http = http with
+        {
+            Header = random.Next(3) > 0 ? [Pick(random, headers)] : null,
+            Methods = random.Next(3) == 0 ? random.GetItems(s_methods, 2) : null,
+        };
+        return new IntentionPermission(Pick(random, ["allow", "deny"]), http) { Jwt = random.Next(30) == 0 ? s_jwt : null };
+    }
+
+    private static T Pick<T>(Random random, T[] items) => items[random.Next(items.Length)];
+}
