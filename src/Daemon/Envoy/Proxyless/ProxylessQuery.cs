@@ -1,0 +1,93 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Envoy.Proxyless;
+
+/// <summary>A resource for gRPC clients.</summary>
+/// <param name="IsPlaceholder">
+/// The name refers to nothing, and the resource makes calls fail immediately. A client that has an earlier version keeps that version,
+/// so that its calls succeed until it has applied the route that no longer uses the name.
+/// </param>
+internal sealed record ProxylessResource(XdsResource Resource, bool IsPlaceholder = false);
+
+/// <summary>The resource that a gRPC client gets for a name. Every name has one, because a missing resource blocks calls.</summary>
+internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQuery<ProxylessResource>
+{
+    /// <summary>The key of the certificate provider in the client's bootstrap.</summary>
+    private const string CertificateProvider = "consul";
+
+    /// <summary>An identity that no certificate has. An empty list of identities would accept every certificate.</summary>
+    private const string NoIdentity = "spiffe://invalid";
+
+    public override ProxylessResource? Compute(IMeshSnapshot snapshot)
+    {
+        if (Type == ResourceType.Listener) return Encode(CreateListener());
+        if (Type == ResourceType.Route)
+        {
+            if (Destination.Load(snapshot, Name) is not { } routed) return null;
+            return Encode(new JsonObject
+            {
+                ["name"] = Name,
+                ["virtual_hosts"] = new JsonArray(Routes.VirtualHost(Name, ProxylessRoutes.Create(snapshot, Name, routed.Chain))),
+            });
+        }
+
+        (string listener, string targetId) = ListenerName.SplitCluster(Name);
+        if (Destination.Load(snapshot, listener) is not { } destination) return null;
+        DiscoveryGraphNode? node = destination.FindResolver(targetId);
+        return Type == ResourceType.Cluster
+            ? CreateCluster(snapshot, destination, node) : ProxylessEndpoints.Create(snapshot, Name, destination, node);
+    }
+
+    private static JsonObject CreateConfigSource() => new() { ["ads"] = new JsonObject(), ["resource_api_version"] = "V3" };
+
+    /// <summary>Clients ignore <c>match_typed_subject_alt_names</c>, and would then accept any identity.</summary>
+    private static JsonObject CreateTransportSocket(IEnumerable<string> identities) => TlsContexts.Upstream(
+        new JsonObject
+        {
+            ["tls_certificate_provider_instance"] = new JsonObject { ["instance_name"] = CertificateProvider },
+            ["validation_context"] = new JsonObject
+            {
+                ["ca_certificate_provider_instance"] = new JsonObject { ["instance_name"] = CertificateProvider },
+                ["match_subject_alt_names"] =
+                    identities.Distinct().DefaultIfEmpty(NoIdentity).Select(static id => new JsonObject { ["exact"] = id }).ToJsonArray(),
+            },
+        },
+        sni: "");
+
+    private ProxylessResource Encode(JsonObject json, bool isPlaceholder = false) => new(XdsResource.Create(Type, json), isPlaceholder);
+
+    private JsonObject CreateListener() => new()
+    {
+        ["name"] = Name,
+        ["api_listener"] = new JsonObject
+        {
+            ["api_listener"] = ProtoJson.Any(ListenerJson.ConnectionManager, new JsonObject
+            {
+                ["rds"] = new JsonObject { ["route_config_name"] = Name, ["config_source"] = CreateConfigSource() },
+                ["http_filters"] = new JsonArray(Listeners.Filter("http.router", "Router")),
+            }),
+        },
+    };
+
+    /// <param name="node">Null if the destination has no such target.</param>
+    private ProxylessResource? CreateCluster(IMeshSnapshot snapshot, Destination destination, DiscoveryGraphNode? node)
+    {
+        JsonObject cluster = Clusters.Create(Name, "EDS", node?.Resolver?.ConnectTimeoutNs ?? 0);
+        cluster["eds_cluster_config"] = new JsonObject { ["eds_config"] = CreateConfigSource() };
+        if (Destination.UsesRingHash(node)) Clusters.SetLoadBalancer(cluster, node!.LoadBalancer! with { Policy = "ring_hash" });
+        if (destination.Name is { Connect: true })
+        {
+            if ((node is null ? "" : snapshot.Get(new RootsQuery())?.TrustDomain) is not { } trustDomain) return null;
+            cluster["transport_socket"] = CreateTransportSocket(destination.GetTargets(node).Select(
+                target => new SpiffeService(trustDomain, target.Namespace, target.Datacenter, target.Service).ToString()));
+        }
+
+        return Encode(cluster, isPlaceholder: node is null);
+    }
+}
