@@ -9,8 +9,8 @@ public sealed partial class Http2Connection
     /// <summary>The connection's receive window, sized for many large concurrent requests.</summary>
     private const int ReceiveWindow = 1024 * 1024;
 
-    /// <summary>A stream's receive window. Larger than any request, so streams never need a WINDOW_UPDATE.</summary>
-    private const int StreamReceiveWindow = 128 * 1024;
+    /// <summary>A stream's receive window. Larger than any single request, so only bidirectional streams need a WINDOW_UPDATE.</summary>
+    internal const int StreamReceiveWindow = 128 * 1024;
 
     /// <summary>The protocol's default initial window size.</summary>
     private const int FirstWindow = 65_535;
@@ -150,9 +150,14 @@ public sealed partial class Http2Connection
             return null;
         }
 
-        Http2Stream? stream = path is null ? null : Add(new Http2Stream(this, id, path) { Headers = RetainedHeaders(fields) });
+        Http2Stream? stream = path is null ? null : Add(new Http2Stream(this, id, path)
+        {
+            Headers = RetainedHeaders(fields),
+            IsBidirectional = _service.IsBidirectional(path),
+        });
         if (stream is null) QueueReset(id, path is null ? Http2Error.Protocol : Http2Error.RefusedStream);
         else if (isOver) TakeEnd(stream);
+        else if (stream.IsBidirectional) Answer(stream);
         return null;
     }
 
@@ -178,8 +183,10 @@ public sealed partial class Http2Connection
         Http2Stream? stream = Find(header.Stream);
         if (stream is null || stream.IsAnswered)
         {
+            // The connection's window is credited immediately, so a stream that is not being read does not block the others.
             Credit(header.Length);
-            if (stream is not null && header.Has(Http2Flags.EndStream)) TakeEnd(stream);
+            if (stream is { IsBidirectional: true, IsRequestOver: false }) Deliver(stream, header, payload);
+            else if (stream is not null && header.Has(Http2Flags.EndStream)) TakeEnd(stream);
             return null;
         }
 
@@ -191,11 +198,45 @@ public sealed partial class Http2Connection
         return null;
     }
 
+    /// <summary>Buffers a DATA frame of a bidirectional stream, or resets a stream that exceeds its window.</summary>
+    private void Deliver(Http2Stream stream, in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        bool fits;
+        lock (_gate)
+        {
+            stream.WindowUsed += header.Length;
+            fits = stream.WindowUsed <= StreamReceiveWindow;
+            if (fits) stream.AddBody(payload);
+        }
+
+        if (!fits) Reset(stream, Http2Error.FlowControl);
+        else if (header.Has(Http2Flags.EndStream)) TakeEnd(stream);
+        else stream.Received?.Invoke();
+    }
+
+    /// <inheritdoc cref="Http2Stream.TakeBody"/>
+    internal ReadOnlyMemory<byte> TakeBody(Http2Stream stream, out bool isLast)
+    {
+        ReadOnlyMemory<byte> body;
+        lock (_gate)
+        {
+            (body, isLast) = (stream.Body, stream.IsRequestOver);
+            stream.ClearBody();
+            if (stream.WindowUsed < StreamReceiveWindow / 2 || stream.IsClosed || isLast) return body;
+            QueueWindowUpdate(stream.Id, stream.WindowUsed);
+            stream.WindowUsed = 0;
+        }
+
+        Flush();
+        return body;
+    }
+
     /// <summary>Handles the end of a request.</summary>
     private void TakeEnd(Http2Stream stream)
     {
         stream.IsRequestOver = true;
-        if (!stream.IsAnswered) Answer(stream);
+        if (stream.IsAnswered) stream.Received?.Invoke();
+        else Answer(stream);
     }
 
     private void Answer(Http2Stream stream)
@@ -256,10 +297,15 @@ public sealed partial class Http2Connection
         }
 
         if (Find(header.Stream) is not { } stream || (more > 0 && TryGrow(stream, more))) return null;
-        QueueReset(stream.Id, more == 0 ? Http2Error.Protocol : Http2Error.FlowControl);
+        Reset(stream, more == 0 ? Http2Error.Protocol : Http2Error.FlowControl);
+        return null;
+    }
+
+    private void Reset(Http2Stream stream, Http2Error code)
+    {
+        QueueReset(stream.Id, code);
         lock (_gate) Remove(stream);
         stream.GoneSource?.Cancel();
-        return null;
     }
 
     private Http2Stream? Find(int id)
@@ -284,7 +330,7 @@ public sealed partial class Http2Connection
     {
         _credit += count;
         if (_credit < ReceiveWindow / 2) return;
-        QueueWindowUpdate(_credit);
+        QueueWindowUpdate(0, _credit);
         _receiveWindow += _credit;
         _credit = 0;
     }

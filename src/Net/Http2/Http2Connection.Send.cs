@@ -93,7 +93,7 @@ public sealed partial class Http2Connection
         Set(settings[SettingSize..], Http2Setting.InitialWindowSize, StreamReceiveWindow);
         Set(settings[(2 * SettingSize)..], Http2Setting.MaxHeaderListSize, HeaderDecoder.ListMax);
         lock (_gate) QueueFrame(Http2FrameType.Settings, Http2Flags.None, 0, settings);
-        QueueWindowUpdate(ReceiveWindow - FirstWindow);
+        QueueWindowUpdate(0, ReceiveWindow - FirstWindow);
         Flush();
 
         static void Set(Span<byte> place, Http2Setting name, int value)
@@ -121,11 +121,11 @@ public sealed partial class Http2Connection
         Flush();
     }
 
-    private void QueueWindowUpdate(int more)
+    private void QueueWindowUpdate(int id, int more)
     {
         Span<byte> payload = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(payload, more);
-        lock (_gate) QueueFrame(Http2FrameType.WindowUpdate, Http2Flags.None, 0, payload);
+        lock (_gate) QueueFrame(Http2FrameType.WindowUpdate, Http2Flags.None, id, payload);
     }
 
     private void QueueReset(int id, Http2Error code)

@@ -7,21 +7,18 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Http2;
 
 /// <summary>
-/// A server-side HTTP/2 (RFC 9113) connection for RPCs with a short request and a response that may stream for months. A server has
+/// A server-side HTTP/2 (RFC 9113) connection for RPCs whose messages are short, and which may stream for months. A server has
 /// thousands of idle connections, so an idle connection holds no buffer, thread or HPACK table.
 /// </summary>
 /// <remarks>
 /// A single read loop handles frames and starts responses. There is no writer thread: the first sender becomes the writer and also sends
-/// what others queue in the meantime. One lock guards the streams and queues; service code never runs under it. Priorities, server push and
-/// streaming uploads are not supported.
+/// what others queue in the meantime. One lock guards the streams and queues; service code never runs under it. Priorities and server push
+/// are not supported.
 /// </remarks>
 public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, IDisposable
 {
     /// <summary>The client connection preface, sent before the first frame.</summary>
     public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
-
-    /// <summary>Maximum concurrent streams. An agent opens one stream per watched service.</summary>
-    public const int StreamsMax = 64 * 1024;
 
     /// <summary>How long to wait for the peer to accept the final frames, such as GOAWAY.</summary>
     private static readonly TimeSpan FarewellLimit = TimeSpan.FromSeconds(1);
@@ -45,6 +42,9 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         _timers = timers;
         _control = new BlockBuffer(PinnedBlockPool.Small);
     }
+
+    /// <summary>Maximum concurrent streams. The default suits an agent, which opens one stream per watched service.</summary>
+    public int StreamsMax { get; init; } = 64 * 1024;
 
     /// <summary>Idle time after which the peer is pinged. Agents send their own pings more often than this.</summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromMinutes(1);

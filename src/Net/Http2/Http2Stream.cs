@@ -28,18 +28,28 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     /// <summary>The request headers that the service retains, each name once; null if there are none.</summary>
     internal List<HeaderField>? Headers { get; init; }
 
-    /// <summary>The request body received before the response started.</summary>
+    /// <summary>The request body received before the response started. Not for bidirectional streams.</summary>
     public ReadOnlyMemory<byte> Body => _body.AsMemory(0, _bodyLength);
+
+    /// <summary>
+    /// Called on the read loop when a bidirectional stream receives data or the end of its request. Must neither block nor throw.
+    /// </summary>
+    public Action? Received { get; set; }
 
     /// <summary>Cancelled when the peer resets the stream or the connection ends.</summary>
     public CancellationToken Gone => _connection.GoneOf(this);
 
     internal int Id { get; }
 
+    internal bool IsBidirectional { get; init; }
+
+    /// <summary>The bytes that a bidirectional stream has received since its last WINDOW_UPDATE.</summary>
+    internal int WindowUsed { get; set; }
+
     /// <summary>True once the peer has finished sending the request.</summary>
     internal bool IsRequestOver { get; set; }
 
-    /// <summary>True once the response has started; further request data is discarded.</summary>
+    /// <summary>True once the response has started; further request data is discarded unless the stream is bidirectional.</summary>
     internal bool IsAnswered { get; set; }
 
     /// <summary>True once the response headers are queued.</summary>
@@ -64,13 +74,20 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     public string FindHeader(string name) => Headers?.Find(field => field.Name == name).Value ?? "";
 
     /// <summary>
+    /// Removes and returns the data that a bidirectional stream has received, which may be none. The peer can send only one flow-control
+    /// window ahead of these calls.
+    /// </summary>
+    /// <param name="isLast">Whether the request ends with this data.</param>
+    public ReadOnlyMemory<byte> TakeBody(out bool isLast) => _connection.TakeBody(this, out isLast);
+
+    /// <summary>
     /// Sends part of the response. The memory must not change until the task completes, once the data has been framed. A stream whose peer
     /// does not read neither blocks other streams nor causes a copy.
     /// </summary>
     /// <returns>False if the stream is closed.</returns>
     public ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> part) => _connection.WriteAsync(this, part);
 
-    /// <summary>Ends the response. The last write must have completed.</summary>
+    /// <summary>Ends the response. A pending write is abandoned, and completes with false.</summary>
     /// <param name="trailers">Trailers from <see cref="HeaderEncoder.Encode"/>.</param>
     public void End(ReadOnlySpan<byte> trailers) => _connection.End(this, trailers);
 
@@ -81,6 +98,8 @@ public sealed class Http2Stream : IValueTaskSource<bool>
         bytes.CopyTo(_body.AsSpan(_bodyLength));
         _bodyLength = length;
     }
+
+    internal void ClearBody() => (_body, _bodyLength) = ([], 0);
 
     /// <summary>Waits for the pending write. The caller must hold the connection's lock.</summary>
     internal ValueTask<bool> WaitWritten()

@@ -9,6 +9,12 @@ public interface IHttp2Service
     /// <summary>Returns whether streams keep a request header for <see cref="Http2Stream.FindHeader"/>.</summary>
     bool RetainsHeader(string name) => false;
 
+    /// <summary>
+    /// Returns whether requests for a path are bidirectional. Their response starts with the request's headers, and reads the body with
+    /// <see cref="Http2Stream.TakeBody"/>.
+    /// </summary>
+    bool IsBidirectional(string path) => false;
+
     /// <summary>Returns whether enough of the request body has arrived to respond. Later data is discarded.</summary>
     bool IsEnough(ReadOnlySpan<byte> body);
 

@@ -15,8 +15,14 @@ public sealed class SingleProtocolServer(
     Func<TcpConnection, Task> handler, Func<TlsHandshake>? createHandshake, TimeSpan handshakeTimeout, TimerWheel timers, ILogger logger)
     : ITcpServer
 {
+    /// <summary>The first byte of a TLS connection.</summary>
+    private const int HandshakeRecord = 0x16;
+
     private readonly ConcurrentDictionary<Arrival, bool> _open = new();
     private volatile CloseReason? _over;
+
+    /// <summary>Whether a port with TLS also accepts plaintext, which it recognizes by the first byte.</summary>
+    public bool AllowsPlaintext { get; init; }
 
     public async Task ServeAsync(Socket socket)
     {
@@ -55,9 +61,13 @@ public sealed class SingleProtocolServer(
     private async ValueTask<TcpConnection?> ConnectAsync(Arrival arrival)
     {
         Socket socket = arrival.Socket;
-        if (createHandshake is null)
+        if (createHandshake is not null) arrival.StartDeadline(handshakeTimeout);
+        if (createHandshake is null || (AllowsPlaintext && await arrival.PeekAsync() != HandshakeRecord))
+        {
+            arrival.EndDeadline();
             return new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, PinnedBlockPool.Large);
-        arrival.StartDeadline(handshakeTimeout);
+        }
+
         TlsOutcome outcome = await createHandshake().RunAsync(new SocketStream(socket), CancellationToken.None);
         arrival.EndDeadline();
         if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Facts, PinnedBlockPool.Large);

@@ -21,6 +21,7 @@ public static class SocketTuning
     /// <summary>Disables Nagle's algorithm and enables keepalives. Options that the platform lacks are ignored.</summary>
     public static void Apply(Socket socket)
     {
+        if (socket.AddressFamily == AddressFamily.Unix) return;
         try
         {
             socket.NoDelay = true;

@@ -71,15 +71,16 @@ public sealed class TcpAcceptor : IAsyncDisposable
     public int Connections => Volatile.Read(ref _connections);
 
     /// <summary>Binds the address and starts accepting.</summary>
+    /// <param name="endPoint">An IP endpoint, or a Unix socket, whose clients all count as one source.</param>
     /// <param name="use">The kind of traffic, which sets the priority when file descriptors are scarce.</param>
     /// <exception cref="IOException">Listening failed. The message includes the address and the cause.</exception>
     public static TcpAcceptor Listen(
-        IPEndPoint endPoint, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use = ConnectionUse.Cluster) =>
+        EndPoint endPoint, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use = ConnectionUse.Cluster) =>
         Listen(endPoint, server, limiter, logger, files: null, use: use);
 
     /// <summary>Test overload that checks <paramref name="files"/> before accepting through <paramref name="accept"/>.</summary>
     internal static TcpAcceptor Listen(
-        IPEndPoint endPoint,
+        EndPoint endPoint,
         ITcpServer server,
         ConnectionLimiter limiter,
         ILogger logger,
@@ -89,7 +90,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endPoint);
         var acceptor = new TcpAcceptor(Bind(endPoint), server, limiter, logger, use, files, accept);
-        TransportLog.Listening(logger, acceptor.LocalEndPoint);
+        if (endPoint is IPEndPoint) TransportLog.Listening(logger, acceptor.LocalEndPoint);
         _ = Task.Run(acceptor.AcceptAsync);
         return acceptor;
     }
@@ -125,13 +126,14 @@ public sealed class TcpAcceptor : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static Socket Bind(IPEndPoint endPoint)
+    private static Socket Bind(EndPoint endPoint)
     {
+        bool isTcp = endPoint is IPEndPoint;
         Socket? listener = null;
         try
         {
-            listener = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            if (endPoint.Address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
+            listener = new Socket(endPoint.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
+            if (endPoint is IPEndPoint ip && ip.Address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
             listener.Bind(endPoint);
             listener.Listen(Backlog);
             return listener;
@@ -139,7 +141,8 @@ public sealed class TcpAcceptor : IAsyncDisposable
         catch (SocketException exception)
         {
             listener?.Dispose();
-            throw new IOException($"listen tcp {endPoint}: bind: {SocketErrorText.Of(exception.SocketErrorCode)}", exception);
+            string cause = SocketErrorText.Of(exception.SocketErrorCode);
+            throw new IOException($"listen {(isTcp ? "tcp" : "unix")} {endPoint}: bind: {cause}", exception);
         }
     }
 

@@ -9,7 +9,7 @@ namespace Consul.Fast.Net.Tests.Http2;
 
 /// <summary>
 /// An in-memory HTTP/2 connection to which the test writes raw frames. The service echoes the request body and responds early at the first
-/// exclamation mark. A request that starts with <c>#</c> blocks until it is canceled.
+/// exclamation mark. A request that starts with <c>#</c> blocks until it is canceled. The test itself serves bidirectional streams.
 /// </summary>
 internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 {
@@ -39,6 +39,9 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     /// <summary>The number of requests whose <see cref="Http2Stream.Gone"/> token has fired.</summary>
     public int Gone => Volatile.Read(ref _gone);
 
+    /// <summary>The bidirectional streams, in the order of their requests.</summary>
+    public List<Http2Stream> Bidirectional { get; } = [];
+
     ReadOnlyMemory<byte> IHttp2Service.ResponseHead { get; } = HeaderEncoder.Answer();
 
     public static byte[] Frame(Http2FrameType type, int flags, int stream, params ReadOnlySpan<byte> payload)
@@ -59,6 +62,9 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     /// <summary>Builds a request whose only header is the path.</summary>
     public static byte[] Request(int stream, string body, int flags = 1) =>
         [.. Frame(Http2FrameType.Headers, 4, stream, 0x84), .. Frame(Http2FrameType.Data, flags, stream, System.Text.Encoding.ASCII.GetBytes(body))];
+
+    /// <summary>Builds the headers of a bidirectional request. Its path is the other one in HPACK's static table.</summary>
+    public static byte[] BidirectionalRequest(int stream) => Frame(Http2FrameType.Headers, 4, stream, 0x85);
 
     public static byte[] Settings(int window) => Frame(Http2FrameType.Settings, 0, 0, [0, 4, .. Number(window)]);
 
@@ -101,12 +107,20 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         _timers.Dispose();
     }
 
+    bool IHttp2Service.IsBidirectional(string path) => path == "/index.html";
+
     bool IHttp2Service.IsEnough(ReadOnlySpan<byte> body) => body.Contains((byte)'!');
 
     async Task IHttp2Service.AnswerAsync(Http2Stream stream)
     {
         // Never unregistered: the delay below is canceled first, so this method could remove the callback before it runs.
         _ = stream.Gone.UnsafeRegister(_ => Interlocked.Increment(ref _gone), null);
+        if (stream.IsBidirectional)
+        {
+            Bidirectional.Add(stream);
+            return;
+        }
+
         bool isAsleep = stream.Body.Length > 0 && stream.Body.Span[0] == '#';
         if (isAsleep) await Task.Delay(Timeout.Infinite, stream.Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (stream.Body.Length > 0 && !await stream.WriteAsync(stream.Body)) return;
