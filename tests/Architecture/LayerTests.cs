@@ -11,7 +11,7 @@ public sealed class LayerTests
     /// <summary>Lowest layer first; <c>Host</c> wires them all together.</summary>
     private static readonly string[] s_layers =
     [
-        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools",
+        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools", "Grpc",
         "Outbound", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Dns", "Http", "Cli", "Watch", "Host",
     ];
 

@@ -33,7 +33,7 @@ public sealed class TextFileTests
         ["src/Daemon/Config/Templates/INetworkInterfaces.cs"] = SystemFiles,
         ["src/Daemon/Http/Endpoints/HostInfoJson.cs"] = SystemFiles,
         ["src/Daemon/Http/Endpoints/HostPlatform.cs"] = SystemFiles,
-        ["src/Daemon/Http/UnixSocketFile.cs"] = SystemFiles,
+        ["src/Daemon/Files/UnixSocketFile.cs"] = SystemFiles,
         ["src/Daemon/Telemetry/Metrics/ProcessFigures.cs"] = SystemFiles,
         ["src/Daemon/Telemetry/Profiles/ProcessProfiles.cs"] = SystemFiles,
 

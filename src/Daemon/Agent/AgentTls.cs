@@ -30,7 +30,7 @@ internal sealed partial class AgentTls
 
     public TlsContext Https { get; }
 
-    /// <summary>The context for <c>ports.grpc_tls</c>; null if the port stays closed.</summary>
+    /// <summary>The context for the gRPC port that uses TLS; null if there is none, or if it stays closed.</summary>
     public TlsContext? Grpc { get; }
 
     /// <exception cref="ConfigException">The files or settings cannot be used; the message has the cause.</exception>
@@ -87,6 +87,7 @@ internal sealed partial class AgentTls
     /// <summary>Requires the lock.</summary>
     private string? Reload(TlsSettings cluster, TlsSettings https, TlsSettings? grpc = null)
     {
+        grpc ??= Grpc?.Settings;
         if (_given is not null)
         {
             cluster = cluster with
@@ -97,10 +98,11 @@ internal sealed partial class AgentTls
             };
             // Use only the agent's certificate. The HTTPS CA files alone determine which clients are trusted.
             if (_given.Certificate.Length > 0 && https.CertFile.Length == 0) https = https with { Given = _given };
+            if (_given.Certificate.Length > 0 && grpc is { AwaitsCertificate: true }) grpc = grpc with { Given = _given };
         }
 
         List<(TlsContext, TlsSettings)> changes = [(Cluster, cluster), (Https, https)];
-        if (Grpc is not null) changes.Add((Grpc, grpc ?? Grpc.Settings));
+        if (Grpc is not null) changes.Add((Grpc, grpc!));
         return TlsContext.TryReload(changes, out string? error) ? null : error;
     }
 
@@ -108,18 +110,29 @@ internal sealed partial class AgentTls
     private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger)
     {
         TlsSettings settings = GrpcSettings(config);
-        if (!config.Server.Enabled || config.Ports.GrpcTls <= 0 || (config.Ports.GrpcTlsIsDefault && settings.CertFile.Length == 0))
-            return null;
-        if (TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) is { HasCertificate: true } context) return context;
-        LogGrpcClosed(logger, error ?? "no certificate; set cert_file and key_file in tls.grpc, and restart the agent");
+        bool hasTlsPort = config.Ports.GrpcTls > 0 && (config.Ports.GrpcTlsIsConfigured || settings.CertFile.Length > 0);
+        if (!hasTlsPort && !config.EncryptsGrpcPort) return null;
+        TlsContext? context = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error);
+        if (context is not null && (context.HasCertificate || settings.AwaitsCertificate)) return context;
+        LogGrpcClosed(
+            logger, hasTlsPort ? "ports.grpc_tls" : "ports.grpc",
+            error ?? "no certificate; set cert_file and key_file, or use_auto_cert, in tls.grpc, and restart the agent");
         return null;
     }
 
-    [LoggerMessage(5487, LogLevel.Warning, "ports.grpc_tls stays closed: {Error}")]
-    private static partial void LogGrpcClosed(ILogger logger, string error);
+    [LoggerMessage(5487, LogLevel.Warning, "{Key} stays closed: {Error}")]
+    private static partial void LogGrpcClosed(ILogger logger, string key, string error);
 
-    private static TlsSettings GrpcSettings(AgentConfig config) =>
-        FilesOf(config.Tls.OwnGrpc ?? config.Tls) with { VerifyIncomingHttps = config.Tls.VerifyIncomingGrpc };
+    private static TlsSettings GrpcSettings(AgentConfig config)
+    {
+        TlsConfig files = config.EncryptsGrpcPort ? config.Tls.ForHttps() : config.Tls.OwnGrpc ?? config.Tls;
+        bool mayUseIssued = config.EncryptsGrpcPort || config.Tls.GrpcUsesAutoCertificate;
+        return FilesOf(files) with
+        {
+            VerifyIncomingHttps = config.Tls.VerifyIncomingGrpc,
+            AwaitsCertificate = mayUseIssued && config.GetsCertificateFromServers && files.CertFile.Length == 0,
+        };
+    }
 
     private static TlsSettings ClusterSettings(AgentConfig config) => FilesOf(config.Tls) with
     {

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
@@ -11,6 +12,8 @@ internal interface IAgentControl
 
     /// <summary>The WAN gossip pool; null on a client agent.</summary>
     IMembership? Wan { get; }
+
+    OpenGrpcPorts GrpcPorts { get; }
 
     /// <summary>Reloads the configuration and applies the reloadable settings.</summary>
     Task<string?> ReloadAsync();

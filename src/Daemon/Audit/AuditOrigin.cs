@@ -61,6 +61,8 @@ internal sealed record AuditOrigin(string Source, IPEndPoint? Client = null)
 
         public bool RetainsHeader(string name) => service.RetainsHeader(name);
 
+        public bool IsBidirectional(string path) => service.IsBidirectional(path);
+
         public bool IsEnough(ReadOnlySpan<byte> body) => service.IsEnough(body);
 
         public Task AnswerAsync(Http2Stream stream) => origin.Run(service.AnswerAsync, stream);

@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
@@ -53,6 +54,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly OverloadGuard _overload;
     private readonly AgentCaches _kept;
     private readonly LocalAgentHost _local;
+    private readonly GrpcPorts _grpc;
     private readonly AgentHistory? _history;
     private readonly HttpServer _http;
     private readonly DnsServer _dns;
@@ -105,6 +107,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
+        _grpc = CreateGrpcPorts();
         _poolMetrics = new PoolMetrics(context.Metrics);
         ListenToPools();
         if (!config.Node.DisableRemoteExec)
@@ -135,12 +138,16 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public IMembership? Wan => _pools.Wan;
 
+    OpenGrpcPorts IAgentControl.GrpcPorts => _grpc.Open;
+
     public async Task StartAsync(CancellationToken cancellation)
     {
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
         string restoreChecksum = _server is null ? "" : await _server.PrepareRestoreAsync(cancellation);
-        await _pools.StartAsync(_server?.Listen() ?? 0, restoreChecksum, _server?.ListenGrpc(_tls.Grpc));
+        int serverPort = _server?.Listen() ?? 0;
+        _grpc.Start(_tls.Grpc);
+        await _pools.StartAsync(serverPort, restoreChecksum, _server is null ? null : _grpc.Tags);
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
         if (_server is not null) await _server.StartAsync();
         _client?.Start();
@@ -176,6 +183,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _client?.Reload(config);
             _overload.Reload(config.Limits);
             _kept.Reload(config);
+            _grpc.Reload(config);
             _http.Reload(HttpSettingsOf(config));
             _dns.Reload(config);
             _watches.Start(config, watches);
@@ -271,6 +279,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
     }
 
+    private GrpcPorts CreateGrpcPorts()
+    {
+        ILogger logger = _context.Logging.CreateLogger(_server is null ? "agent.grpc" : "agent.server.grpc");
+        return new GrpcPorts(_config, _server?.Grpc ?? new GrpcHost(_config, _timers, _context.Metrics, logger), _timers, logger);
+    }
+
     private HttpOptions HttpSettingsOf(AgentConfig config) =>
         HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _overload };
 
@@ -340,6 +354,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _certificates.Dispose();
         _watches.Dispose();
         _history?.Dispose();
+        await _grpc.DisposeAsync();
         await _dns.DisposeAsync();
         if (_coordinates is not null) await _coordinates.DisposeAsync();
         if (_execution is not null) await _execution.DisposeAsync();

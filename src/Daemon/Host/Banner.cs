@@ -21,8 +21,7 @@ internal static class Banner
         AppendLine(text, "Datacenter", $"'{config.Node.Datacenter}' (Segment: '{(config.Server.Enabled ? "<all>" : "")}')");
         AppendLine(text, "Server", $"{Text(config.Server.Enabled)} (Bootstrap: {Text(config.Server.Bootstrap)})");
         AppendLine(text, "Client Addr",
-            $"[{client}] (HTTP: {config.Ports.Http}, HTTPS: {config.Ports.Https}, "
-            + $"gRPC: {(config.Server.Enabled ? config.Ports.Grpc : -1)}, DNS: {config.Ports.Dns})");
+            $"[{client}] (HTTP: {config.Ports.Http}, HTTPS: {config.Ports.Https}, gRPC: {config.Ports.Grpc}, DNS: {config.Ports.Dns})");
         AppendLine(text, "Cluster Addr", $"{config.Addresses.AdvertiseLan} (LAN: {config.Ports.SerfLan}, WAN: {config.Ports.SerfWan})");
         bool incoming = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingRpc;
         AppendLine(text, "Encrypt",

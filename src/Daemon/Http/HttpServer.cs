@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Tls;
@@ -73,16 +74,14 @@ internal sealed class HttpServer : IAsyncDisposable
     {
         foreach (HttpListenAddress listener in _options.Listeners)
         {
-            if (listener.UnixPath is not { } path || !File.Exists(path)) continue;
-            HttpLog.ReplacingSocket(_logger, path);
-            File.Delete(path);
+            if (listener.UnixPath is { } path && UnixSocketFile.Remove(path)) HttpLog.ReplacingSocket(_logger, path);
         }
 
         if (!_tls.HasCertificate) _pending = [.. _options.Listeners.Where(static listener => listener.IsEncrypted)];
         await ListenAsync([.. _options.Listeners.Where(listener => !_pending.Contains(listener))], cancellation);
         foreach (HttpListenAddress listener in _options.Listeners)
         {
-            if (listener.UnixPath is not null) UnixSocketFile.Apply(listener);
+            if (listener.UnixPath is { } path) UnixSocketFile.Apply(path, listener.Mode, listener.User, listener.Group);
         }
     }
 

@@ -2,6 +2,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -58,7 +59,6 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly ServerRoutes _routes;
     private readonly GrpcServer _grpc;
     private readonly RpcPort _port;
-    private readonly GrpcPorts _grpcPorts;
     private readonly ServerGauges _gauges;
     private readonly DiskGauges _diskGauges;
     private readonly LastSeenFile _lastSeen;
@@ -117,7 +117,6 @@ internal sealed class ServerNode : IAsyncDisposable
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
         RpcRegistry registry = methods.OnWire(routed.Others, Watch, Overload);
         _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers, audit);
-        _grpcPorts = new GrpcPorts(config, grpc, timers, loggers.CreateLogger("agent.server.grpc"));
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
         _lastSeen = new LastSeenFile(config, time, server.Logger);
@@ -157,6 +156,9 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <summary>Queues the expensive reads from both RPC and HTTP.</summary>
     public OverloadGuard Overload { get; }
 
+    /// <summary>Has the methods that this server offers on the public gRPC ports.</summary>
+    public GrpcHost Grpc => _grpc.Host;
+
     private AgentConfig Config => _server.Agent.Config;
 
     private ServerRaft Raft => _server.Raft;
@@ -183,9 +185,6 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
     public int Listen() => _port.Start();
-
-    /// <inheritdoc cref="GrpcPorts.Start"/>
-    public IReadOnlyList<KeyValuePair<string, string>> ListenGrpc(TlsContext? tls) => _grpcPorts.Start(tls);
 
     /// <summary>Starts participating in the cluster. Call after <see cref="Listen"/>, once the gossip pools have started.</summary>
     public async Task StartAsync()
@@ -256,7 +255,6 @@ internal sealed class ServerNode : IAsyncDisposable
         _mesh.Bootstrap.Entries = config.BootstrapEntries;
         _routes.Reload(config);
         _port.Reload(config);
-        _grpcPorts.Reload(config);
         _schedule.Reload(config);
     }
 
@@ -291,7 +289,6 @@ internal sealed class ServerNode : IAsyncDisposable
         await _routes.DisposeAsync();
         await Network.Datacenters.DisposeAsync();
         await _port.DisposeAsync();
-        await _grpcPorts.DisposeAsync();
         _grpc.Dispose();
         await Network.Pool.DisposeAsync();
         _gauges.Dispose();
@@ -348,8 +345,8 @@ internal sealed class ServerNode : IAsyncDisposable
             server.Config, server.Store, rpc.Gate.AwaitStaleAsync, network.Datacenters, network.Tcp, server.Tokens, server.Agent.Timers,
             server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
         new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens, routes.Requests).AddTo(grpc.Internal);
-        new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Public);
-        new DiscoveryGrpcService(server, network.Servers, routes.Requests).AddTo(grpc.Public);
+        new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Host.Public);
+        new DiscoveryGrpcService(server, network.Servers, routes.Requests).AddTo(grpc.Host.Public);
         return grpc;
     }
 

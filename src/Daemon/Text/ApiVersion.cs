@@ -40,6 +40,9 @@ internal sealed class ApiVersion
     /// <summary>The default of <c>ports.grpc_tls</c> on servers; -1 for none.</summary>
     public int DefaultGrpcTlsPort => _is121 ? 8503 : -1;
 
+    /// <summary>Whether <c>ports.grpc</c> may use TLS, and tools that read the version look for no other gRPC port.</summary>
+    public bool HasOneGrpcPort => !_is121;
+
     /// <summary>Whether <c>start_join</c> and <c>start_join_wan</c> are other names of the <c>retry_join</c> keys.</summary>
     public bool RetriesStartJoin => _is121;
 

@@ -43,7 +43,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         _control = new BlockBuffer(PinnedBlockPool.Small);
     }
 
-    /// <summary>Maximum concurrent streams. The default suits an agent, which opens one stream per watched service.</summary>
+    /// <summary>Maximum concurrent streams.</summary>
     public int StreamsMax { get; init; } = 64 * 1024;
 
     /// <summary>Idle time after which the peer is pinged. Agents send their own pings more often than this.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Http.Routing;
@@ -54,6 +55,8 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     public IMembership Lan => Pools.Lan;
 
     public IMembership? Wan => Pools.Wan;
+
+    public OpenGrpcPorts GrpcPorts => OpenGrpcPorts.None;
 
     public string? ReloadFault { get; set; }
 

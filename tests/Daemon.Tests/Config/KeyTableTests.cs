@@ -92,7 +92,6 @@ public sealed class KeyTableTests
         ["primary_gateways"] = "connect { enabled = true }",
         ["addresses.grpc"] = "ports { grpc = 8502, grpc_tls = 8503 }",
         ["addresses.https"] = "ports { https = 8501 }",
-        ["tls.grpc"] = "ports { grpc = 8502 }",
         ["audit.enabled"] = "audit { sink \"a\" { path = \"audit.json\" } }",
         ["auto_config."] = "cert_file = \"c\"",
         ["auto_encrypt."] = "auto_encrypt { allow_tls = true }",

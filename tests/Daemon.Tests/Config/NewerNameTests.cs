@@ -87,12 +87,20 @@ public sealed class NewerNameTests
     public void Values_are_validated_even_when_they_have_no_effect(string hcl, string expected) =>
         Assert.Contains(expected, ConfigSetup.Refusal(hcl), StringComparison.Ordinal);
 
-    /// <summary>Config files for newer versions set ports that only servers listen on.</summary>
+    [Theory]
+    [InlineData("ports { grpc = 8502 https = 8501 } cert_file = \"c\" key_file = \"k\"", true)]
+    [InlineData("ports { grpc = 8502 https = 8501 grpc_tls = -1 } cert_file = \"c\" key_file = \"k\"", false)]
+    [InlineData("ports { grpc = 8502 https = 8501 } cert_file = \"c\" key_file = \"k\" api_version = \"1.21\"", false)]
+    [InlineData("ports { grpc = 8502 } cert_file = \"c\" key_file = \"k\"", false)]
+    [InlineData("ports { grpc = 8502 https = 8501 }", false)]
+    public void Grpc_port_follows_https_only_as_in_Consul_1_10(string hcl, bool expected) =>
+        Assert.Equal(expected, ConfigSetup.Server(hcl).Config.EncryptsGrpcPort);
+
     [Fact]
-    public void Port_of_an_unimplemented_feature_is_reported()
+    public void Grpc_ports_take_effect_on_clients_and_servers()
     {
-        Assert.Equal(["ports.grpc_tls"], Client("-grpc-tls-port=8503").NotYetEffective);
-        Assert.Empty(Client("-grpc-tls-port=-1").NotYetEffective);
+        Assert.Empty(Client("-grpc-tls-port=8503").NotYetEffective);
+        Assert.Empty(Client("-grpc-port=8502").NotYetEffective);
         Assert.Empty(ConfigSetup.Server("ports { grpc_tls = 8503 }").NotYetEffective);
 
         static LoadedConfig Client(string flag) => new ConfigSetup().Load([.. ConfigSetup.ServerFlags[1..], flag]);

@@ -18,15 +18,15 @@ public sealed class DebugConfigCacheTests
         AgentConfig hidden = first with { Ports = first.Ports with { GrpcTls = -1 } };
         AgentConfig reloaded = ConfigSetup.Server("""node_meta { a = "c" }""").Config;
 
-        (AgentConfig Config, bool HidesGrpcTls, AgentConfig Expected)[] steps =
-            [(first, false, first), (first, false, first), (first, true, hidden), (first, false, first), (reloaded, false, reloaded)];
-        foreach ((AgentConfig config, bool hidesGrpcTls, AgentConfig expected) in steps)
+        (AgentConfig Config, AgentConfig Expected)[] steps =
+            [(first, first), (first, first), (first, hidden), (first, first), (reloaded, reloaded)];
+        foreach ((AgentConfig config, AgentConfig expected) in steps)
         {
             foreach (JsonWriterOptions layout in (JsonWriterOptions[])[JsonLayout.Compact, JsonLayout.Indented])
             {
                 Assert.Equal(
                     Encode(layout, writer => DebugConfigJson.Write(writer, expected)),
-                    Encode(layout, writer => cache.Write(writer, config, hidesGrpcTls)));
+                    Encode(layout, writer => cache.Write(writer, config, expected.Ports)));
             }
         }
     }

@@ -12,20 +12,12 @@ internal static class MissingParts
     /// <summary>Key prefixes, each with a test for whether the feature they belong to is enabled.</summary>
     private static readonly (string[] Keys, Func<ConfigReader, bool> IsOn)[] Switches =
     [
-        (["tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
         (["ports.proxy_", "primary_gateways"], static reader => reader.Flag("connect.enabled")),
     ];
 
     /// <param name="reader">A reader that ignores defaults, because only an explicit setting requests a feature.</param>
-    public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader, bool isServer) =>
-        [.. KeysByEffect.Find(merged, KeyEffect.NotYet, key => Asks(key, reader)), .. isServer ? [] : FindServerKeys(reader)];
-
-    /// <summary>Finds the settings that only a server implements. On a client, the gRPC ports would serve Envoy.</summary>
-    private static IEnumerable<string> FindServerKeys(ConfigReader reader)
-    {
-        if (reader.Int("ports.grpc") > 0) yield return "ports.grpc";
-        if (reader.Int("ports.grpc_tls") > 0) yield return "ports.grpc_tls";
-    }
+    public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader) =>
+        [.. KeysByEffect.Find(merged, KeyEffect.NotYet, key => Asks(key, reader))];
 
     private static bool Asks(ConfigKey key, ConfigReader reader)
     {

@@ -169,6 +169,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             VerifyIncomingRpc = reader.Flag("verify_incoming_rpc"),
             VerifyIncomingHttps = reader.Flag("verify_incoming_https"),
             VerifyIncomingGrpc = reader.Flag("tls.grpc.verify_incoming"),
+            GrpcUsesAutoCertificate = reader.Flag("tls.grpc.use_auto_cert"),
             VerifyOutgoing = reader.Flag("verify_outgoing") || hostname,
             VerifyServerHostname = hostname,
         };

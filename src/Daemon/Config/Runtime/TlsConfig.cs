@@ -43,6 +43,9 @@ internal sealed record TlsConfig
     /// <summary>Whether the gRPC listener requires client certificates. <c>VerifyIncoming</c> does not apply to it.</summary>
     public bool VerifyIncomingGrpc { get; init; }
 
+    /// <summary>Whether the gRPC listener uses the certificate that the servers issue, unless it has a certificate file.</summary>
+    public bool GrpcUsesAutoCertificate { get; init; }
+
     /// <summary>The file settings that <see cref="OwnHttps"/> overrides, such as <c>cert_file</c>.</summary>
     public IReadOnlyList<string> OwnFiles { get; init; } = [];
 

@@ -22,7 +22,8 @@ internal static partial class KeyTable
             Description: "Verifies the agent's own HTTPS certificate when its watches connect. Outgoing RPCs follow `tls.internal_rpc`."),
         new("tls.grpc", KeyType.Block, Reloadable: true, Description: "TLS settings for `ports.grpc_tls` only."),
         .. Tls("grpc", isShared: false, null),
-        new("tls.grpc.use_auto_cert", KeyType.Bool, KeyEffect.NotYet, Reloadable: true),
+        new("tls.grpc.use_auto_cert", KeyType.Bool, Reloadable: true,
+            Description: "Uses the certificate from `auto_encrypt` or `auto_config` if no `cert_file` is set."),
     ];
 
     /// <summary>Returns the keys common to every block under <c>tls</c>.</summary>

@@ -8,6 +8,9 @@ internal readonly record struct EnvoyVersion(int Minor)
 
     public static EnvoyVersion OldestSupported { get; } = new(18);
 
+    /// <summary>The releases that <c>agent/self</c> lists, newest first. Nomad runs the image of the first.</summary>
+    public static IReadOnlyList<string> Releases { get; } = ["1.35.12", "1.34.13", "1.33.6", "1.32.12"];
+
     /// <summary>Whether the client gets the matcher fields that Envoy has since deprecated.</summary>
     public bool NeedsLegacyMatchers => Minor < 24;
 }

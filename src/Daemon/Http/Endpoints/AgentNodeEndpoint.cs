@@ -2,10 +2,12 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
@@ -40,9 +42,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control, config().ApiVersion);
         CoordinatePoint? place = config().Node.DisableCoordinates ? null : await control.PlaceAsync();
         AgentConfig current = config();
-        // A default gRPC port that is not open is reported as disabled, because tools connect to any port that they find.
-        bool hidesGrpcTls = current.Ports.GrpcTlsIsDefault && control.Lan.Local.Tag(ServerTags.GrpcTlsPortTag).Length == 0;
-        exchange.Json((agent, control, stats, place, config: current, hidesGrpcTls, debugConfig: _debugConfig), static (writer, value) =>
+        exchange.Json((agent, control, stats, place, config: current, debugConfig: _debugConfig), static (writer, value) =>
         {
             AgentConfig config = value.config;
             writer.WriteStartObject();
@@ -57,7 +57,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteString("BuildDate", config.ApiVersion.BuildDate);
             writer.WriteEndObject();
             writer.WritePropertyName("DebugConfig");
-            value.debugConfig.Write(writer, config, value.hidesGrpcTls);
+            value.debugConfig.Write(writer, config, ReportedPorts(config, value.control.GrpcPorts));
             writer.WritePropertyName("Coord");
             if (value.place is { } place) RecordJson.Write(writer, place);
             else writer.WriteNullValue();
@@ -75,8 +75,36 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WriteStartObject("Meta");
             foreach ((string key, string text) in value.agent.State.Metadata) writer.WriteString(key, text);
             writer.WriteEndObject();
+            WriteXds(writer, value.control.GrpcPorts);
             writer.WriteEndObject();
         });
+    }
+
+    /// <summary>
+    /// A default gRPC port that is not open is reported as disabled, because tools connect to any port that they find. Nomad ignores the
+    /// TLS port of an agent that reports an old version, so that port also takes the place of a disabled <c>ports.grpc</c>.
+    /// </summary>
+    private static PortConfig ReportedPorts(AgentConfig config, OpenGrpcPorts open) => config.Ports with
+    {
+        Grpc = config.Ports.Grpc <= 0 && open.Tls > 0 && config.ApiVersion.HasOneGrpcPort ? open.Tls : config.Ports.Grpc,
+        GrpcTls = config.Ports.GrpcTlsIsDefault && open.Tls != config.Ports.GrpcTls ? -1 : config.Ports.GrpcTls,
+    };
+
+    private static void WriteXds(Utf8JsonWriter writer, OpenGrpcPorts open)
+    {
+        if (open == OpenGrpcPorts.None) return;
+        writer.WriteStartObject("xDS");
+        writer.WriteStartObject("SupportedProxies");
+        writer.WriteStartArray("envoy");
+        foreach (string release in EnvoyVersion.Releases) writer.WriteStringValue(release);
+        writer.WriteEndArray();
+        writer.WriteEndObject();
+        writer.WriteNumber("Port", open.Tls > 0 ? open.Tls : open.Plaintext);
+        writer.WriteStartObject("Ports");
+        writer.WriteNumber("Plaintext", open.Plaintext);
+        writer.WriteNumber("TLS", open.Tls);
+        writer.WriteEndObject();
+        writer.WriteEndObject();
     }
 
     private ValueTask VersionAsync(HttpExchange exchange)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -10,28 +11,28 @@ internal sealed class DebugConfigCache
 {
     private volatile Entry? _last;
 
-    /// <param name="hidesGrpcTls">Whether to report the gRPC TLS port as disabled.</param>
-    public void Write(Utf8JsonWriter writer, AgentConfig config, bool hidesGrpcTls)
+    /// <param name="ports">The ports to report instead of the configured ones.</param>
+    public void Write(Utf8JsonWriter writer, AgentConfig config, PortConfig ports)
     {
         if (writer.Options.Indented)
         {
-            Encode(writer, config, hidesGrpcTls);
+            Encode(writer, config, ports);
             return;
         }
 
         Entry? entry = _last;
-        if (entry is null || !ReferenceEquals(entry.Config, config) || entry.HidesGrpcTls != hidesGrpcTls)
+        if (entry is null || !ReferenceEquals(entry.Config, config) || entry.Ports != ports)
         {
             var json = new ArrayBufferWriter<byte>();
-            using (var compact = new Utf8JsonWriter(json, JsonLayout.Compact)) Encode(compact, config, hidesGrpcTls);
-            _last = entry = new Entry(config, hidesGrpcTls, json.WrittenSpan.ToArray());
+            using (var compact = new Utf8JsonWriter(json, JsonLayout.Compact)) Encode(compact, config, ports);
+            _last = entry = new Entry(config, ports, json.WrittenSpan.ToArray());
         }
 
         writer.WriteRawValue(entry.Json, skipInputValidation: true);
     }
 
-    private static void Encode(Utf8JsonWriter writer, AgentConfig config, bool hidesGrpcTls) =>
-        DebugConfigJson.Write(writer, hidesGrpcTls ? config with { Ports = config.Ports with { GrpcTls = -1 } } : config);
+    private static void Encode(Utf8JsonWriter writer, AgentConfig config, PortConfig ports) =>
+        DebugConfigJson.Write(writer, config with { Ports = ports });
 
-    private sealed record Entry(AgentConfig Config, bool HidesGrpcTls, byte[] Json);
+    private sealed record Entry(AgentConfig Config, PortConfig Ports, byte[] Json);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;

@@ -29,7 +29,7 @@ internal sealed class SubscribeMethod(
     /// <summary>Streams the events, and returns the call's final status.</summary>
     public async ValueTask<GrpcStatus> CallAsync(Http2Stream stream, ReadOnlyMemory<byte> message)
     {
-        if (SubscribeRequest.Read(message.Span) is not { } request) return GrpcRouter.Undecodable;
+        if (SubscribeRequest.Read(message.Span) is not { } request) return GrpcStatus.Undecodable;
         if (requests?.Admit(RequestClass.Read, Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
         if (request.Datacenter.Length > 0 && request.Datacenter != datacenter)
             return await others.PassAsync(request.Datacenter, await FrameForOthersAsync(request, stream.Body), stream, stream.Gone);

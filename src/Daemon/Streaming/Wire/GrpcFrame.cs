@@ -71,6 +71,14 @@ internal static class GrpcFrame
         return GrpcFrameStatus.Message;
     }
 
+    /// <summary>Returns the status with which a server rejects an invalid frame; null if the frame is valid or incomplete.</summary>
+    public static GrpcStatus? ErrorOf(GrpcFrameStatus status, uint length, int maxBytes) => status switch
+    {
+        GrpcFrameStatus.Compressed => new(GrpcCode.Internal, "grpc: compressed flag set with identity or empty encoding"),
+        GrpcFrameStatus.TooLong => new(GrpcCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {maxBytes})"),
+        _ => null,
+    };
+
     private static GrpcFrameStatus Look(ReadOnlySpan<byte> header, long available, int maxBytes, out uint length)
     {
         length = 0;

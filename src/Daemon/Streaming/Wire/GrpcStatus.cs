@@ -28,6 +28,8 @@ internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
 
     public static GrpcStatus Ok { get; } = new(GrpcCode.Ok, "");
 
+    public static GrpcStatus Undecodable { get; } = new(GrpcCode.Internal, "grpc: failed to unmarshal the received message unexpected EOF");
+
     /// <summary>
     /// Percent-encodes a status message for its trailer. Escapes the percent sign and every byte that is not printable ASCII.
     /// </summary>

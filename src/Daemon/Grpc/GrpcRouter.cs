@@ -1,5 +1,4 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;
@@ -8,11 +7,11 @@ using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
-namespace Consul.Fast.Daemon.Server.Grpc;
+namespace Consul.Fast.Daemon.Grpc;
 
 /// <summary>
 /// The gRPC methods of one port, by path. A method receives one request message, writes any number of replies to its stream, and returns
-/// the final status. Must be fully populated before use; thread safe after that.
+/// the final status. A bidirectional method reads its requests itself. Must be fully populated before use; thread safe after that.
 /// </summary>
 internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger logger) : IHttp2Service
 {
@@ -27,10 +26,9 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
     private const int MessageMax = 4096;
 
     private readonly Dictionary<string, Func<Http2Stream, ReadOnlyMemory<byte>, ValueTask<GrpcStatus>>> _methods = [];
+    private readonly HashSet<string> _bidirectional = [];
 
     public static HeaderField ContentType { get; } = new("content-type", "application/grpc");
-
-    public static GrpcStatus Undecodable { get; } = new(GrpcCode.Internal, "grpc: failed to unmarshal the received message unexpected EOF");
 
     public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.Answer(ContentType);
 
@@ -53,8 +51,26 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
         {
             var reader = new ProtobufReader(message.Span);
             T request = read(ref reader);
-            return reader.Failed ? new(Undecodable) : handler(stream, request);
+            return reader.Failed ? new(GrpcStatus.Undecodable) : handler(stream, request);
         });
+
+    /// <summary>Registers a method that reads any number of requests with <see cref="Http2Stream.TakeBody"/>.</summary>
+    public void AddBidirectional(string path, Func<Http2Stream, ValueTask<GrpcStatus>> handler)
+    {
+        Add(path, (stream, _) => handler(stream));
+        _bidirectional.Add(path);
+    }
+
+    /// <summary>Returns a router with the same methods, to which others can be added.</summary>
+    public GrpcRouter Copy()
+    {
+        var copy = new GrpcRouter(streams, metrics, logger);
+        foreach (var (path, handler) in _methods) copy.Add(path, handler);
+        copy._bidirectional.UnionWith(_bidirectional);
+        return copy;
+    }
+
+    public bool IsBidirectional(string path) => _bidirectional.Contains(path);
 
     public bool RetainsHeader(string name) => name is TokenHeader or MinIndexHeader or MaxWaitHeader;
 
@@ -75,7 +91,7 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
         }
         catch (Exception exception)
         {
-            SubscriptionLog.Failed(logger, exception);
+            GrpcLog.Failed(logger, exception);
             status = new GrpcStatus(GrpcCode.Internal, exception.Message);
         }
 
@@ -90,15 +106,13 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
 
     private ValueTask<GrpcStatus> DispatchAsync(Http2Stream stream)
     {
-        if (!_methods.TryGetValue(stream.Path, out var handler)) return Fail(GrpcCode.Unimplemented, DescribeUnknown(stream.Path));
-        return GrpcFrame.Look(stream.Body.Span, RequestBytesMax, out uint length) switch
-        {
-            GrpcFrameStatus.Message => handler(stream, stream.Body.Slice(GrpcFrame.HeaderBytes, (int)length)),
-            GrpcFrameStatus.Compressed => Fail(GrpcCode.Internal, "grpc: compressed flag set with identity or empty encoding"),
-            GrpcFrameStatus.TooLong =>
-                Fail(GrpcCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {RequestBytesMax})"),
-            _ => Fail(GrpcCode.Internal, "unexpected EOF"),
-        };
+        if (!_methods.TryGetValue(stream.Path, out var handler))
+            return new(new GrpcStatus(GrpcCode.Unimplemented, DescribeUnknown(stream.Path)));
+        if (IsBidirectional(stream.Path)) return handler(stream, default);
+        GrpcFrameStatus status = GrpcFrame.Look(stream.Body.Span, RequestBytesMax, out uint length);
+        return status == GrpcFrameStatus.Message
+            ? handler(stream, stream.Body.Slice(GrpcFrame.HeaderBytes, (int)length))
+            : new(GrpcFrame.ErrorOf(status, length, RequestBytesMax) ?? new GrpcStatus(GrpcCode.Internal, "unexpected EOF"));
     }
 
     private string DescribeUnknown(string path)
@@ -109,6 +123,4 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
         return _methods.Keys.Any(known => known.StartsWith($"/{service}/", StringComparison.Ordinal))
             ? $"unknown method {method} for service {service}" : $"unknown service {service}";
     }
-
-    private static ValueTask<GrpcStatus> Fail(GrpcCode code, string message) => new(new GrpcStatus(code, message));
 }

@@ -1,6 +1,6 @@
 using Consul.Fast.Net.Metrics;
 
-namespace Consul.Fast.Daemon.Server.Subscriptions;
+namespace Consul.Fast.Daemon.Grpc;
 
 /// <summary>Tracks a gauge of currently open connections or streams, and a counter of the total opened.</summary>
 internal sealed class OpenCount(IMetrics metrics, string gauge, string counter)

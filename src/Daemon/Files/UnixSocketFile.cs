@@ -2,23 +2,28 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace Consul.Fast.Daemon.Http;
+namespace Consul.Fast.Daemon.Files;
 
 /// <summary>The file of a listening Unix socket.</summary>
 internal static partial class UnixSocketFile
 {
     private const uint Unchanged = uint.MaxValue;
 
-    /// <summary>Sets permissions, owner and group as configured.</summary>
-    /// <exception cref="IOException">The operating system rejects the change, or the user or group is unknown.</exception>
-    public static void Apply(HttpListenAddress listener)
+    /// <summary>Removes the file that an earlier process has left. Returns false if there is none.</summary>
+    public static bool Remove(string path)
     {
-        string path = listener.UnixPath!;
-        if (listener.Mode is { } mode && !OperatingSystem.IsWindows()) File.SetUnixFileMode(path, mode);
-        if (listener.User.Length == 0 && listener.Group.Length == 0) return;
-        uint user = Resolve(listener.User, "/etc/passwd", "user");
-        uint group = Resolve(listener.Group, "/etc/group", "group");
-        if (ChangeOwner(path, user, group) != 0)
+        if (!File.Exists(path)) return false;
+        File.Delete(path);
+        return true;
+    }
+
+    /// <summary>Sets permissions, owner and group. A null or empty value leaves the attribute unchanged.</summary>
+    /// <exception cref="IOException">The operating system rejects the change, or the user or group is unknown.</exception>
+    public static void Apply(string path, UnixFileMode? mode, string user, string group)
+    {
+        if (mode is { } bits && !OperatingSystem.IsWindows()) File.SetUnixFileMode(path, bits);
+        if (user.Length == 0 && group.Length == 0) return;
+        if (ChangeOwner(path, Resolve(user, "/etc/passwd", "user"), Resolve(group, "/etc/group", "group")) != 0)
             throw new IOException($"chown {path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
     }
 

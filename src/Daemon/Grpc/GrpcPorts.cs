@@ -1,0 +1,124 @@
+using System.Globalization;
+using System.Net.Sockets;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Grpc;
+
+/// <summary>The gRPC ports that serve xDS; -1 for a port that is closed.</summary>
+internal readonly record struct OpenGrpcPorts(int Plaintext, int Tls)
+{
+    public static OpenGrpcPorts None { get; } = new(-1, -1);
+}
+
+/// <summary>
+/// An agent's public gRPC ports. A port that cannot be opened stays closed with a warning: configurations name these ports for tools that
+/// the cluster may not use, and several agents on one host share their defaults. Started once, disposed once.
+/// </summary>
+internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel timers, ILogger logger) : IAsyncDisposable
+{
+    /// <summary>The lowest connection limit per client address. All proxies on a host may connect from the same address.</summary>
+    internal const int ConnectionLimitMin = 4096;
+
+    /// <summary>The limit of concurrent streams per connection, as in Consul.</summary>
+    internal const int StreamsMax = 2048;
+
+    private readonly ConnectionLimiter _limiter = new(ConnectionLimitOf(config));
+    private readonly List<TcpAcceptor> _acceptors = [];
+    private readonly List<KeyValuePair<string, string>> _tags = [];
+
+    /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
+    public GrpcRouter Methods { get; } = host.Public.Copy();
+
+    public OpenGrpcPorts Open { get; private set; } = OpenGrpcPorts.None;
+
+    /// <summary>The gossip tags with which a server announces its open TCP ports.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Tags => _tags;
+
+    /// <param name="tls">Null if the TLS settings are missing or unusable.</param>
+    public void Start(TlsContext? tls)
+    {
+        (PortConfig ports, AddressConfig addresses) = (config.Ports, config.Addresses);
+        Func<TlsHandshake>? handshake = tls is { HasCertificate: true } ? tls.ForHttps : null;
+        if (!config.EncryptsGrpcPort)
+        {
+            Open = new OpenGrpcPorts(
+                Listen("ports.grpc", ports.Grpc, addresses.Grpc, ServerTags.GrpcPortTag, CreateServer(handshake: null)),
+                handshake is null
+                    ? -1 : Listen("ports.grpc_tls", ports.GrpcTls, addresses.GrpcTls, ServerTags.GrpcTlsPortTag, CreateServer(handshake)));
+        }
+        else if (handshake is not null)
+        {
+            // Servers announce this port as plaintext, so they also accept plaintext, but do not serve xDS over it.
+            SingleProtocolServer server = CreateServer(handshake, allowsPlaintext: config.Server.Enabled);
+            Open = Open with { Tls = Listen("ports.grpc", ports.Grpc, addresses.Grpc, ServerTags.GrpcPortTag, server) };
+        }
+
+        if (Open.Tls > 0 && config.Tls.VerifyIncomingGrpc) GrpcLog.NeedsClientCertificates(logger, Open.Tls);
+    }
+
+    /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
+    public void Reload(AgentConfig reloaded) => _limiter.Limit = ConnectionLimitOf(reloaded);
+
+    /// <summary>Closes the ports and their connections, which ends all streams.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (TcpAcceptor acceptor in _acceptors) await acceptor.DisposeAsync();
+    }
+
+    private static int ConnectionLimitOf(AgentConfig config) =>
+        config.Limits.RpcMaxConnectionsPerClient is > 0 and int limit ? Math.Max(limit, ConnectionLimitMin) : 0;
+
+    private SingleProtocolServer CreateServer(Func<TlsHandshake>? handshake, bool allowsPlaintext = false) => new(
+        connection => host.ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : Methods, StreamsMax),
+        handshake, config.Limits.RpcHandshakeTimeout, timers, logger)
+    {
+        AllowsPlaintext = allowsPlaintext,
+    };
+
+    /// <returns>The port, or -1 if none of its addresses is open.</returns>
+    private int Listen(string key, int port, IReadOnlyList<ListenAddress> addresses, string tag, SingleProtocolServer server)
+    {
+        List<ListenAddress> open = [.. addresses.Where(address => TryListen(key, address, server))];
+        if (open.Exists(static address => address.EndPoint is not null)) _tags.Add(new(tag, port.ToString(CultureInfo.InvariantCulture)));
+        return open.Count > 0 ? port : -1;
+    }
+
+    private bool TryListen(string key, ListenAddress address, SingleProtocolServer server)
+    {
+        TcpAcceptor? acceptor = null;
+        try
+        {
+            if (address.UnixPath is not { } path)
+            {
+                acceptor = TcpAcceptor.Listen(address.EndPoint!, server, _limiter, logger, ConnectionUse.Client);
+            }
+            else
+            {
+                UnixSocketConfig sockets = config.Http.UnixSockets;
+                if (UnixSocketFile.Remove(path)) GrpcLog.ReplacedSocket(logger, path);
+                acceptor = TcpAcceptor.Listen(new UnixDomainSocketEndPoint(path), server, _limiter, logger, ConnectionUse.Client);
+                UnixSocketFile.Apply(path, sockets.Mode, sockets.User, sockets.Group);
+            }
+
+            GrpcLog.Started(logger, address, address.UnixPath is null ? "tcp" : "unix");
+            return true;
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            acceptor?.Stop();
+            GrpcLog.Closed(logger, key, ex.Message);
+            return false;
+        }
+        finally
+        {
+            if (acceptor is not null) _acceptors.Add(acceptor);
+        }
+    }
+}

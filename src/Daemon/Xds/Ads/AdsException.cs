@@ -1,0 +1,9 @@
+using Consul.Fast.Daemon.Streaming.Wire;
+
+namespace Consul.Fast.Daemon.Xds.Ads;
+
+/// <summary>Ends an ADS stream. The message is logged and sent to the client, which then reconnects.</summary>
+internal sealed class AdsException(GrpcCode code, string message) : Exception(message)
+{
+    public GrpcStatus Status => new(code, Message);
+}

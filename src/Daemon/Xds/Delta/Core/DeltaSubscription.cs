@@ -1,0 +1,222 @@
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Xds.Ads;
+
+namespace Consul.Fast.Daemon.Xds.Delta.Core;
+
+/// <summary>The resources to send in one response, and the names to remove.</summary>
+internal readonly record struct DeltaChanges(IReadOnlyList<XdsResource> Resources, IReadOnlyList<string> Removed);
+
+/// <summary>
+/// The state of one resource type on one delta stream: what the client wants, and what it has been sent. A version counts as held once it
+/// is sent, so a rejected resource is sent again only as a retry. At most one response is in flight.
+/// </summary>
+internal sealed class DeltaSubscription(ResourceType type)
+{
+    /// <summary>The maximum number of names that a client may subscribe to, or report versions for.</summary>
+    internal const int NamesMax = 100_000;
+
+    /// <summary>The maximum total length of the subscribed names.</summary>
+    internal const int NameCharsMax = 16 * 1024 * 1024;
+
+    private const string Wildcard = "*";
+
+    /// <summary>The held version of a resource that must be sent again.</summary>
+    private const string Forgotten = "";
+
+    private readonly HashSet<string> _names = [];
+    private readonly Dictionary<string, string> _held = [];
+
+    /// <summary>The names in rejected responses. They become retries with the next snapshot.</summary>
+    private readonly HashSet<string> _rejected = [];
+    private readonly HashSet<string> _retries = [];
+    private ResourceSet _resources = ResourceSet.Empty;
+    private int _nameChars;
+    private bool _isRequested;
+    private bool _isWildcard;
+
+    /// <summary>Envoy does not start until it has a list of clusters and a list of listeners, even if they are empty.</summary>
+    private bool _needsFirstResponse;
+
+    // Whether a comparison could find anything. They spare unchanged types the comparison.
+    private bool _mayHaveUpserts;
+    private bool _mayHaveRemovals;
+
+    public ResourceType Type => type;
+
+    /// <summary>The response that the client has neither acknowledged nor rejected.</summary>
+    public DeltaResponse? InFlight { get; private set; }
+
+    /// <summary>Whether the client wants a resource that exists, but holds no version of it.</summary>
+    public bool IsMissingResources => _mayHaveUpserts
+        && _resources.Items.Any(resource => Wants(resource.Name) && _held.GetValueOrDefault(resource.Name, Forgotten) == Forgotten);
+
+    private bool IsRoot => type == ResourceType.Cluster || type == ResourceType.Listener;
+
+    /// <summary>Applies a new snapshot.</summary>
+    public void Update(ResourceSet resources)
+    {
+        if (!resources.Equals(_resources)) _mayHaveUpserts = _mayHaveRemovals = true;
+        _resources = resources;
+        if (_rejected.Count == 0) return;
+        _retries.UnionWith(_rejected);
+        _rejected.Clear();
+    }
+
+    /// <param name="isEnvoy">Envoy always wants all clusters and listeners, although old versions list their names on reconnecting.</param>
+    /// <returns>False if the request has a nonce other than that of the response in flight. Its subscriptions apply regardless.</returns>
+    /// <exception cref="AdsException">The client subscribes to too many names.</exception>
+    public bool Receive(DeltaRequest request, bool isEnvoy)
+    {
+        bool ignoresNames = isEnvoy && IsRoot;
+        if (!_isRequested) Begin(request, ignoresNames || request.Subscribe.Count == 0 || request.Subscribe.Contains(Wildcard));
+        bool isExpected = request.Nonce.Length == 0 || Complete(request);
+        if (ignoresNames) return isExpected;
+        foreach (string name in request.Subscribe) Subscribe(name);
+        foreach (string name in request.Unsubscribe) Unsubscribe(name);
+        return isExpected;
+    }
+
+    /// <summary>Causes a resource to be sent again if the client wants it.</summary>
+    public void Forget(string name)
+    {
+        if (_held.ContainsKey(name)) _held[name] = Forgotten;
+        _mayHaveUpserts = true;
+    }
+
+    /// <summary>Returns the differences of the selected kinds, or null if there are none or a response is in flight.</summary>
+    public DeltaChanges? FindChanges(bool upserts, bool removals)
+    {
+        if (!_isRequested || InFlight is not null) return null;
+        List<XdsResource>? resources = upserts && _mayHaveUpserts ? FindUpserts() : null;
+        List<string>? removed = removals && _mayHaveRemovals ? FindRemovals() : null;
+        return resources is null && removed is null && !_needsFirstResponse ? null : new DeltaChanges(resources ?? [], removed ?? []);
+    }
+
+    /// <summary>
+    /// Returns one rejected change whose retry is due, or null. Each is retried alone, so that an invalid resource does not hold back the
+    /// valid ones that were rejected with it.
+    /// </summary>
+    public DeltaChanges? FindRetry()
+    {
+        while (InFlight is null && _retries.Count > 0)
+        {
+            string name = _retries.First();
+            _retries.Remove(name);
+            XdsResource? resource = _resources.Items.FirstOrDefault(resource => resource.Name == name);
+            if (resource is not null && Wants(name)) return new DeltaChanges([resource], []);
+            if (resource is null && _isWildcard) return new DeltaChanges([], [name]);
+        }
+
+        return null;
+    }
+
+    /// <summary>Records a response as sent.</summary>
+    public void Send(DeltaResponse response)
+    {
+        (InFlight, _needsFirstResponse) = (response, false);
+        foreach (XdsResource resource in response.Resources)
+        {
+            _held[resource.Name] = resource.Version;
+            CancelRetry(resource.Name);
+        }
+
+        foreach (string name in response.Removed)
+        {
+            _held.Remove(name);
+            CancelRetry(name);
+        }
+    }
+
+    private bool Wants(string name) => _isWildcard || _names.Contains(name);
+
+    private void Begin(DeltaRequest request, bool isWildcard)
+    {
+        if (request.InitialVersions.Count > NamesMax) throw TooManyNames();
+        (_isRequested, _isWildcard, _needsFirstResponse) = (true, isWildcard, isWildcard && IsRoot);
+        _mayHaveUpserts = _mayHaveRemovals = true;
+        foreach ((string name, string version) in request.InitialVersions)
+        {
+            _held[name] = version;
+            if (!isWildcard) AddName(name);
+        }
+    }
+
+    private bool Complete(DeltaRequest request)
+    {
+        if (InFlight is not { } response || response.Nonce != request.Nonce) return false;
+        InFlight = null;
+        if (request.Error is null) return true;
+        _rejected.UnionWith(response.Resources.Select(static resource => resource.Name));
+        _rejected.UnionWith(response.Removed);
+        return true;
+    }
+
+    private void Subscribe(string name)
+    {
+        if (name == Wildcard)
+        {
+            _isWildcard = _mayHaveUpserts = _mayHaveRemovals = true;
+            return;
+        }
+
+        // The protocol requires a response even if the client seems to hold the resource, because it may have dropped it.
+        AddName(name);
+        Forget(name);
+    }
+
+    private void Unsubscribe(string name)
+    {
+        if (name == Wildcard)
+        {
+            _isWildcard = false;
+            foreach (string held in _held.Keys.Where(held => !Wants(held))) _held.Remove(held);
+        }
+        else if (_names.Remove(name))
+        {
+            _nameChars -= name.Length;
+            if (!_isWildcard) _held.Remove(name);
+        }
+    }
+
+    private void AddName(string name)
+    {
+        if (_names.Add(name)) _nameChars += name.Length;
+        if (_names.Count > NamesMax || _nameChars > NameCharsMax) throw TooManyNames();
+    }
+
+    private AdsException TooManyNames() => new(
+        GrpcCode.ResourceExhausted, $"the subscription to {type} exceeds {NamesMax} names or {NameCharsMax} characters");
+
+    private void CancelRetry(string name)
+    {
+        _rejected.Remove(name);
+        _retries.Remove(name);
+    }
+
+    private List<XdsResource>? FindUpserts()
+    {
+        _mayHaveUpserts = false;
+        List<XdsResource>? changed = null;
+        IReadOnlyList<XdsResource> items = _resources.Items;
+        for (int i = 0; i < items.Count; i++)
+        {
+            XdsResource resource = items[i];
+            if (_held.GetValueOrDefault(resource.Name) != resource.Version && Wants(resource.Name)) (changed ??= []).Add(resource);
+        }
+
+        return changed;
+    }
+
+    /// <summary>
+    /// A resource that the client subscribes to by name is never removed. It may only be missing because its data has not been loaded, and
+    /// the client unsubscribes once nothing refers to it.
+    /// </summary>
+    private List<string>? FindRemovals()
+    {
+        _mayHaveRemovals = false;
+        if (!_isWildcard) return null;
+        List<string> removed = [.. _held.Keys.Except(_resources.Items.Select(static resource => resource.Name))];
+        return removed.Count > 0 ? removed : null;
+    }
+}
