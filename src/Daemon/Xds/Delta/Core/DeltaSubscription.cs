@@ -34,6 +34,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     private int _nameChars;
     private bool _isRequested;
     private bool _isWildcard;
+    private bool _isUpdatedSinceSend;
 
     /// <summary>Envoy does not start until it has a list of clusters and a list of listeners, even if they are empty.</summary>
     private bool _needsFirstResponse;
@@ -57,7 +58,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     public void Update(ResourceSet resources)
     {
         if (!resources.Equals(_resources)) _mayHaveUpserts = _mayHaveRemovals = true;
-        _resources = resources;
+        (_resources, _isUpdatedSinceSend) = (resources, true);
         if (_rejected.Count == 0) return;
         _retries.UnionWith(_rejected);
         _rejected.Clear();
@@ -114,7 +115,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     /// <summary>Records a response as sent.</summary>
     public void Send(DeltaResponse response)
     {
-        (InFlight, _needsFirstResponse) = (response, false);
+        (InFlight, _needsFirstResponse, _isUpdatedSinceSend) = (response, false, false);
         foreach (XdsResource resource in response.Resources)
         {
             _held[resource.Name] = resource.Version;
@@ -147,8 +148,8 @@ internal sealed class DeltaSubscription(ResourceType type)
         if (InFlight is not { } response || response.Nonce != request.Nonce) return false;
         InFlight = null;
         if (request.Error is null) return true;
-        _rejected.UnionWith(response.Resources.Select(static resource => resource.Name));
-        _rejected.UnionWith(response.Removed);
+        HashSet<string> names = _isUpdatedSinceSend ? _retries : _rejected;
+        names.UnionWith(response.Resources.Select(static sent => sent.Name).Concat(response.Removed));
         return true;
     }
 
