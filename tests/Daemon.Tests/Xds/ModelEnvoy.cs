@@ -31,9 +31,10 @@ internal sealed class ModelEnvoy
     /// <summary>Starts a new stream, and reports what the client holds.</summary>
     public void Connect()
     {
+        // Envoy requests no clusters while one is warming.
+        TimeOut();
         Requests.Clear();
         _subscribed.Clear();
-        _pausedAck = null;
         Request(ResourceType.Cluster);
         Subscribe(ResourceType.Cluster, ResourceType.Endpoints);
         Request(ResourceType.Listener);

@@ -27,14 +27,21 @@ internal sealed class DeltaCore
         if (ReferenceEquals(resources, _resources)) return;
         _resources = resources;
         _clusters.Update(resources.Clusters);
-        _endpoints.Update(resources.Endpoints);
+        _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
         _listeners.Update(resources.Listeners);
         _routes.Update(resources.Routes);
     }
 
     /// <inheritdoc cref="DeltaSubscription.Receive"/>
     /// <remarks>A request for an unknown type is ignored.</remarks>
-    public bool Receive(DeltaRequest request, bool isEnvoy) => Find(request.Type)?.Receive(request, isEnvoy) ?? true;
+    public bool Receive(DeltaRequest request, bool isEnvoy)
+    {
+        bool hadClustersInFlight = _clusters.InFlight is not null;
+        bool isExpected = Find(request.Type)?.Receive(request, isEnvoy) ?? true;
+        if (hadClustersInFlight && _clusters.InFlight is null && _endpoints.Resources != _resources!.Endpoints)
+            _endpoints.Update(_resources.Endpoints);
+        return isExpected;
+    }
 
     /// <summary>Returns the next response and records it as sent. Null if nothing is due.</summary>
     public DeltaResponse? Next()
@@ -50,6 +57,16 @@ internal sealed class DeltaCore
         if (_listeners.InFlight is not null || _routes.InFlight is not null) return null;
         return Send(_clusters, upserts: false, removals: true) ?? Send(_endpoints, upserts: false, removals: true)
             ?? Retry(_clusters) ?? Retry(_endpoints) ?? Retry(_listeners) ?? Retry(_routes);
+    }
+
+    /// <summary>
+    /// Adds the endpoints of clusters in flight that the new snapshot no longer has. Without them, Envoy would not acknowledge those
+    /// clusters until its fetch timeout, and the listeners would wait as long.
+    /// </summary>
+    private ResourceSet RetainEndpoints(DeltaResponse clusters, ResourceSet endpoints)
+    {
+        HashSet<string> awaited = [.. clusters.Resources.SelectMany(static cluster => cluster.Children)];
+        return new ResourceSet(endpoints.Items.Concat(_endpoints.Resources.Items.Where(previous => awaited.Contains(previous.Name))));
     }
 
     private DeltaSubscription? Find(ResourceType? type) =>

@@ -30,7 +30,6 @@ internal sealed class DeltaSubscription(ResourceType type)
     /// <summary>The names in rejected responses. They become retries with the next snapshot.</summary>
     private readonly HashSet<string> _rejected = [];
     private readonly HashSet<string> _retries = [];
-    private ResourceSet _resources = ResourceSet.Empty;
     private int _nameChars;
     private bool _isRequested;
     private bool _isWildcard;
@@ -45,20 +44,23 @@ internal sealed class DeltaSubscription(ResourceType type)
 
     public ResourceType Type => type;
 
+    /// <summary>The resources that exist.</summary>
+    public ResourceSet Resources { get; private set; } = ResourceSet.Empty;
+
     /// <summary>The response that the client has neither acknowledged nor rejected.</summary>
     public DeltaResponse? InFlight { get; private set; }
 
     /// <summary>Whether the client wants a resource that exists, but holds no version of it.</summary>
     public bool IsMissingResources => _mayHaveUpserts
-        && _resources.Items.Any(resource => Wants(resource.Name) && _held.GetValueOrDefault(resource.Name, Forgotten) == Forgotten);
+        && Resources.Items.Any(resource => Wants(resource.Name) && _held.GetValueOrDefault(resource.Name, Forgotten) == Forgotten);
 
     private bool IsRoot => type == ResourceType.Cluster || type == ResourceType.Listener;
 
     /// <summary>Applies a new snapshot.</summary>
     public void Update(ResourceSet resources)
     {
-        if (!resources.Equals(_resources)) _mayHaveUpserts = _mayHaveRemovals = true;
-        (_resources, _isUpdatedSinceSend) = (resources, true);
+        if (!resources.Equals(Resources)) _mayHaveUpserts = _mayHaveRemovals = true;
+        (Resources, _isUpdatedSinceSend) = (resources, true);
         if (_rejected.Count == 0) return;
         _retries.UnionWith(_rejected);
         _rejected.Clear();
@@ -104,7 +106,7 @@ internal sealed class DeltaSubscription(ResourceType type)
         {
             string name = _retries.First();
             _retries.Remove(name);
-            XdsResource? resource = _resources.Items.FirstOrDefault(resource => resource.Name == name);
+            XdsResource? resource = Resources.Items.FirstOrDefault(resource => resource.Name == name);
             if (resource is not null && Wants(name)) return new DeltaChanges([resource], []);
             if (resource is null && _isWildcard) return new DeltaChanges([], [name]);
         }
@@ -199,7 +201,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     {
         _mayHaveUpserts = false;
         List<XdsResource>? changed = null;
-        IReadOnlyList<XdsResource> items = _resources.Items;
+        IReadOnlyList<XdsResource> items = Resources.Items;
         for (int i = 0; i < items.Count; i++)
         {
             XdsResource resource = items[i];
@@ -217,7 +219,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     {
         _mayHaveRemovals = false;
         if (!_isWildcard) return null;
-        List<string> removed = [.. _held.Keys.Except(_resources.Items.Select(static resource => resource.Name))];
+        List<string> removed = [.. _held.Keys.Except(Resources.Items.Select(static resource => resource.Name))];
         return removed.Count > 0 ? removed : null;
     }
 }
