@@ -59,6 +59,37 @@ public sealed class LeaderTests(Stage stage)
         Assert.Equal(2, (await one.Api.Get("/v1/status/peers")).Json.GetArrayLength());
     }
 
+    [BrowserFact]
+    public async Task Overview_marks_a_read_replica_and_shows_kv_replication()
+    {
+        using Agent voter = await Agent.StartAsync(new AgentOptions
+        {
+            NodeName = "s1",
+            Config = """{"ui_config":{"enabled":true},"kv_replication":[{"source_datacenter":"dc2","prefix":"app/"}]}""",
+        });
+        using Agent replica = Agent.Launch(new AgentOptions
+        {
+            NodeName = "r1",
+            Server = false,
+            Flags = ["-server", "-read-replica", "-node=r1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", $"-retry-join={voter.LanAddress}"],
+        });
+        await Until.True(
+            async () => await voter.Api.Get("/v1/operator/autopilot/health") is { Status: 200 } health && health.Json.GetProperty("Servers").GetArrayLength() == 2,
+            "a healthy replica");
+        await Until.True(async () => (await voter.Api.Get("/v1/operator/kv-replication")).Text.Contains("No path", StringComparison.Ordinal), "replication to fail");
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        await tab.GoAsync($"http://{voter.HttpAddress}/ui/");
+        await tab.Sees("A single server has no failure tolerance.");
+        Assert.Equal(["read replica", "leader"], await tab.Texts(".servers td:nth-child(2)"));
+        await tab.Sees("app/ in dc2");
+        await tab.Sees("No path to datacenter");
+        Assert.NotEqual(["none"], await tab.Texts(".replication td:nth-child(3)"));
+
+        await using Tab plain = await stage.OpenAsync();
+        await plain.Sees("is the leader");
+        await plain.SeesNot("KV replication");
+    }
+
     private static Agent Server(string name, params string[] flags) => Agent.Launch(new AgentOptions
     {
         NodeName = name,

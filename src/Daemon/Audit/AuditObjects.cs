@@ -53,7 +53,7 @@ internal static class AuditObjects
         .Add(InternalMethods.AssignManualServiceVips, static (log, request, _) => log.Add(Set, "virtual-ip", request.Service))
         .Add(InternalMethods.EventFire, static (log, request, _) => log.Add("fire", "event", request.Name));
 
-    /// <summary>A token is named as in the reply, because a request may hold a secret in place of the accessor ID.</summary>
+    /// <summary>An object is named as in the reply, because a request may hold a secret in place of an ID.</summary>
     private static Table AddAcl(this Table table) => table
         .Add(AclTokenMethods.Bootstrap, static (log, _, token) => log.Add("bootstrap", "token", token?.AccessorId))
         .Add(AclTokenMethods.Set, static (log, request, token) =>
@@ -65,13 +65,14 @@ internal static class AuditObjects
         })
         .Add(AclTokenMethods.Delete, static (log, request, accessor) => log.Add(Delete, "token", Or(accessor, Shorten(request.TokenId))))
         .Add(AclPolicyMethods.Set, static (log, request, _) => log.Add(Set, "policy", request.Policy?.Name))
-        .Add(AclPolicyMethods.Delete, static (log, request, name) => log.Add(Delete, "policy", Or(name, request.PolicyId)))
+        .Add(AclPolicyMethods.Delete, static (log, request, name) => log.Add(Delete, "policy", Or(name, Shorten(request.PolicyId))))
         .Add(AclRoleMethods.Set, static (log, request, _) => log.Add(Set, "role", request.Role?.Name))
-        .Add(AclRoleMethods.Delete, static (log, request, name) => log.Add(Delete, "role", Or(name, request.RoleId)))
+        .Add(AclRoleMethods.Delete, static (log, request, name) => log.Add(Delete, "role", Or(name, Shorten(request.RoleId))))
         .Add(LoginCalls.SetMethod, static (log, request, _) => log.Add(Set, "auth-method", request.AuthMethod?.Name))
         .Add(LoginCalls.DeleteMethod, static (log, request, _) => log.Add(Delete, "auth-method", request.AuthMethodName))
-        .Add(LoginCalls.SetRule, static (log, request, rule) => log.Add(Set, "binding-rule", (rule ?? request.BindingRule)?.Id))
-        .Add(LoginCalls.DeleteRule, static (log, request, _) => log.Add(Delete, "binding-rule", request.BindingRuleId))
+        .Add(LoginCalls.SetRule, static (log, request, rule) => log.Add(Set, "binding-rule", rule?.Id ?? Shorten(request.BindingRule?.Id)))
+        .Add(LoginCalls.DeleteRule, static (log, request, existed) =>
+            log.Add(Delete, "binding-rule", existed ? request.BindingRuleId : Shorten(request.BindingRuleId)))
         .Add(LoginCalls.Login, static (log, request, token) =>
         {
             log.Add("login", "auth-method", request.Auth?.AuthMethod);

@@ -198,6 +198,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         if (exchange.ErrorText is { } error)
         {
             string url = LogUrl.Redact(exchange.RawTarget);
+            error = LogUrl.RedactError(error, exchange.RawTarget, url);
             if (exchange.Aborted.IsCancellationRequested)
                 HttpLog.RequestCancelled(logger, exchange.Method, url, exchange.RemoteEndPoint, error);
             else HttpLog.RequestError(logger, exchange.Method, url, exchange.RemoteEndPoint, error);

@@ -20,6 +20,9 @@ internal sealed partial class HttpExchange
     /// <summary>Whether the body that was last read is expensive to decode.</summary>
     internal bool HasExpensiveBody { get; private set; }
 
+    /// <summary>The body that <see cref="ReadBodyAsync()"/> returned for this request; empty if it was not called.</summary>
+    internal ReadOnlyMemory<byte> DecodedBody { get; private set; }
+
     /// <summary>
     /// Reads a body for the handler to decode. If decoding is expensive, the handler continues on <see cref="HeavyWorkQueue.Payloads"/>. An
     /// oversized body aborts the handler with 413, and a denial by the route's <see cref="BodyGate"/> aborts it with 403.
@@ -76,7 +79,7 @@ internal sealed partial class HttpExchange
     private async ValueTask<ReadOnlyMemory<byte>> ReadCheckedBodyAsync(BodyLimit limit)
     {
         HasExpensiveBody = false;
-        ReadOnlyMemory<byte> body = await ReadRawBodyAsync(limit);
+        ReadOnlyMemory<byte> body = DecodedBody = await ReadRawBodyAsync(limit);
         HasExpensiveBody = PayloadWork.IsExpensiveToDecode(body.Span);
         if (!HasExpensiveBody) return body;
         await HeavyWorkQueue.Payloads.EnterAsync();

@@ -180,6 +180,7 @@ internal sealed partial class HttpExchange
         EndRead();
         _query.Clear();
         _body.Clear();
+        DecodedBody = default;
         if (_argumentBytes is not null) ArrayPool<byte>.Shared.Return(_argumentBytes);
         _argumentBytes = null;
         _decoded = null;

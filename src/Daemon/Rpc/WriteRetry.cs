@@ -9,6 +9,9 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 internal struct WriteRetry(WriteId? id, TimeProvider time)
 {
+    private const string ForwardingInterrupted =
+        "the outcome of the write is unknown, because an attempt to forward it to another datacenter was interrupted";
+
     /// <summary>Distinguishes the IDs of this process from those of all others.</summary>
     private static readonly Lazy<ulong> s_process = new(static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
 
@@ -22,6 +25,18 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
     /// <summary>Returns a copy of a write with a new ID.</summary>
     public static TRequest AddId<TRequest>(IIdentifiedWrite write) =>
         (TRequest)write.WithWriteId(new WriteId { High = s_process.Value, Low = Interlocked.Increment(ref s_count) });
+
+    /// <summary>
+    /// Prepares an RPC for another datacenter, which may not retain results. A write loses the ID that an agent added, so it fails if an
+    /// earlier attempt may have been applied. Only a server knows which writes belong to the primary datacenter.
+    /// </summary>
+    /// <returns>The error, or null.</returns>
+    public static string? LeaveDatacenter<TRequest>(ref TRequest request)
+    {
+        if (request is not IIdentifiedWrite { WriteId: { HasKey: false } automatic } write) return null;
+        request = (TRequest)write.WithWriteId(null);
+        return automatic.MayBeApplied ? ForwardingInterrupted : null;
+    }
 
     /// <summary>Starts the hold timeout. A write with an ID gets three, because an election can take longer than one.</summary>
     public readonly HoldTimer StartHold(TimeSpan hold) => new(hold, time, extension: HasId ? 2 * hold : TimeSpan.Zero);
@@ -37,8 +52,11 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
 
     /// <summary>Returns the request for the next attempt. Its age lets the servers reject a retry that they may not recognize.</summary>
     public readonly TRequest Renew<TRequest>(TRequest request) => id is null ? request
-        : (TRequest)((IIdentifiedWrite)request!).WithWriteId(
-            id with { Age = id.Age + 1 + (long)time.GetElapsedTime(_start).TotalMilliseconds });
+        : (TRequest)((IIdentifiedWrite)request!).WithWriteId(id with
+        {
+            Age = id.Age + 1 + (long)time.GetElapsedTime(_start).TotalMilliseconds,
+            MayBeApplied = id.MayBeApplied || _unknownOutcome is not null,
+        });
 
     /// <summary>
     /// Returns the final result. If an attempt may have been applied, the error must not tell the caller that repeating the write is safe.

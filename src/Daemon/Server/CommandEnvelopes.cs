@@ -1,8 +1,12 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server;
 
@@ -12,54 +16,46 @@ internal sealed class CommandEnvelopes(IServerContext server)
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _header;
 
-    private readonly Lock _gate = new();
-    private (ulong Term, object? Lineage) _clockEpoch;
-    private long _clockBase;
-    private long _clockStart;
+    private readonly ReplicatedClock _clock =
+        new(server, _ => server.Store.WriteResults.Clock, static elapsed => (long)elapsed.TotalMilliseconds);
 
     /// <summary>Whether this server has applied the state level that envelopes need.</summary>
     public bool IsAvailable => server.Store.Current.Level >= WriteId.Level;
 
-    /// <summary>Returns whether the key history needs the command's time and token.</summary>
-    public bool IsRecordedInHistory(ReadOnlySpan<byte> command) => server.Store.Current.HasKvHistory
-        && (CommandType)command[0] is CommandType.Kvs or CommandType.Txn or CommandType.Session or CommandType.Register
-            or CommandType.Deregister or >= CommandType.KvExpiry;
+    /// <summary>Whether the key history needs the time and token of each <see cref="IKeyWrite"/>.</summary>
+    public bool RecordsHistory => server.Store.Current.HasKvHistory;
+
+    /// <summary>Returns whether this server has applied a write with the ID.</summary>
+    public bool IsApplied(WriteId id) => server.Store.WriteResults.Contains(id);
 
     /// <summary>Returns the result of a write that this server has applied, or null.</summary>
-    public ProposalResult? FindResult(WriteId id) =>
-        server.Store.WriteResults.TryGet(id, out object? result) ? new ProposalResult(0, result, null) : null;
+    /// <param name="caller">See <see cref="CommandOrigin.Caller"/>.</param>
+    public ProposalResult? FindResult(WriteId id, ulong caller = 0) =>
+        server.Store.WriteResults.TryGet(id, out object? result, caller) ? new ProposalResult(0, result, null) : null;
 
-    /// <param name="token">The secret of the caller's token; empty for none.</param>
+    /// <summary>Returns the value for <see cref="CommandOrigin.Caller"/>. The ID salts it, so a caller's rows cannot be linked.</summary>
+    public ulong HashCaller(WriteId id, string credential)
+    {
+        string text = FormattableString.Invariant($"{id.High} {id.Low} {(server.Tokens.IsEnabled ? credential : "")}");
+        return BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | 1;
+    }
+
+    /// <param name="token">The secret of the token that the key history attributes the command to; null or empty for none.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<byte[]> WrapAsync(byte[] command, WriteId? id, string token)
+    public async ValueTask<byte[]> WrapAsync(byte[] command, WriteAttempt attempt, string? token)
     {
         var origin = new CommandOrigin
         {
-            Accessor = token.Length > 0 && IsRecordedInHistory(command) ? await server.Tokens.AccessorOfAsync(token) : "",
+            Accessor = token is { Length: > 0 } && RecordsHistory ? await server.Tokens.AccessorOfAsync(token) : "",
             UnixMilliseconds = server.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            WriteId = id,
-            Clock = id is null ? 0 : ReadClock(),
+            WriteId = attempt.Id,
+            Clock = attempt.Id is null ? 0 : _clock.Read(server.Store.Current),
+            Caller = attempt.Caller,
+            Reply = WriteResultValue.Encode(attempt.Reply),
         };
         ArrayBufferWriter<byte> header = _header ??= new ArrayBufferWriter<byte>();
         header.ResetWrittenCount();
         CommandEnvelope.WriteHeader(origin, header);
         return [.. header.WrittenSpan, .. command];
-    }
-
-    /// <summary>
-    /// Continues the clock of the retained results. Starts again from the applied value in a new term, after a restore, and when that value
-    /// is ahead because this leader was still applying earlier entries.
-    /// </summary>
-    private long ReadClock()
-    {
-        (ulong, object?) epoch = (server.Consensus.Status.Term, server.Store.Current.Lineage);
-        lock (_gate)
-        {
-            long applied = server.Store.WriteResults.Clock;
-            long clock = _clockBase + (long)server.Time.GetElapsedTime(_clockStart).TotalMilliseconds;
-            if (epoch == _clockEpoch && clock >= applied) return clock;
-            (_clockEpoch, _clockBase, _clockStart) = (epoch, applied, server.Time.GetTimestamp());
-            return applied;
-        }
     }
 }

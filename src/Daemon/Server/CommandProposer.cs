@@ -23,6 +23,8 @@ internal sealed class CommandProposer(
 
     public StateLevelGate? Levels => levels;
 
+    public CommandEnvelopes? Envelopes => envelopes;
+
     public ValueTask<ProposalResult> ProposeAsync(RegisterRequest request) =>
         ProposeAsync(request, CommandCodec.Encode, unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request));
 
@@ -35,7 +37,8 @@ internal sealed class CommandProposer(
 
     public ValueTask<ProposalResult> ProposeAsync(TombstoneRequest request) => ProposeAsync(request, CommandCodec.Encode);
 
-    public ValueTask<ProposalResult> ProposeAsync(PreparedQueryRequest request) => ProposeAsync(request, CommandCodec.Encode);
+    public ValueTask<ProposalResult> ProposeAsync(PreparedQueryRequest request, WriteAttempt attempt = default) =>
+        ProposeAsync(request, CommandCodec.Encode, attempt);
 
     public ValueTask<ProposalResult> ProposeAsync(TxnRequest request) =>
         ProposeAsync(request, CommandCodec.Encode, unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request));
@@ -47,8 +50,8 @@ internal sealed class CommandProposer(
     public ValueTask<ProposalResult> ProposeAsync(IReadOnlyList<Coordinate> batch) => ProposeAsync(batch, CommandCodec.Encode);
 
     /// <summary>Proposes any command, using the given encoder.</summary>
-    public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode) =>
-        ProposeAsync(request, encode, isLikelyUnchanged: false);
+    public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, WriteAttempt attempt = default) =>
+        ProposeAsync(request, encode, isLikelyUnchanged: false, attempt);
 
     /// <summary>
     /// Returns the result of an earlier attempt of a write, or null. A service needs this only if it would reject the retry because of what
@@ -56,21 +59,21 @@ internal sealed class CommandProposer(
     /// </summary>
     public ProposalResult? FindResult(IIdentifiedWrite request) => request.WriteId is { } id ? envelopes?.FindResult(id) : null;
 
-    private ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, bool isLikelyUnchanged)
+    private ValueTask<ProposalResult> ProposeAsync<T>(
+        T request, Action<T, IBufferWriter<byte>> encode, bool isLikelyUnchanged, WriteAttempt attempt = default)
     {
-        var write = new Submission((request as IIdentifiedWrite)?.WriteId, (request as IDatacenterRequest)?.Token ?? "", isLikelyUnchanged);
         // The ID moves to the envelope.
-        if (write.Id is not null) request = (T)((IIdentifiedWrite)request!).WithWriteId(null);
+        if (request is IIdentifiedWrite { WriteId: { } id } identified)
+            (attempt, request) = (attempt with { Id = id }, (T)identified.WithWriteId(null));
+        var write = new Submission(attempt, (request as IKeyWrite)?.Token, isLikelyUnchanged);
         LevelBuffer scratch = _scratch ??= new LevelBuffer();
         scratch.Reset();
         encode(request, scratch);
         if (scratch.Capacity > KeptScratch) _scratch = null;
         // The log entry retains its bytes, so copy them once into an array of the exact size.
         byte[] command = scratch.WrittenSpan.ToArray();
-        // Only a client's key raises the level; an ID that an agent added never does.
-        StateFeature required = write.Id is { HasKey: true } ? scratch.Required.Max(WriteId.Feature) : scratch.Required;
-        return required.Max(scratch.Described).Level == 0 ? SubmitAsync(command, write)
-            : ProposeGatedAsync(request, encode, command, required, scratch.Described, write);
+        return scratch.Required.Max(scratch.Described).Level == 0 ? SubmitAsync(command, write)
+            : ProposeGatedAsync(request, encode, command, scratch.Required, scratch.Described, write);
     }
 
     /// <summary>Proposes a command that needs a state level. If only describing fields need it, the command may go without them.</summary>
@@ -93,16 +96,19 @@ internal sealed class CommandProposer(
     }
 
     private ValueTask<ProposalResult> SubmitAsync(byte[] command, Submission write) =>
-        write.Id is not null || envelopes?.IsRecordedInHistory(command) == true
+        write.Attempt.Id is not null || (write.HistoryToken is not null && envelopes is { RecordsHistory: true })
             ? WrapAndAppendAsync(command, write) : AppendAsync(command, write.IsLikelyUnchanged);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ProposalResult> WrapAndAppendAsync(byte[] command, Submission write)
     {
-        if (envelopes is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
+        if (envelopes is null || levels is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
+        // Only a client's key raises the level; an ID that an agent added never does. Secondary datacenters do not replicate keys.
+        if (write.Attempt.Id is { HasKey: true } && await levels.RequireAsync(WriteId.Feature, isReplicated: false) is { } error)
+            return new ProposalResult(0, null, error);
         // Other agents can learn of the level before a new leader has applied it. They retry this error.
         if (!envelopes.IsAvailable) return new ProposalResult(0, null, RpcErrors.NoLeader);
-        return await AppendAsync(await envelopes.WrapAsync(command, write.Id, write.Token), write.IsLikelyUnchanged);
+        return await AppendAsync(await envelopes.WrapAsync(command, write.Attempt, write.HistoryToken), write.IsLikelyUnchanged);
     }
 
     private ValueTask<ProposalResult> AppendAsync(byte[] command, bool isLikelyUnchanged) =>
@@ -114,5 +120,6 @@ internal sealed class CommandProposer(
             or ConfigEntryRequest { Op: ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas };
 
     /// <summary>What is known about a command besides its bytes.</summary>
-    private readonly record struct Submission(WriteId? Id, string Token, bool IsLikelyUnchanged);
+    /// <param name="HistoryToken">Null unless the command is an <see cref="IKeyWrite"/>.</param>
+    private readonly record struct Submission(WriteAttempt Attempt, string? HistoryToken, bool IsLikelyUnchanged);
 }

@@ -63,6 +63,9 @@ public static class CommandCodec
     public static void Encode(IReadOnlyList<Coordinate> batch, IBufferWriter<byte> output) =>
         MsgPackCollections.WriteList(Start(CommandType.CoordinateBatch, output, IgnoreUnknown), batch, CoordinateCodec.Write);
 
+    /// <summary>Encodes a command that changes nothing, for an envelope that only retains a reply.</summary>
+    public static void EncodeNoOp(IBufferWriter<byte> output) => Start(CommandType.NoOp, output, IgnoreUnknown);
+
     public static bool TryDecode(ReadOnlySpan<byte> body, [NotNullWhen(true)] out RegisterRequest? request) =>
         TryDecode(body, RegisterRequestCodec.Read, out request);
 

@@ -22,4 +22,15 @@ public sealed record CommandOrigin
     /// <summary>With a <see cref="WriteId"/>, the time on the clock that ages retained results; see <c>WriteResults.Clock</c>.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public long Clock { get; init; }
+
+    /// <summary>
+    /// A hash of the caller's credential, if the leader builds the reply to a retry itself; otherwise zero. With a hash, a repeated command
+    /// fails, a failure is not retained, and the result is returned only for the same hash.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ulong Caller { get; init; }
+
+    /// <summary>What to retain in place of the command's result; see <c>WriteResultValue</c>. Null to retain that result.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public byte[]? Reply { get; init; }
 }

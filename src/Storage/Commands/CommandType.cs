@@ -46,4 +46,5 @@ public enum CommandType : byte
     KvHistoryRule = 59,
     KvVersion = 60,
     KvHistory = 62,
+    NoOp = 63,
 }

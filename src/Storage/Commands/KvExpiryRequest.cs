@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.Commands;
 /// Advances the TTL clock, starts the TTLs of newly written keys, and deletes the keys that are due. Times are in nanoseconds.
 /// </summary>
 [ConsulStruct]
-public sealed record KvExpiryRequest : ILeveled
+public sealed record KvExpiryRequest : IKeyWrite, ILeveled
 {
     /// <summary>The clock that the leader counted from. If the state has another clock, as after a restore, nothing happens.</summary>
     public long From { get; init; }
@@ -20,6 +20,8 @@ public sealed record KvExpiryRequest : ILeveled
 
     /// <summary>The maximum number of keys to delete, and of TTLs to start.</summary>
     public int Limit { get; init; }
+
+    string IKeyWrite.Token => "";
 
     StateFeature? ILeveled.RequiredFeature => KvExpiry.Feature;
 

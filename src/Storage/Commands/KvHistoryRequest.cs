@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>The <see cref="CommandType.KvHistory"/> command, and the body of KVS.HistoryRuleApply and KVS.Rollback.</summary>
 [ConsulStruct]
-public sealed record KvHistoryRequest : IDatacenterRequest, ILeveled
+public sealed record KvHistoryRequest : IIdentifiedWrite, IKeyWrite, ILeveled
 {
     public const string SetRule = "set-rule";
     public const string DeleteRule = "delete-rule";
@@ -39,12 +39,17 @@ public sealed record KvHistoryRequest : IDatacenterRequest, ILeveled
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     StateFeature? ILeveled.RequiredFeature => KvHistoryRule.Feature;
 
     public static void EncodeCommand(KvHistoryRequest request, IBufferWriter<byte> output) =>
         KvHistoryRequestCodec.Write(CommandCodec.Start(CommandType.KvHistory, output), request);
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>What a rollback changed, or would change.</summary>

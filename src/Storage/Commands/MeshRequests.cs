@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>An intention write, either as a config entry mutation or as a legacy intention record.</summary>
 [ConsulStruct]
-public sealed record IntentionRequest : IDatacenterRequest
+public sealed record IntentionRequest : IIdentifiedWrite
 {
     public const string Create = "create";
     public const string Update = "update";
@@ -27,7 +27,12 @@ public sealed record IntentionRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>A change to one source of a service's intentions.</summary>

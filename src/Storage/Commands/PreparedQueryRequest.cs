@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>PreparedQuery.Apply.</summary>
 [ConsulStruct]
-public sealed record PreparedQueryRequest : IDatacenterRequest
+public sealed record PreparedQueryRequest : IIdentifiedWrite
 {
     public const string Create = "create";
     public const string Update = "update";
@@ -18,5 +18,10 @@ public sealed record PreparedQueryRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }

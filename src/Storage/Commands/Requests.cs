@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Catalog.Register: a node, and optionally a service and checks on it.</summary>
 [ConsulStruct]
-public sealed record RegisterRequest : IIdentifiedWrite
+public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -51,7 +51,7 @@ public sealed record RegisterRequest : IIdentifiedWrite
 
 /// <summary>Catalog.Deregister: a service, a check, or (with neither) the whole node.</summary>
 [ConsulStruct]
-public sealed record DeregisterRequest : IIdentifiedWrite
+public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -79,7 +79,7 @@ public sealed record DeregisterRequest : IIdentifiedWrite
 
 /// <summary>KVS.Apply.</summary>
 [ConsulStruct]
-public sealed record KvsRequest : IIdentifiedWrite
+public sealed record KvsRequest : IIdentifiedWrite, IKeyWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -119,7 +119,7 @@ public static class KvsOp
 
 /// <summary>Session.Apply.</summary>
 [ConsulStruct]
-public sealed record SessionRequest : IIdentifiedWrite
+public sealed record SessionRequest : IIdentifiedWrite, IKeyWrite
 {
     public const string Create = "create";
     public const string Destroy = "destroy";

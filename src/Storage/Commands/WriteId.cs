@@ -26,8 +26,15 @@ public sealed record WriteId
     [Field(OmitEmptyInMsgPack = true)]
     public long Age { get; init; }
 
+    /// <summary>Whether the outcome of an earlier attempt is unknown to the agent that retries the write.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool MayBeApplied { get; init; }
+
     /// <summary>Whether the ID is derived from a client's idempotency key.</summary>
     public bool HasKey => Fingerprint != 0;
+
+    /// <summary>False if the attempt is certainly the first.</summary>
+    public bool MayBeRetry => HasKey || Age > 0;
 }
 
 /// <summary>A write request that can carry a <see cref="Commands.WriteId"/>.</summary>

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>ConfigEntry.Apply and ConfigEntry.Delete.</summary>
-public sealed record ConfigEntryRequest : IDatacenterRequest
+public sealed record ConfigEntryRequest : IIdentifiedWrite
 {
     public const string Upsert = "upsert";
 
@@ -25,5 +25,9 @@ public sealed record ConfigEntryRequest : IDatacenterRequest
 
     public string Token { get; init; } = "";
 
+    public WriteId? WriteId { get; init; }
+
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }

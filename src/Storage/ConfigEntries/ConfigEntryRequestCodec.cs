@@ -1,4 +1,5 @@
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
@@ -13,10 +14,11 @@ public static class ConfigEntryRequestCodec
     {
         ArgumentNullException.ThrowIfNull(request);
         if (request.Op == ConfigEntryRequest.DeleteCas) LevelBuffer.Require(writer, new StateFeature(1, "conditional deletes"));
+        if (request.WriteId is not null) LevelBuffer.Require(writer, WriteId.Feature);
         LevelBuffer.WriteWrapped(writer, inner =>
         {
             inner.WriteString(request.Entry.EntryKind);
-            inner.WriteMapHeader(4);
+            inner.WriteMapHeader(request.WriteId is null ? 4 : 5);
             inner.WriteKey("Datacenter"u8);
             inner.WriteString(request.Datacenter);
             inner.WriteKey("Entry"u8);
@@ -25,6 +27,9 @@ public static class ConfigEntryRequestCodec
             inner.WriteString(request.Op);
             inner.WriteKey("Token"u8);
             inner.WriteString(request.Token);
+            if (request.WriteId is null) return;
+            inner.WriteKey("WriteID"u8);
+            WriteIdCodec.Write(inner, request.WriteId);
         });
     }
 
@@ -35,6 +40,7 @@ public static class ConfigEntryRequestCodec
         string kind = inner.ReadString();
         string datacenter = "", op = "", token = "";
         IConfigEntry? entry = null;
+        WriteId? id = null;
         int count = inner.ReadMapHeader();
         for (int i = 0; i < count && !inner.Failed; i++)
         {
@@ -43,11 +49,12 @@ public static class ConfigEntryRequestCodec
             else if (key.SequenceEqual("Entry"u8)) entry = ConfigEntryCodec.Read(ref inner, kind);
             else if (key.SequenceEqual("Op"u8)) op = inner.ReadString();
             else if (key.SequenceEqual("Token"u8)) token = inner.ReadString();
+            else if (key.SequenceEqual("WriteID"u8)) id = inner.TryReadNil() ? null : WriteIdCodec.Read(ref inner);
             else inner.Skip();
         }
 
         if (!inner.Failed && entry is not null)
-            return new ConfigEntryRequest { Datacenter = datacenter, Op = op, Entry = entry, Token = token };
+            return new ConfigEntryRequest { Datacenter = datacenter, Op = op, Entry = entry, Token = token, WriteId = id };
         reader.Fail();
         return null;
     }

@@ -20,6 +20,10 @@ public sealed record KvVersion
     [Field(OmitEmpty = true)]
     public string Session { get; init; } = "";
 
+    /// <summary>The TTL that the key was written with. Omitted if it had none.</summary>
+    [Field("TTL", OmitEmpty = true, DurationText = true)]
+    public long TtlNs { get; init; }
+
     /// <summary>The time of the write. Omitted if the write is older than the retained history.</summary>
     [Field(OmitEmpty = true)]
     public GoTime? Time { get; init; }

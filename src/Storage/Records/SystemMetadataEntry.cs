@@ -20,7 +20,10 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
     /// <summary>The key for the cluster ID.</summary>
     public const string ClusterId = "cluster-id";
 
-    /// <summary>The key that the leader writes after a snapshot restore. Its value is the index of the snapshot, or empty.</summary>
+    /// <summary>
+    /// The key that the leader writes after a snapshot restore. Its value is the index of the snapshot, or empty. Until that write, the
+    /// restored state has the entry with modify index 1.
+    /// </summary>
     public const string LastRestore = "last-restore";
 
     /// <summary>The key that exists while a cluster that was bootstrapped from a snapshot waits for its agents to join.</summary>

@@ -12,6 +12,9 @@ public sealed partial class ClusterState
     /// <summary>The state level: every server of the cluster can apply content up to this level.</summary>
     public int Level => SystemMetadataCommands.ParseLevel(Row(SystemMetadataCommands.Table, s_levelKey, watches: null)?.Value);
 
+    /// <summary>The index of a restored snapshot whose marker is not committed yet, or null.</summary>
+    public ulong? UnmarkedRestore => SystemMetadataCommands.FindUnmarkedRestore(Tables);
+
     /// <summary>Returns a system metadata value, or null if it is not set.</summary>
     /// <param name="key">One of the keys defined in <see cref="SystemMetadataEntry"/>.</param>
     public string? SystemMetadata(string key, WatchSet? watches) => Row(SystemMetadataCommands.Table, RowKey.OfName(key), watches)?.Value;

@@ -17,7 +17,7 @@ internal static class RaftCommands
         if (TryApply(edit, index, type, body, out object? result, out bool known)) return result;
         // The caller opens envelopes, so this one is malformed or nested.
         if (known || type == CommandType.Envelope) throw new FatalApplyException(index, type, "it cannot be decoded");
-        if (type == LogVerification) return null;
+        if (type is LogVerification or CommandType.NoOp) return null;
         if ((data[0] & CommandCodec.IgnoreUnknown) != 0) return new UnknownCommand(type);
         throw new FatalApplyException(index, type, "this server does not know the command");
     }

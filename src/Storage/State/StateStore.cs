@@ -124,10 +124,10 @@ public sealed class StateStore(
     {
         ReadOnlySpan<byte> command = CommandEnvelope.Open(data, out CommandOrigin? origin);
         _edit.Origin = origin;
-        if (origin?.WriteId is not { } id) return Execute(index, command);
-        if (WriteResults.TryAnswer(id, origin.Clock, out object? result)) return result;
+        if (origin?.WriteId is null) return Execute(index, command);
+        if (WriteResults.TryAnswer(_edit, origin, out object? result)) return result;
         result = Execute(index, command);
-        WriteResults.Add(_edit, id, origin.Clock, result);
+        WriteResults.Add(_edit, origin, result ?? AclCommands.FindStored(_edit, command));
         return result;
     }
 

@@ -52,6 +52,11 @@ internal static class SystemMetadataCommands
 
     public static string? ValueOf(StateEdit edit, string name) => edit.Get(Table, RowKey.OfName(name))?.Value;
 
+    /// <inheritdoc cref="ClusterState.UnmarkedRestore"/>
+    public static ulong? FindUnmarkedRestore(StateTables tables) =>
+        tables.Rare.Of(Table).Get(RowKey.OfName(SystemMetadataEntry.LastRestore)) is { ModifyIndex: 1 } entry
+        && ulong.TryParse(entry.Value, CultureInfo.InvariantCulture, out ulong snapshotIndex) ? snapshotIndex : null;
+
     public static int LevelOf(StateEdit edit) => ParseLevel(ValueOf(edit, SystemMetadataEntry.StateLevel));
 
     public static int ParseLevel(string? value) => int.TryParse(value, CultureInfo.InvariantCulture, out int level) ? level : 0;

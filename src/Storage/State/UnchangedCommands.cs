@@ -33,7 +33,7 @@ public static class UnchangedCommands
         command = CommandEnvelope.Open(command, out CommandOrigin? origin);
         if (command.IsEmpty || !IsTaken(RaftCommands.TypeOf(command))) return false;
         // A key promises the first result to later requests, and a retry may have one already. Other writes can be repeated if no-ops.
-        if (origin?.WriteId is { HasKey: true } or { Age: > 0 }) return false;
+        if (origin?.WriteId is { MayBeRetry: true }) return false;
         var edit = new StateEdit(state.Tables) { Origin = origin };
         object? answer;
         try

@@ -74,7 +74,8 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     [InlineData("/v1/kv/k", "", 1, "Invalid Idempotency-Key")]
     [InlineData("/v1/kv/k", "a b", 1, "Invalid Idempotency-Key")]
     [InlineData("/v1/kv/k", "a", 256, "Invalid Idempotency-Key")]
-    [InlineData("/v1/config", "a", 255, "not supported by this endpoint")]
+    [InlineData("/v1/connect/ca/configuration", "a", 1, "not supported by this endpoint")]
+    [InlineData("/v1/operator/autopilot/configuration", "a", 255, "not supported by this endpoint")]
     public async Task Unusable_key_is_a_bad_request(string target, string text, int repeats, string expected)
     {
         int proposals = _server.Raft.Proposals;

@@ -98,10 +98,13 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
     /// <summary>Runs once, just before the next proposal is applied, to simulate a concurrent write.</summary>
     public Action? Meanwhile { get; set; }
 
-    /// <summary>Rebuilt only after a change, as in the real implementation, because every RPC reads it.</summary>
+    /// <summary>Runs after a snapshot has replaced the state.</summary>
+    public Action? AfterRestore { get; set; }
+
     /// <summary>Replaces the result of the next proposal after it is applied, as on a leader that cannot confirm the commit.</summary>
     public string? ErrorAfterCommit { get; set; }
 
+    /// <summary>Rebuilt only after a change, as in the real implementation, because every RPC reads it.</summary>
     public RaftStatus Status => _status ??= new(
         _role, 1, _role == RaftRole.Leader ? LeaderAddress : _knownLeader, _role == RaftRole.Leader ? ServerId : "",
         _lastIndex, _lastIndex, _lastIndex, 1, 0, 0, LastContact)
@@ -167,6 +170,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
             store.Restore(state);
             _lastIndex = Math.Max(_lastIndex, meta.Index) + 1;
             _status = null;
+            AfterRestore?.Invoke();
             return default;
         }
     }

@@ -31,7 +31,26 @@ public sealed partial class SecretsTests
     [InlineData("http://u:p@host/v1/acl/clone/s", "http://u:***@host/v1/acl/clone/<hidden>")]
     [InlineData($"/v1/query/{Id}/execute", "/v1/query/<hidden>/execute")]
     [InlineData("/v1/query/web/execute", "/v1/query/web/execute")]
+    [InlineData($"/v1/acl/token/{Id}/clone", "/v1/acl/token/11111111-<hidden>/clone")]
+    [InlineData("/v1/acl/token/11111111%2D2222-4333-8444-555555555555", "/v1/acl/token/11111111-<hidden>")]
+    [InlineData($"/v1/acl/tokens?policy={Id}", "/v1/acl/tokens?policy=11111111-<hidden>")]
+    [InlineData($"/v1/acl/auth-method/{Id}", "/v1/acl/auth-method/11111111-<hidden>")]
+    [InlineData($"/v1/acl/token/{Secret}", "/v1/acl/token/<hidden>")]
+    [InlineData($"/v1/acl/rules/translate/{Secret}", "/v1/acl/rules/translate/<hidden>")]
+    [InlineData($"/v1/agent/token/{Id}", "/v1/agent/token/<hidden>")]
+    [InlineData("/v1/agent/token/acl_agent_token", "/v1/agent/token/acl_agent_token")]
+    [InlineData("/v1/acl/token/self", "/v1/acl/token/self")]
+    [InlineData("/v1/acl/policy/name/web", "/v1/acl/policy/name/web")]
     public void Request_target_is_redacted(string target, string expected) => Assert.Equal(expected, LogUrl.Redact(target));
+
+    [Theory]
+    [InlineData($"/v1/acl/token/{Id}", $"Cannot find token \"{Id}\"", "Cannot find token \"11111111-<hidden>\"")]
+    [InlineData($"/v1/kv/a?acquire={Id}", $"invalid session \"{Id}\"", "invalid session \"11111111-<hidden>\"")]
+    [InlineData($"/v1/agent/token/{Secret}?dc=x", $"Token \"{Secret}\" is unknown", "Token <hidden> is unknown")]
+    [InlineData($"/v1/kv/{Id}?token=s", $"cannot write {Id}", $"cannot write {Id}")]
+    [InlineData("/v1/acl/token/s", $"accessor {Id} is denied", $"accessor {Id} is denied")]
+    public void Error_does_not_repeat_what_the_target_hides(string target, string error, string expected) =>
+        Assert.Equal(expected, LogUrl.RedactError(error, target, LogUrl.Redact(target)));
 
     [Theory]
     [InlineData("Post \"https://u:p@ss@host:1/a@b?api_key=k&n=1\": EOF", "Post \"https://u:***@host:1/a@b?api_key=<hidden>&n=1\": EOF")]

@@ -70,6 +70,22 @@ public sealed class WriteResultTests : IDisposable
         Assert.False(IsRetained(Id(1, fingerprint)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Attempt_that_stalls_beyond_the_retention_is_not_applied_after_its_retry(bool isFirstApplied)
+    {
+        WriteId retry = Id(1) with { Age = 1, MayBeApplied = true };
+        if (isFirstApplied) Write(Id(1), 0);
+        Write(retry, 0);
+        for (ulong n = 2; n <= 4; n++) Write(Id(n), (long)n * Minute);
+        _bed.Kv(KvsOp.Delete, "k");
+        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+
+        Assert.Null(Write(isFirstApplied ? retry : Id(1), 5 * Minute));
+        Assert.Null(_bed.Get("k"));
+    }
+
     [Fact]
     public void Full_table_evicts_the_oldest_result_and_rejects_retries_that_it_cannot_recognize()
     {

@@ -40,6 +40,7 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Datacenter = exchange.Options.Datacenter,
             Role = role with { Id = id ?? "" },
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
         };
         exchange.Respond(await Services.CallAsync(AclRoleMethods.Set, request), RecordJson.Write);
     }
@@ -47,7 +48,13 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
         if (exchange.RejectsNamespace()) return;
-        var request = new RoleDeleteRequest { Datacenter = exchange.Options.Datacenter, RoleId = id, Token = exchange.Token() };
+        var request = new RoleDeleteRequest
+        {
+            Datacenter = exchange.Options.Datacenter,
+            RoleId = id,
+            Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
+        };
         RespondDeleted(exchange, await Services.CallAsync(AclRoleMethods.Delete, request));
     }
 }

@@ -147,7 +147,13 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
         if (exchange.RejectsNamespace()) return;
-        var request = new TokenDeleteRequest { Datacenter = exchange.Options.Datacenter, TokenId = id, Token = exchange.Token() };
+        var request = new TokenDeleteRequest
+        {
+            Datacenter = exchange.Options.Datacenter,
+            TokenId = id,
+            Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
+        };
         RespondDeleted(exchange, await Services.CallAsync(AclTokenMethods.Delete, request));
     }
 
@@ -157,5 +163,6 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         AclToken = token,
         Create = create,
         Token = exchange.Token(),
+        WriteId = exchange.IdentifyWrite(),
     };
 }

@@ -35,6 +35,7 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             AuthMethod = name.Length > 0 ? method with { Name = name } : method,
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
         };
         exchange.Respond(await Services.CallAsync(LoginCalls.SetMethod, request), RecordJson.Write);
     }
@@ -47,6 +48,7 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             AuthMethodName = id,
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
         };
         RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteMethod, request));
     }

@@ -34,6 +34,7 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             BindingRule = rule with { Id = id ?? "" },
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
         };
         exchange.Respond(await Services.CallAsync(LoginCalls.SetRule, request), RecordJson.Write);
     }
@@ -46,6 +47,7 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             BindingRuleId = id,
             Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
         };
         RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteRule, request));
     }

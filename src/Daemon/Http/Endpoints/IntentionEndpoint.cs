@@ -136,7 +136,14 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
 
     private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.CallAsync(
         IntentionMethods.Apply,
-        new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = asked, Token = exchange.Token() });
+        new IntentionRequest
+        {
+            Datacenter = exchange.Datacenter(),
+            Op = op,
+            Intention = asked,
+            Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
+        });
 
     private static ValueTask RenderGetErrorAsync(ReadResponse response, string error)
     {

@@ -71,12 +71,14 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
             return;
         }
 
+        bool isDryRun = exchange.Query.Has("dry-run");
         KvHistoryRequest request = CreateRequest(exchange, KvHistoryRequest.Rollback) with
         {
             Recurse = recurse,
             At = at,
             Cas = cas,
-            DryRun = exchange.Query.Has("dry-run"),
+            DryRun = isDryRun,
+            WriteId = isDryRun ? null : exchange.IdentifyWrite(),
         };
         RpcResult<KvRollbackResult> result = await services.CallAsync(KvHistoryMethods.Rollback, request);
         if (result.Error is { } error) Fail(exchange, error);

@@ -22,13 +22,23 @@ internal sealed class LoginEndpoint(RpcServices services)
             await exchange.DecodeAsync("Failed to decode request body", "structs.ACLLoginParams", RecordInput.LoginParameters);
         if (!isRead) return;
         // Ignore any token on the request: many clients send one with every request.
-        var request = new LoginRequest { Datacenter = exchange.TargetDatacenter(), Auth = login };
+        var request = new LoginRequest
+        {
+            Datacenter = exchange.TargetDatacenter(),
+            Auth = login,
+            WriteId = exchange.IdentifyWrite(exchange.DecodedBody.Span, login.BearerToken),
+        };
         exchange.Respond(await services.CallAsync(LoginCalls.Login, request), RecordJson.Write);
     }
 
     private async ValueTask LogoutAsync(HttpExchange exchange)
     {
-        var request = new LogoutRequest { Datacenter = exchange.TargetDatacenter(), Token = exchange.Token() };
+        var request = new LogoutRequest
+        {
+            Datacenter = exchange.TargetDatacenter(),
+            Token = exchange.Token(),
+            WriteId = exchange.IdentifyWrite(),
+        };
         exchange.RespondTrue(await services.CallAsync(LoginCalls.Logout, request));
     }
 }

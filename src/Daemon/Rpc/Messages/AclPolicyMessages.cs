@@ -15,17 +15,22 @@ public sealed class PolicyGetRequest : QueryRequest
 
 /// <summary>Updates a policy, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLPolicySetRequest")]
-public sealed record PolicySetRequest : IDatacenterRequest
+public sealed record PolicySetRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public AclPolicy Policy { get; init; } = new();
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLPolicyDeleteRequest")]
-public sealed record PolicyDeleteRequest : IDatacenterRequest
+public sealed record PolicyDeleteRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -33,6 +38,11 @@ public sealed record PolicyDeleteRequest : IDatacenterRequest
     public string PolicyId { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLPolicyListRequest")]
@@ -89,17 +99,22 @@ public sealed class RoleGetRequest : QueryRequest
 
 /// <summary>Updates a role, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLRoleSetRequest")]
-public sealed record RoleSetRequest : IDatacenterRequest
+public sealed record RoleSetRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public AclRole Role { get; init; } = new();
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLRoleDeleteRequest")]
-public sealed record RoleDeleteRequest : IDatacenterRequest
+public sealed record RoleDeleteRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -107,6 +122,11 @@ public sealed record RoleDeleteRequest : IDatacenterRequest
     public string RoleId { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Lists roles, optionally only those linked to the given policy ID.</summary>

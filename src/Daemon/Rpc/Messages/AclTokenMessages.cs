@@ -67,7 +67,7 @@ public sealed record TokenResponse
 
 /// <summary>A token to create, change or clone.</summary>
 [ConsulStruct("ACLTokenSetRequest")]
-public sealed record TokenSetRequest : IDatacenterRequest
+public sealed record TokenSetRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -79,10 +79,15 @@ public sealed record TokenSetRequest : IDatacenterRequest
 
     /// <summary>The caller's token secret.</summary>
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLTokenDeleteRequest")]
-public sealed record TokenDeleteRequest : IDatacenterRequest
+public sealed record TokenDeleteRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -91,6 +96,11 @@ public sealed record TokenDeleteRequest : IDatacenterRequest
     public string TokenId { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Lists tokens, optionally only those linked to a given policy, role or auth method.</summary>

@@ -11,23 +11,33 @@ public sealed class AuthMethodGetRequest : QueryRequest
 
 /// <summary>Creates or updates an auth method, identified by name.</summary>
 [ConsulStruct("ACLAuthMethodSetRequest")]
-public sealed record AuthMethodSetRequest : IDatacenterRequest
+public sealed record AuthMethodSetRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public AclAuthMethod AuthMethod { get; init; } = new();
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLAuthMethodDeleteRequest")]
-public sealed record AuthMethodDeleteRequest : IDatacenterRequest
+public sealed record AuthMethodDeleteRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public string AuthMethodName { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLAuthMethodListRequest")]
@@ -79,17 +89,22 @@ public sealed class BindingRuleGetRequest : QueryRequest
 
 /// <summary>Updates a binding rule, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLBindingRuleSetRequest")]
-public sealed record BindingRuleSetRequest : IDatacenterRequest
+public sealed record BindingRuleSetRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public AclBindingRule BindingRule { get; init; } = new();
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 [ConsulStruct("ACLBindingRuleDeleteRequest")]
-public sealed record BindingRuleDeleteRequest : IDatacenterRequest
+public sealed record BindingRuleDeleteRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -97,6 +112,11 @@ public sealed record BindingRuleDeleteRequest : IDatacenterRequest
     public string BindingRuleId { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Lists binding rules, optionally only those of the given auth method.</summary>
@@ -121,7 +141,7 @@ public sealed record LoginParameters
 }
 
 [ConsulStruct("ACLLoginRequest")]
-public sealed record LoginRequest : IDatacenterRequest
+public sealed record LoginRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
@@ -129,13 +149,23 @@ public sealed record LoginRequest : IDatacenterRequest
 
     /// <summary>Must be empty, because a caller that has a token does not need to log in.</summary>
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }
 
 /// <summary>Destroys a token that was created by a login.</summary>
 [ConsulStruct("ACLLogoutRequest")]
-public sealed record LogoutRequest : IDatacenterRequest
+public sealed record LogoutRequest : IIdentifiedWrite
 {
     public string Datacenter { get; init; } = "";
 
     public string Token { get; init; } = "";
+
+    [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
+    public WriteId? WriteId { get; init; }
+
+    IIdentifiedWrite IIdentifiedWrite.WithWriteId(WriteId? id) => this with { WriteId = id };
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
@@ -46,9 +47,17 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
     public static bool IsReserved(string id) => id.StartsWith(ReservedPrefix, StringComparison.Ordinal);
 
     /// <summary>Applies a command through Raft. Returns the error, or null on success.</summary>
-    public async ValueTask<string?> ApplyAsync<T>(T request, Action<T, System.Buffers.IBufferWriter<byte>> encode)
+    public async ValueTask<string?> ApplyAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, WriteAttempt attempt = default)
     {
-        ProposalResult result = await Commands.ProposeAsync(request, encode);
+        ProposalResult result = await Commands.ProposeAsync(request, encode, attempt);
         return ProposalError.Of(result);
+    }
+
+    /// <summary>Forwards a write that turns out to concern a global token. The request must name the primary datacenter.</summary>
+    public ValueTask<RpcResult<TReply>> ForwardAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
+    {
+        string? error = WriteRetry.LeaveDatacenter(ref request)
+            ?? Server.FindOutdated(Place.Primary)?.Check(request, method.WriteRequest, Place.Primary);
+        return error is null ? Others.CallAsync(method, request, Place.Primary) : new(RpcResult<TReply>.Fail(error));
     }
 }

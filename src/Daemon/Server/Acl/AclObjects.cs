@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Diagnostics;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -18,11 +20,8 @@ internal class AclObjects<T>(
     AclContext acl, string kind, Func<ClusterState, string, WatchSet?, QueryResult<T?>> find, bool hasUuid = true)
     where T : class, new()
 {
-    /// <summary>The timing metric for upserts.</summary>
-    public IMetricSeries Written { get; } = acl.Series($"acl.{kind.Replace(" ", "", StringComparison.Ordinal)}.upsert");
-
-    /// <summary>The timing metric for deletes.</summary>
-    public IMetricSeries Deleted { get; } = acl.Series($"acl.{kind.Replace(" ", "", StringComparison.Ordinal)}.delete");
+    private readonly IMetricSeries _written = acl.Series($"acl.{kind.Replace(" ", "", StringComparison.Ordinal)}.upsert");
+    private readonly IMetricSeries _deleted = acl.Series($"acl.{kind.Replace(" ", "", StringComparison.Ordinal)}.delete");
 
     protected string Kind => kind;
 
@@ -40,18 +39,32 @@ internal class AclObjects<T>(
         (Objects: this, Id: id),
         static (ClusterState state, (AclObjects<T> Objects, string Id) a, WatchSet? watches) => a.Objects.Read(state, a.Id, watches));
 
+    /// <summary>Runs and times a write that stores an object.</summary>
+    public ValueTask<RpcResult<T>> SetOnceAsync(IIdentifiedWrite request, Func<WriteAttempt, ValueTask<RpcResult<T>>> set) =>
+        acl.Commands.RunOnceAsync(request, set).MeasuredAsync(_written, Stopwatch.GetTimestamp());
+
+    /// <summary>Runs and times a write that deletes an object.</summary>
+    public ValueTask<RpcResult<TReply>> DeleteOnceAsync<TReply>(
+        IIdentifiedWrite request, Func<WriteAttempt, ValueTask<RpcResult<TReply>>> delete) =>
+        acl.Commands.RunOnceAsync(request, delete).MeasuredAsync(_deleted, Stopwatch.GetTimestamp());
+
     /// <summary>Stores a validated object, and returns it as stored.</summary>
-    public async ValueTask<RpcResult<T>> StoreAsync<TCommand>(string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode) =>
-        await acl.ApplyAsync(command, encode) is { } error
+    public async ValueTask<RpcResult<T>> StoreAsync<TCommand>(
+        string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode, WriteAttempt attempt) =>
+        await acl.ApplyAsync(command, encode, attempt) is { } error
             ? RpcResult<T>.Fail($"Failed to apply {kind} upsert request: {error}") : Find(id) ?? new T();
 
-    /// <summary>Deletes an object and returns it, or returns null if it did not exist.</summary>
-    public async ValueTask<RpcResult<T?>> DeleteAsync<TCommand>(string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode)
+    /// <summary>Deletes an object.</summary>
+    /// <param name="describe">Returns the reply for the deleted object, which is null if it did not exist.</param>
+    public async ValueTask<RpcResult<TReply>> DeleteAsync<TCommand, TReply>(
+        string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode, WriteAttempt attempt, Func<T?, TReply> describe)
+        where TReply : notnull
     {
-        if (CheckId(id) is { } malformed) return RpcResult<T?>.Fail(malformed);
-        if (Find(id) is not { } stored) return RpcResult<T?>.Ok(null);
-        return await acl.ApplyAsync(command, encode) is { } error
-            ? RpcResult<T?>.Fail($"Failed to apply {kind} delete request: {error}") : stored;
+        if (CheckId(id) is { } malformed) return RpcResult<TReply>.Fail(malformed);
+        if (Find(id) is not { } stored) return await acl.Commands.SkipAsync(attempt, describe(null));
+        TReply reply = describe(stored);
+        return await acl.ApplyAsync(command, encode, attempt.Returning(reply)) is { } error
+            ? RpcResult<TReply>.Fail($"Failed to apply {kind} delete request: {error}") : RpcResult<TReply>.Ok(reply);
     }
 
     /// <summary>Returns the error for a malformed ID, or null.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -25,13 +24,13 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 
     public void AddTo(MethodTable table) => table
         .Serve(AclPolicyMethods.Read, request => _policies.ReadAsync(request, request.PolicyId, request.PolicyName))
-        .Serve(AclPolicyMethods.Set, request => SetAsync(request.Policy).MeasuredAsync(_policies.Written, Stopwatch.GetTimestamp()))
-        .Serve(AclPolicyMethods.Delete, request => DeleteAsync(request.PolicyId).MeasuredAsync(_policies.Deleted, Stopwatch.GetTimestamp()))
+        .Serve(AclPolicyMethods.Set, request => _policies.SetOnceAsync(request, attempt => SetAsync(request.Policy, attempt)))
+        .Serve(AclPolicyMethods.Delete, request => _policies.DeleteOnceAsync(request, attempt => DeleteAsync(request.PolicyId, attempt)))
         .Serve(AclPolicyMethods.List, ListAsync)
         .Serve(AclPolicyMethods.BatchRead, request =>
             _policies.ReadManyAsync(request, request.PolicyIds, static state => state.AclPolicyIndex));
 
-    private async ValueTask<RpcResult<AclPolicy>> SetAsync(AclPolicy policy)
+    private async ValueTask<RpcResult<AclPolicy>> SetAsync(AclPolicy policy, WriteAttempt attempt)
     {
         string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name))
             ?? CheckReservedName(policy) ?? CheckBuiltIn(policy) ?? CheckReadOnly(policy);
@@ -42,7 +41,7 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
         foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };
         policy = policy with { Hash = AclHash.Of(policy), CreateIndex = 0, ModifyIndex = 0 };
-        return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), AclCommandCodec.Encode);
+        return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), AclCommandCodec.Encode, attempt);
     }
 
     /// <summary>Returns an error if the write would change what the built-in policy grants.</summary>
@@ -69,14 +68,14 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
             ? $"Invalid Policy: invalid Name. The prefix '{ReservedPrefix}' is reserved" : null;
     }
 
-    private async ValueTask<RpcResult<string>> DeleteAsync(string id)
+    private async ValueTask<RpcResult<string>> DeleteAsync(string id, WriteAttempt attempt)
     {
         if (id == AclPolicy.GlobalManagementId)
             return RpcResult<string>.Fail("Delete operation not permitted on the builtin global-management policy");
         if (id == AclPolicy.GlobalReadOnlyId && _policies.Find(id) is not null)
             return RpcResult<string>.Fail($"Delete operation not permitted on the {ReadOnlyPolicy.Name} policy");
-        RpcResult<AclPolicy?> deleted = await _policies.DeleteAsync(id, new AclPolicyDeleteRequest([id]), AclCommandCodec.Encode);
-        return deleted.Error is { } error ? RpcResult<string>.Fail(error) : deleted.Value?.Name ?? "";
+        return await _policies.DeleteAsync(
+            id, new AclPolicyDeleteRequest([id]), AclCommandCodec.Encode, attempt, static policy => policy?.Name ?? "");
     }
 
     private ValueTask<RpcResult<IReadOnlyList<PolicyStub>>> ListAsync(PolicyListRequest request) =>

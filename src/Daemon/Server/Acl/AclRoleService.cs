@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -21,19 +20,19 @@ internal sealed class AclRoleService(AclContext acl)
 
     public void AddTo(MethodTable table) => table
         .Serve(AclRoleMethods.Read, request => _roles.ReadAsync(request, request.RoleId, request.RoleName))
-        .Serve(AclRoleMethods.Set, request => SetAsync(request.Role).MeasuredAsync(_roles.Written, Stopwatch.GetTimestamp()))
-        .Serve(AclRoleMethods.Delete, request => DeleteAsync(request.RoleId).MeasuredAsync(_roles.Deleted, Stopwatch.GetTimestamp()))
+        .Serve(AclRoleMethods.Set, request => _roles.SetOnceAsync(request, attempt => SetAsync(request.Role, attempt)))
+        .Serve(AclRoleMethods.Delete, request => _roles.DeleteOnceAsync(request, attempt => DeleteAsync(request.RoleId, attempt)))
         .Serve(AclRoleMethods.List, ListAsync)
         .Serve(AclRoleMethods.BatchRead, request => _roles.ReadManyAsync(request, request.RoleIds, static state => state.AclRoleIndex));
 
-    private async ValueTask<RpcResult<AclRole>> SetAsync(AclRole role)
+    private async ValueTask<RpcResult<AclRole>> SetAsync(AclRole role, WriteAttempt attempt)
     {
         if (_roles.Check(role.Id, role.Name, AclNames.IsRoleName(role.Name)) is { } fault) return RpcResult<AclRole>.Fail(fault);
         if (role.Id.Length == 0) role = role with { Id = _roles.NewId() };
         if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, role.Policies) is { } error) return RpcResult<AclRole>.Fail(error);
         if (Link(acl.State, ref role) is { } noLink) return RpcResult<AclRole>.Fail(noLink);
         role = role with { Hash = AclHash.Of(role), CreateIndex = 0, ModifyIndex = 0 };
-        return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), AclCommandCodec.Encode);
+        return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), AclCommandCodec.Encode, attempt);
     }
 
     private static string? Link(ClusterState state, ref AclRole role)
@@ -54,11 +53,8 @@ internal sealed class AclRoleService(AclContext acl)
         return null;
     }
 
-    private async ValueTask<RpcResult<string>> DeleteAsync(string id)
-    {
-        RpcResult<AclRole?> deleted = await _roles.DeleteAsync(id, new AclRoleDeleteRequest([id]), AclCommandCodec.Encode);
-        return deleted.Error is { } error ? RpcResult<string>.Fail(error) : deleted.Value?.Name ?? "";
-    }
+    private ValueTask<RpcResult<string>> DeleteAsync(string id, WriteAttempt attempt) =>
+        _roles.DeleteAsync(id, new AclRoleDeleteRequest([id]), AclCommandCodec.Encode, attempt, static role => role?.Name ?? "");
 
     private ValueTask<RpcResult<IReadOnlyList<AclRole>>> ListAsync(RoleListRequest request) =>
         acl.Queries.RunAsync(request, request.Policy, static (ClusterState state, string policy, WatchSet? watches) =>

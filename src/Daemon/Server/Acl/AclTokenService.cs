@@ -23,9 +23,12 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
     public void AddTo(MethodTable table) => table
         .Serve(AclTokenMethods.Read, ReadAsync)
         .Serve(AclTokenMethods.Set, request =>
-            writer.WriteAsync(request.AclToken, request.Create).MeasuredAsync(_written, Stopwatch.GetTimestamp()))
-        .Serve(AclTokenMethods.Clone, request => CloneAsync(request).MeasuredAsync(_cloned, Stopwatch.GetTimestamp()))
-        .Serve(AclTokenMethods.Delete, request => DeleteAsync(request).MeasuredAsync(_deleted, Stopwatch.GetTimestamp()))
+            writer.RunOnceAsync(request, attempt => writer.WriteAsync(request.AclToken, attempt, request.Create))
+                .MeasuredAsync(_written, Stopwatch.GetTimestamp()))
+        .Serve(AclTokenMethods.Clone, request =>
+            writer.RunOnceAsync(request, attempt => CloneAsync(request, attempt)).MeasuredAsync(_cloned, Stopwatch.GetTimestamp()))
+        .Serve(AclTokenMethods.Delete, request =>
+            acl.Commands.RunOnceAsync(request, attempt => DeleteAsync(request, attempt)).MeasuredAsync(_deleted, Stopwatch.GetTimestamp()))
         .Serve(AclTokenMethods.List, ListAsync)
         .Serve(AclTokenMethods.BatchRead, BatchReadAsync);
 
@@ -50,14 +53,14 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         return new(index, TokenExpansion.Expand(response, acl.Server, state, watches));
     }
 
-    private async ValueTask<RpcResult<AclToken>> CloneAsync(TokenSetRequest request)
+    private async ValueTask<RpcResult<AclToken>> CloneAsync(TokenSetRequest request, WriteAttempt attempt)
     {
         string accessor = request.AclToken.AccessorId;
         if (UuidText.Check(accessor) is { } malformed) return RpcResult<AclToken>.Fail(LookupPrefix + malformed);
         AclToken? source = acl.State.AclTokenByAccessor(accessor, null).Value;
         if (source is null || source.HasExpired(acl.Now)) return RpcResult<AclToken>.Fail(AccessErrors.NotFound);
         if (!acl.Place.IsPrimary && !source.Local)
-            return await acl.Others.CallAsync(AclTokenMethods.Clone, request with { Datacenter = acl.Place.Primary }, acl.Place.Primary);
+            return await acl.ForwardAsync(AclTokenMethods.Clone, request with { Datacenter = acl.Place.Primary });
         if (source.AuthMethod.Length > 0) return RpcResult<AclToken>.Fail("Cannot clone a token created from an auth method");
         if (source.Rules.Length > 0) return RpcResult<AclToken>.Fail("Cannot clone a legacy ACL with this endpoint");
         var clone = new AclToken
@@ -71,10 +74,10 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
             Local = source.Local,
             ExpirationTime = source.ExpirationTime,
         };
-        return await writer.WriteAsync(clone, isNew: true);
+        return await writer.WriteAsync(clone, attempt, isNew: true);
     }
 
-    private async ValueTask<RpcResult<string>> DeleteAsync(TokenDeleteRequest request)
+    private async ValueTask<RpcResult<string>> DeleteAsync(TokenDeleteRequest request, WriteAttempt attempt)
     {
         if (UuidText.CheckStrict(request.TokenId) is not null)
             return RpcResult<string>.Fail("Accessor ID is missing or an invalid UUID");
@@ -85,9 +88,10 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
             return RpcResult<string>.Fail("Deletion of the request's authorization token is not permitted");
         // Forward unless the token is local: a token that is missing here may still exist in the primary.
         if (!acl.Place.IsPrimary && token is not { Local: true })
-            return await acl.Others.CallAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Place.Primary }, acl.Place.Primary);
-        if (token is null) return "";
-        return await acl.ApplyAsync(new AclTokenDeleteRequest([request.TokenId]), AclCommandCodec.Encode) is { } error
+            return await acl.ForwardAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Place.Primary });
+        if (token is null) return await acl.Commands.SkipAsync(attempt, "");
+        var command = new AclTokenDeleteRequest([request.TokenId]);
+        return await acl.ApplyAsync(command, AclCommandCodec.Encode, attempt.Returning(token.AccessorId)) is { } error
             ? RpcResult<string>.Fail("Failed to apply token delete request: " + error) : token.AccessorId;
     }
 

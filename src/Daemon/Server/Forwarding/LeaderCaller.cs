@@ -30,7 +30,8 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         HoldTimer held = retry.StartHold(hold);
         for (; ; request = retry.Renew(request))
         {
-            RouteStep step = route.Next(isRead);
+            // Like a read, a retry must see all earlier entries: its service validates it against them.
+            RouteStep step = route.Next(isRead || request is IIdentifiedWrite { WriteId.MayBeRetry: true });
             string? error = step.Error;
             if (step.IsHere)
             {

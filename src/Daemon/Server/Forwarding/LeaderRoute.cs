@@ -53,7 +53,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     /// <summary>
     /// Returns the next routing step for an RPC for which <see cref="ServesReadNow"/> or <see cref="ServesWriteNow"/> was false.
     /// </summary>
-    /// <param name="isRead">Whether the RPC is a read. Reads wait until a new leader has applied all entries from earlier terms.</param>
+    /// <param name="isRead">Whether the RPC waits, as reads do, until a new leader has applied all entries from earlier terms.</param>
     public RouteStep Next(bool isRead)
     {
         if (server.IsLeaving) return RouteStep.Refuse(RpcErrors.NoLeader);

@@ -43,6 +43,7 @@ internal sealed class RoutedMethods(
             if (isOwn && method.Route == MethodRoute.Write && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
                 return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, answer);
             if (isOwn && RunsHereNow(request)) return answer(request);
+            if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
             if (method.Route == MethodRoute.Write && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
             // This agent's own callers may cancel their queries and modify the results, so they share nothing.

@@ -26,22 +26,23 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
     public void AddTo(MethodTable table) => table
         .Serve(
             IntentionMethods.Apply,
-            (request, caller) => ApplyAsync(request, caller.Authorizer).MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
+            (request, caller) => commands.RunOnceAsync(request, attempt => ApplyAsync(request, caller.Authorizer, attempt))
+                .MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
         .Serve(IntentionMethods.Get, GetAsync)
         .ServeNarrowed(IntentionMethods.List, ListAsync)
         .Serve(IntentionMethods.Match, MatchAsync)
         .Serve(IntentionMethods.Check, (request, caller) => new(Check(request.Check, caller.Authorizer)));
 
-    private async ValueTask<RpcResult<string>> ApplyAsync(IntentionRequest request, Authorizer rights)
+    private async ValueTask<RpcResult<string>> ApplyAsync(IntentionRequest request, Authorizer rights, WriteAttempt attempt)
     {
         ClusterState state = server.Store.Current;
         if (!state.HasIntentionEntries(watches: null)) return RpcResult<string>.Fail(IntentionGate.NotMigrated);
         if (request.Mutation is not null) return RpcResult<string>.Fail("Mutation field is internal only and must not be set via RPC");
         var change = IntentionChange.Of(state, rights, request, GoTime.Of(server.Time.GetUtcNow().UtcDateTime));
         if (change.Error is { } refusal) return RpcResult<string>.Fail(refusal);
-        if (change.Mutation is null) return "";
+        if (change.Mutation is null) return await commands.SkipAsync(attempt, "");
         ProposalResult result = await commands.ProposeAsync(
-            request with { Intention = null, Mutation = change.Mutation }, CommandCodec.Encode);
+            request with { Intention = null, Mutation = change.Mutation }, CommandCodec.Encode, attempt.Returning(change.Id));
         if (result.Value is ApplyError invalid && request.Intention is { } asked && IntentionList.HasNewerConditions(asked))
             return RpcResult<string>.Fail(ConfigEntryMethods.InvalidPrefix + invalid.Message);
         return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(error) : change.Id;

@@ -39,12 +39,10 @@ internal sealed partial class KeyExpirer(IServerContext server, CommandProposer 
     private async Task RunAsync(CancellationToken leadership)
     {
         var watches = new WatchSet();
-        (long Clock, long Timestamp)? last = null;
+        var clock = new ReplicatedClock(server, static state => state.KvTtlClock, GoDuration.ToNanoseconds);
         while (!leadership.IsCancellationRequested)
         {
-            // Read the state before the time, so that all of the state's writes precede the timestamp.
             ClusterState state = server.Store.Current;
-            long timestamp = server.Time.GetTimestamp();
             watches.Clear();
             if (state.KvNextDeadline(watches) is not { } deadline)
             {
@@ -52,17 +50,11 @@ internal sealed partial class KeyExpirer(IServerContext server, CommandProposer 
                 continue;
             }
 
-            // Resume from the persisted clock if this loop did not set it, as after an election or a restore.
-            long from = state.KvTtlClock;
-            if (last?.Clock != from) last = (from, timestamp);
-            long now = from + GoDuration.ToNanoseconds(server.Time.GetElapsedTime(last.Value.Timestamp, timestamp));
+            // The time is read after the state, so all of the state's writes precede it.
+            long from = state.KvTtlClock, now = clock.Read(state);
             TimeSpan pause = s_pollInterval;
             if (deadline <= now || now - from >= CheckpointNs)
-            {
-                last = (now, timestamp);
                 pause = await ProposeAsync(new() { From = from, Now = now, WriteIndex = state.KvTableIndex, Limit = BatchSize });
-            }
-
             await Task.Delay(pause, server.Time, leadership);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -24,9 +23,9 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
 
     public void AddTo(MethodTable table) => table
         .Serve(LoginCalls.ReadMethod, request => _stored.ReadAsync(request, request.AuthMethodName))
-        .Serve(LoginCalls.SetMethod, request => SetAsync(request.AuthMethod).MeasuredAsync(_stored.Written, Stopwatch.GetTimestamp()))
+        .Serve(LoginCalls.SetMethod, SetOnceAsync)
         .Serve(LoginCalls.DeleteMethod, request =>
-            DeleteAsync(request.AuthMethodName).MeasuredAsync(_stored.Deleted, Stopwatch.GetTimestamp()))
+            _stored.DeleteOnceAsync(request, attempt => DeleteAsync(request.AuthMethodName, attempt)))
         .Serve(LoginCalls.ListMethods, ListAsync);
 
     private ValueTask<RpcResult<IReadOnlyList<AuthMethodStub>>> ListAsync(AuthMethodListRequest request) =>
@@ -36,7 +35,14 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
             return new QueryOutcome<IReadOnlyList<AuthMethodStub>>(found.Index, [.. found.Value.Select(AuthMethodStub.Of)]);
         });
 
-    private async ValueTask<RpcResult<AclAuthMethod>> SetAsync(AclAuthMethod method)
+    /// <summary>A retained reply lacks the configuration, which may hold secrets. The retry carries the same configuration.</summary>
+    private async ValueTask<RpcResult<AclAuthMethod>> SetOnceAsync(AuthMethodSetRequest request)
+    {
+        RpcResult<AclAuthMethod> result = await _stored.SetOnceAsync(request, attempt => SetAsync(request.AuthMethod, attempt));
+        return result is { Error: null, Value.Config: null } ? result.Value with { Config = request.AuthMethod.Config } : result;
+    }
+
+    private async ValueTask<RpcResult<AclAuthMethod>> SetAsync(AclAuthMethod method, WriteAttempt attempt)
     {
         if (CheckName(method.Name) is { } misnamed) return RpcResult<AclAuthMethod>.Fail(misnamed);
         if (_stored.Find(method.Name) is { } stored)
@@ -47,15 +53,15 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
 
         if (Check(method) is { } fault) return RpcResult<AclAuthMethod>.Fail(fault);
         if ((await methods.CreateAsync(method)).Error is { } unusable) return RpcResult<AclAuthMethod>.Fail(Invalid + unusable);
-        return await _stored.StoreAsync(method.Name, new AclAuthMethodSetRequest([method]), AclCommandCodec.Encode);
+        return await _stored.StoreAsync(method.Name, new AclAuthMethodSetRequest([method]), AclCommandCodec.Encode, attempt);
     }
 
-    private async ValueTask<RpcResult<bool>> DeleteAsync(string name)
+    private async ValueTask<RpcResult<bool>> DeleteAsync(string name, WriteAttempt attempt)
     {
-        RpcResult<AclAuthMethod?> deleted = await _stored.DeleteAsync(name, new AclAuthMethodDeleteRequest([name]), AclCommandCodec.Encode);
-        if (deleted.Error is { } error) return RpcResult<bool>.Fail(error);
-        methods.Forget(name);
-        return deleted.Value is not null;
+        RpcResult<bool> deleted = await _stored.DeleteAsync(
+            name, new AclAuthMethodDeleteRequest([name]), AclCommandCodec.Encode, attempt, static method => method is not null);
+        if (deleted.Error is null) methods.Forget(name);
+        return deleted;
     }
 
     private static string? CheckName(string name)

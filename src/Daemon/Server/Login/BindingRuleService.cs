@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -22,24 +21,21 @@ internal sealed class BindingRuleService(AclContext acl)
 
     public void AddTo(MethodTable table) => table
         .Serve(LoginCalls.ReadRule, request => _stored.ReadAsync(request, request.BindingRuleId))
-        .Serve(LoginCalls.SetRule, request => SetAsync(request.BindingRule).MeasuredAsync(_stored.Written, Stopwatch.GetTimestamp()))
-        .Serve(LoginCalls.DeleteRule, request =>
-            DeleteAsync(request.BindingRuleId).MeasuredAsync(_stored.Deleted, Stopwatch.GetTimestamp()))
+        .Serve(LoginCalls.SetRule, request => _stored.SetOnceAsync(request, attempt => SetAsync(request.BindingRule, attempt)))
+        .Serve(LoginCalls.DeleteRule, request => _stored.DeleteOnceAsync(request, attempt => DeleteAsync(request.BindingRuleId, attempt)))
         .Serve(LoginCalls.ListRules, ListAsync);
 
     private ValueTask<RpcResult<IReadOnlyList<AclBindingRule>>> ListAsync(BindingRuleListRequest request) =>
         acl.Queries.RunAsync(request, request.AuthMethod, static (ClusterState state, string method, WatchSet? watches) =>
             (QueryOutcome<IReadOnlyList<AclBindingRule>>)state.AclBindingRules(method, watches));
 
-    private async ValueTask<RpcResult<AclBindingRule>> SetAsync(AclBindingRule rule) => Complete(ref rule) is { } fault
-        ? RpcResult<AclBindingRule>.Fail(fault)
-        : await _stored.StoreAsync(rule.Id, new AclBindingRuleSetRequest([rule]), AclCommandCodec.Encode);
+    private async ValueTask<RpcResult<AclBindingRule>> SetAsync(AclBindingRule rule, WriteAttempt attempt) =>
+        Complete(ref rule) is { } fault
+            ? RpcResult<AclBindingRule>.Fail(fault)
+            : await _stored.StoreAsync(rule.Id, new AclBindingRuleSetRequest([rule]), AclCommandCodec.Encode, attempt);
 
-    private async ValueTask<RpcResult<bool>> DeleteAsync(string id)
-    {
-        RpcResult<AclBindingRule?> deleted = await _stored.DeleteAsync(id, new AclBindingRuleDeleteRequest([id]), AclCommandCodec.Encode);
-        return deleted.Error is { } error ? RpcResult<bool>.Fail(error) : deleted.Value is not null;
-    }
+    private ValueTask<RpcResult<bool>> DeleteAsync(string id, WriteAttempt attempt) =>
+        _stored.DeleteAsync(id, new AclBindingRuleDeleteRequest([id]), AclCommandCodec.Encode, attempt, static rule => rule is not null);
 
     /// <summary>Validates the rule and fills in missing fields. Returns an error message, or null if it can be stored.</summary>
     private string? Complete(ref AclBindingRule rule)

@@ -27,11 +27,14 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
     private readonly IMetricSeries _logouts = acl.Series("acl.logout");
 
     public void AddTo(MethodTable table) => table
-        .Serve(LoginCalls.Login, request => LoginAsync(request.Auth!).MeasuredAsync(_logins, Stopwatch.GetTimestamp()))
-        .Serve(LoginCalls.Logout, request => LogoutAsync(request).MeasuredAsync(_logouts, Stopwatch.GetTimestamp()));
+        .Serve(LoginCalls.Login, request => LoginAsync(request).MeasuredAsync(_logins, Stopwatch.GetTimestamp()))
+        .Serve(LoginCalls.Logout, request =>
+            acl.Commands.RunOnceAsync(request, attempt => LogoutAsync(request, attempt)).MeasuredAsync(_logouts, Stopwatch.GetTimestamp()));
 
-    private async ValueTask<RpcResult<AclToken>> LoginAsync(LoginParameters login)
+    /// <summary>A retry is authenticated again before it receives the first attempt's token.</summary>
+    private async ValueTask<RpcResult<AclToken>> LoginAsync(LoginRequest request)
     {
+        LoginParameters login = request.Auth!;
         if (acl.State.AclAuthMethod(login.AuthMethod, null).Value is not { } method)
             return RpcResult<AclToken>.Fail($"{AccessErrors.NotFound}: auth method {GoText.Quote(login.AuthMethod)} not found");
         RpcResult<ILoginValidator> validator = await methods.PrepareAsync(method);
@@ -56,20 +59,22 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
             TemplatedPolicies = bindings.TemplatedPolicies,
             ExpirationTtlNs = method.MaxTokenTtlNs,
         };
-        RpcResult<AclToken> written = await writer.WriteAsync(token, isNew: true, isLogin: true);
+        RpcResult<AclToken> written =
+            await writer.RunOnceAsync(request, attempt => writer.WriteAsync(token, attempt, isNew: true, isLogin: true), login.BearerToken);
         // The token has no privileges if its roles and policies were deleted concurrently.
         return IsUnprivileged(written.Error ?? "")
             ? RpcResult<AclToken>.Fail(AccessErrors.PermissionDenied) : written;
     }
 
-    private async ValueTask<RpcResult<bool>> LogoutAsync(LogoutRequest request)
+    private async ValueTask<RpcResult<bool>> LogoutAsync(LogoutRequest request, WriteAttempt attempt)
     {
         AclToken? token = acl.State.AclTokenBySecret(request.Token, null).Value;
         if (token is null) return RpcResult<bool>.Fail(AccessErrors.NotFound);
         if (token.AuthMethod.Length == 0) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if (!acl.Place.IsPrimary && !token.Local)
-            return await acl.Others.CallAsync(LoginCalls.Logout, request with { Datacenter = acl.Place.Primary }, acl.Place.Primary);
-        return await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId]), AclCommandCodec.Encode) is { } error
+            return await acl.ForwardAsync(LoginCalls.Logout, request with { Datacenter = acl.Place.Primary });
+        var command = new AclTokenDeleteRequest([token.AccessorId]);
+        return await acl.ApplyAsync(command, AclCommandCodec.Encode, attempt.Returning(true)) is { } error
             ? RpcResult<bool>.Fail("Failed to apply token delete request: " + error) : true;
     }
 

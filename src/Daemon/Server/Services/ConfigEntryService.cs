@@ -41,7 +41,8 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
                 .MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
         .Serve(
             ConfigEntryMethods.Delete,
-            (request, caller) => DeleteAsync(request, caller.Authorizer).MeasuredAsync(_deleted, Stopwatch.GetTimestamp()))
+            (request, caller) => commands.RunOnceAsync(request, attempt => DeleteAsync(request, caller.Authorizer, attempt))
+                .MeasuredAsync(_deleted, Stopwatch.GetTimestamp()))
         .Serve(ConfigEntryMethods.Get, GetAsync)
         .Serve(ConfigEntryMethods.List, ListAsync)
         .Serve(ConfigEntryMethods.ListAll, ListAllAsync)
@@ -51,13 +52,13 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
 
     private async ValueTask<RpcResult<bool>> ApplyWithVirtualIpsAsync(ConfigEntryRequest request, Authorizer rights)
     {
-        RpcResult<bool> result = await ApplyAsync(request, rights);
+        RpcResult<bool> result = await commands.RunOnceAsync(request, attempt => ApplyAsync(request, rights, attempt));
         if (result is { Error: null, Value: true } && VirtualIpSwitch.IsNeededBy(request.Entry)) await _virtualIps.EnableOrWarnAsync();
         return result;
     }
 
     /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check, except for filter syntax.</summary>
-    private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights)
+    private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
@@ -68,22 +69,24 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
-        if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return true;
+        if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
-        ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode);
+        ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode, attempt);
         if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Doubtful(logger, inactive);
         return Outcome(entry, result);
     }
 
-    private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer rights)
+    private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
-        if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex)) return false;
+        if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
+            return await commands.SkipAsync(attempt, false);
         string op = isConditional ? request.Op : ConfigEntryRequest.Delete;
-        return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode));
+        if (!isConditional) attempt = attempt.Returning(false);
+        return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode, attempt));
     }
 
     private ValueTask<RpcResult<IConfigEntry?>> GetAsync(ConfigEntryQuery request) =>

@@ -23,7 +23,7 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
         .Serve(KvHistoryMethods.ApplyRule, ApplyRuleAsync)
         .Serve(KvHistoryMethods.ListVersions, ListVersionsAsync)
         .Serve(KvHistoryMethods.ReadAt, ReadAtAsync)
-        .Serve(KvHistoryMethods.Rollback, RollBackAsync);
+        .Serve(KvHistoryMethods.Rollback, request => commands.RunOnceAsync(request, attempt => RollBackAsync(request, attempt)));
 
     private ValueTask<RpcResult<IReadOnlyList<KvHistoryRule>>> ListRulesAsync(DcSpecificRequest request) =>
         queries.RunAsync<DcSpecificRequest, IReadOnlyList<KvHistoryRule>>(
@@ -76,21 +76,21 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
     private bool MayQuery(Authorizer rights, KvHistoryQuery request) =>
         request.Recurse ? !server.Config.Acl.EnableKeyListPolicy || rights.MayListKeys(request.Key) : rights.MayReadKey(request.Key);
 
-    private async ValueTask<RpcResult<KvRollbackResult>> RollBackAsync(KvHistoryRequest request)
+    private async ValueTask<RpcResult<KvRollbackResult>> RollBackAsync(KvHistoryRequest request, WriteAttempt attempt)
     {
         if (CheckReached(Math.Max(request.At, request.Cas)) is { } future) return RpcResult<KvRollbackResult>.Fail(future);
         // Without rules, the preview reports the error; a command would raise the state level.
         if (request.DryRun || !server.Store.Current.HasKvHistory)
             return await queries.RunAsync(new KvHistoryQuery(), request, static (state, asked, _) => Preview(state, asked));
         long start = Stopwatch.GetTimestamp();
-        ProposalResult result = await ProposeAsync(request with { Op = KvHistoryRequest.Rollback });
+        ProposalResult result = await ProposeAsync(request with { Op = KvHistoryRequest.Rollback }, attempt);
         if (ProposalError.Of(result) is { } error) return RpcResult<KvRollbackResult>.Fail(error);
         server.Metrics.MeasureSince("kvs.rollback", start);
         return RpcResult<KvRollbackResult>.Ok((KvRollbackResult)result.Value!);
     }
 
-    private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request) =>
-        commands.ProposeAsync(request with { Now = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) }, KvHistoryRequest.EncodeCommand);
+    private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request, WriteAttempt attempt = default) => commands.ProposeAsync(
+        request with { Now = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) }, KvHistoryRequest.EncodeCommand, attempt);
 
     private static QueryOutcome<KvRollbackResult> Preview(ClusterState state, KvHistoryRequest request)
     {

@@ -28,7 +28,8 @@ internal sealed class PreparedQueryService(
     public void AddTo(MethodTable table) => table
         .Serve(
             PreparedQueryMethods.Apply,
-            (request, caller) => ApplyAsync(request, caller.Authorizer).MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
+            (request, caller) => commands.RunOnceAsync(request, attempt => ApplyAsync(request, caller.Authorizer, attempt))
+                .MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
         .Serve(PreparedQueryMethods.Get, GetAsync)
         .Serve(PreparedQueryMethods.List, ListAsync)
         .Serve(
@@ -39,7 +40,7 @@ internal sealed class PreparedQueryService(
             PreparedQueryMethods.ExecuteRemote,
             request => ExecuteRemoteAsync(request).MeasuredAsync(_executedForOthers, Stopwatch.GetTimestamp()));
 
-    private async ValueTask<RpcResult<string>> ApplyAsync(PreparedQueryRequest request, Authorizer rights)
+    private async ValueTask<RpcResult<string>> ApplyAsync(PreparedQueryRequest request, Authorizer rights, WriteAttempt attempt)
     {
         PreparedQuery query = request.Query ?? new PreparedQuery();
         if (request.Op == PreparedQueryRequest.Create)
@@ -59,7 +60,7 @@ internal sealed class PreparedQueryService(
             return RpcResult<string>.Fail($"Unknown prepared query operation: {request.Op}");
         if (request.Op != PreparedQueryRequest.Delete && PreparedQueryRules.Check(query) is { } fault)
             return RpcResult<string>.Fail("Invalid prepared query: " + fault);
-        ProposalResult result = await commands.ProposeAsync(request with { Query = query });
+        ProposalResult result = await commands.ProposeAsync(request with { Query = query }, attempt.Returning(query.Id));
         return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok(query.Id);
     }
 

@@ -1,9 +1,8 @@
-using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State.Downgrade;
@@ -114,15 +113,17 @@ internal sealed class SnapshotService(
         await using var state = new DowngradedState(read.State, level.Value);
         // The level never falls. It is read while Raft installs the state, when no other write can raise it.
         await using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => levels.Level));
+        await using var complete = new StateWithMetadata(leveled, [RestoreMarker.CreatePlaceholder(read.Meta.Index)]);
         _readiness.IsRestoring = true;
         try
         {
-            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(leveled) ?? leveled, cancellation) is { } error)
+            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
             foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
-            // The restore must be committed even if the caller has cancelled.
-            if (await RecordRestoreAsync(read.Meta.Index) is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
+            // The marker's commit proves that a quorum has the restored state. It is needed even if the caller has cancelled.
+            var marker = new RestoreMarker(server.Store, new CommandProposer(server.Consensus));
+            if (await marker.CommitAsync(read.Meta.Index) is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
         }
         finally
         {
@@ -155,19 +156,5 @@ internal sealed class SnapshotService(
         error = await levels.RequireAsync(content.Highest, isReplicated: false);
         if (error is null) return RpcResult<int>.Ok(StateFeature.SupportedLevel);
         return RpcErrors.IsStateLevel(error) ? RpcResult<int>.Ok(levels.Level) : RpcResult<int>.Fail(error);
-    }
-
-    /// <summary>
-    /// Commits the marker by which every server recognizes indexes from before the restore (see <see cref="IndexRollback"/>). The commit
-    /// also proves that a quorum has the restored state.
-    /// </summary>
-    private async ValueTask<string?> RecordRestoreAsync(ulong snapshotIndex)
-    {
-        var marker = new SystemMetadataRequest
-        {
-            Op = SystemMetadataRequest.Upsert,
-            Entry = new SystemMetadataEntry(SystemMetadataEntry.LastRestore, snapshotIndex.ToString(CultureInfo.InvariantCulture)),
-        };
-        return ProposalError.Of(await new CommandProposer(server.Consensus).ProposeAsync(marker));
     }
 }

@@ -37,8 +37,13 @@ export async function loadCluster(dc, signal, before = {}) {
   }
   cluster.servers = serversOf(cluster);
   cluster.expected = Math.max(0, ...[...cluster.members.values()].filter(member => isServer(member) && !hasLeft(member)).map(member => Number(member.Tags.expect ?? 0)));
-  cluster.size = cluster.peers?.length ?? cluster.servers.filter(server => !server.isRemoved).length;
+  // Read replicas never vote, so they count neither towards the expected servers nor towards quorum.
+  cluster.voters = cluster.servers.filter(server => !server.isReplica);
+  cluster.size = cluster.peers ? cluster.peers.length - cluster.servers.filter(server => server.isReplica && server.isPeer).length : cluster.voters.filter(server => !server.isRemoved).length;
   cluster.tolerance = toleranceOf(cluster);
+  // Only the leader replicates keys, and Consul cannot.
+  const mayReplicate = !error && cluster.servers.some(server => server.isLeader && !server.product?.startsWith('Consul '));
+  cluster.replication = (mayReplicate ? await optional('operator/kv-replication', { dc }) : null) ?? [];
   return cluster;
 }
 
@@ -59,9 +64,11 @@ function serversOf({ state, members, error, leaderAddress, peers }) {
     const isMissing = member ? member.Status !== alive : server.NodeStatus !== 'alive', isPeer = peers ? peers.includes(address) : !!server;
     const isRemoved = !!member && hasLeft(member) && !isPeer, isKnown = !error && !!server && !isMissing;
     const isLeader = leaderAddress ? leaderAddress === address : !error && server?.Status === 'leader';
+    // A voter that has become a read replica votes until autopilot demotes it.
+    const isReplica = server ? server.ReadReplica && !['leader', 'voter'].includes(server.Status) : !!(member.Tags.read_replica ?? member.Tags.nonvoter);
     return {
-      name, isMissing, isRemoved, isPeer, isLeader,
-      role: isRemoved ? 'removed' : isLeader ? 'leader' : server?.Status === 'leader' ? 'last leader' : server?.Status ?? 'server',
+      name, isMissing, isRemoved, isPeer, isLeader, isReplica,
+      role: isRemoved ? 'removed' : isLeader ? 'leader' : isReplica ? 'read replica' : server?.Status === 'leader' ? 'last leader' : server?.Status ?? 'server',
       health: isRemoved ? 'unknown' : isMissing ? 'critical' : !isKnown ? 'unknown' : server.Healthy ? 'passing' : 'critical',
       behind: isKnown ? newest - server.LastIndex : null,
       contact: isKnown && !isLeader ? server.LastContact : null,
@@ -71,9 +78,9 @@ function serversOf({ state, members, error, leaderAddress, peers }) {
 }
 
 /** Returns how many more servers may fail without loss of quorum, or null if that is unknown. */
-function toleranceOf({ error, state, peers, servers }) {
+function toleranceOf({ error, state, peers, voters, size }) {
   if (!error) return state.FailureTolerance;
-  const visible = servers.filter(server => server.isPeer);
-  if (!peers || visible.length < peers.length) return null;
-  return Math.max(0, visible.filter(server => !server.isMissing).length - (peers.length >> 1) - 1);
+  const visible = voters.filter(server => server.isPeer);
+  if (!peers || visible.length < size) return null;
+  return Math.max(0, visible.filter(server => !server.isMissing).length - (size >> 1) - 1);
 }

@@ -10,7 +10,7 @@ const subject = (names, one, several) => `${list(names)} ${names.length > 1 ? se
 const serversAre = number => number > 1 ? `${number} servers are` : '1 server is';
 
 /** Returns [{state, title, detail, start, href, headline}], worst first. `headline` is the problem's wording within a sentence. */
-export function serverProblems(dc, { error, servers, expected, size, tolerance }, outages) {
+export function serverProblems(dc, { error, servers, voters, expected, size, tolerance }, outages) {
   const missing = namesOf(servers.filter(server => server.isMissing && !server.isRemoved)), removed = namesOf(servers.filter(server => server.isRemoved));
   if (error?.kind === 'leaderless') {
     const absent = [...missing, ...size < expected ? removed : []];
@@ -21,7 +21,7 @@ export function serverProblems(dc, { error, servers, expected, size, tolerance }
   const unhealthy = servers.filter(server => server.health === 'critical');
   const removal = removed.length ? `${subject(removed, 'has left or was', 'have left or were')} removed by autopilot.` : '';
   return [
-    tolerance === 0 && Math.max(size, expected, servers.length) > 1
+    tolerance === 0 && Math.max(size, expected, voters.length) > 1
       && { state: 'critical', title: 'No failure tolerance', headline: 'the cluster has no failure tolerance', detail: 'If one more server fails, the cluster loses quorum and rejects writes.' },
     size < expected && { state: 'critical', title: `Only ${size} of ${expected} expected servers`, headline: `${serversAre(expected - size)} missing`, detail: removal || `The servers set bootstrap_expect to ${expected}.` },
     // Exactly the expected number means that the removed servers were replaced.

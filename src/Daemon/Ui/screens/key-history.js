@@ -67,7 +67,7 @@ export function keyHistory({ dc, signal, draw, reload }) {
 
   function row(version, place) {
     const current = versions[0], isOpen = selected === version.Index && place > 0, { disabled, title } = writing(dc, 'key', key);
-    const facts = [version.Time && clock(Date.parse(version.Time), 'medium'), version.Deleted ? 'deleted' : bytes(version.bytes.length), version.AccessorID && `token ${version.AccessorID}`];
+    const facts = [version.Time && clock(Date.parse(version.Time), 'medium'), version.Deleted ? 'deleted' : bytes(version.bytes.length), version.TTL && `TTL ${version.TTL}`, version.AccessorID && `token ${version.AccessorID}`];
     return h('li', { key: version.Index },
       h('div', {},
         h('span', {}, `Index ${count(version.Index)}`),

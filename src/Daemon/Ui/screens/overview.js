@@ -10,7 +10,7 @@ import { onPulse } from '../core/pulse.js';
 import { may, onRights } from '../core/rights.js';
 import { healthOf } from '../core/service-health.js';
 import { token } from '../core/session.js';
-import { bytes, count, duration, list, many, short, since } from '../core/words.js';
+import { bytes, count, duration, list, many, short, since, time } from '../core/words.js';
 import { sign } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
 import { signInForm } from '../parts/sign-in-form.js';
@@ -31,7 +31,7 @@ export function show(host, { dc, signal }) {
 
   function draw() {
     if (!cluster) return render(host, notice('loading'));
-    const { servers, error, localRaft } = cluster;
+    const { servers, replication, error, localRaft } = cluster;
     if (!servers.length && error && !services?.length) {
       return render(host, error.kind === 'denied' && settings.acl && !token() ? signIn.view() : notice(error.kind, error.message, { needs: 'operator:read' }));
     }
@@ -44,6 +44,7 @@ export function show(host, { dc, signal }) {
         headline && problemList(problems)),
       h('section', {}, h('h2', {}, 'Services'), serviceCounts()),
       h('section', {}, h('h2', {}, 'Servers'), h('p', { class: 'soft summary' }, serverSummary(cluster)), servers.length > 0 && serverTable(servers), agentSummary(cluster)),
+      replication.length > 0 && h('section', {}, h('h2', {}, 'KV replication'), replicationTable(replication)),
       localRaft && h('section', {}, h('h2', {}, `Raft state on ${settings.node}`), h('p', { class: 'soft' }, `${localRaft.state}, term ${localRaft.term}, last entry ${localRaft.last_log_index}, applied ${localRaft.applied_index}.`)),
       charts && h('section', {}, h('h2', {}, `Activity on ${settings.node}`), h('div', { class: 'plots' }, charts)),
       !cluster.isLocal && h('p', { class: 'soft' }, `Activity charts and outage times for ${dc} are available in the web UI of its own servers.`)));
@@ -142,8 +143,8 @@ function chartsOf(history) {
   ];
 }
 
-function serverSummary({ error, servers, expected, size, tolerance }) {
-  const leader = servers.find(server => server.isLeader)?.name, healthy = servers.filter(server => server.health === 'passing').length, total = Math.max(size, expected);
+function serverSummary({ error, voters, expected, size, tolerance }) {
+  const leader = voters.find(server => server.isLeader)?.name, healthy = voters.filter(server => server.health === 'passing').length, total = Math.max(size, expected);
   const spare = tolerance ? ` The cluster can lose ${many(tolerance, 'server')} and keep quorum.` : '';
   if (error?.kind === 'denied') return `${leader ? `${leader} is the leader. ` : ''}Server health requires operator:read.${spare}`;
   if (error || !leader) return 'The health of the servers is unknown until a leader responds.';
@@ -161,6 +162,20 @@ function serverTable(servers) {
       h('td', {}, replication(server)),
       h('td', {}, server.contact === null ? '–' : duration(server.contact)),
       h('td', {}, server.product ?? '–')))));
+}
+
+function replicationTable(rules) {
+  const statusOf = rule => rule.Error ? ['critical', rule.Error]
+    : rule.RetainedKeys ? ['warning', `${many(rule.RetainedKeys, 'key')} retained: ${rule.RetainedReason}`]
+    : rule.ReplicatedIndex ? ['passing', `at index ${count(rule.ReplicatedIndex)}`] : ['unknown', 'starting'];
+  const row = (rule, [state, status]) => h('tr', {},
+    h('th', { scope: 'row' }, sign(state), rule.DestinationPrefix || 'all keys'),
+    h('td', {}, `${rule.Prefix || 'all keys'} in ${rule.SourceDatacenter}`),
+    h('td', {}, rule.LagSeconds ? time(rule.LagSeconds * 1000) : 'none'),
+    h('td', {}, status));
+  return h('table', { class: 'replication' },
+    h('thead', {}, h('tr', {}, ['Prefix', 'Source', 'Lag', 'Status'].map(title => h('th', { scope: 'col' }, title)))),
+    h('tbody', {}, rules.map(rule => row(rule, statusOf(rule)))));
 }
 
 /** Another datacenter's gossip pool shows only its servers, so it has no summary. */

@@ -61,6 +61,26 @@ internal static class AclCommands
         }
     }
 
+    /// <summary>Returns the object that an applied command has stored, or null unless the command sets exactly one ACL object.</summary>
+    public static object? FindStored(StateEdit edit, ReadOnlySpan<byte> command)
+    {
+        var reader = new MsgPackReader(command[1..]);
+        return RaftCommands.TypeOf(command) switch
+        {
+            CommandType.AclTokenSet when AclTokenSetRequestCodec.Read(ref reader).Tokens is [var token] =>
+                edit.Get(AclTables.Tokens, RowKey.OfText(token.SecretId)),
+            CommandType.AclPolicySet when AclPolicySetRequestCodec.Read(ref reader).Policies is [var policy] =>
+                edit.Get(AclTables.Policies, RowKey.OfUuid(policy.Id)),
+            CommandType.AclRoleSet when AclRoleSetRequestCodec.Read(ref reader).Roles is [var role] =>
+                edit.Get(AclTables.Roles, RowKey.OfUuid(role.Id)),
+            CommandType.AclBindingRuleSet when AclBindingRuleSetRequestCodec.Read(ref reader).BindingRules is [var rule] =>
+                edit.Get(AclTables.BindingRules, RowKey.OfUuid(rule.Id)),
+            CommandType.AclAuthMethodSet when AclAuthMethodSetRequestCodec.Read(ref reader).AuthMethods is [var method] =>
+                AclLoginWriter.FindMethod(edit, method.Name),
+            _ => null,
+        };
+    }
+
     /// <summary>Stores the bootstrap token. Allowed only once, unless the correct reset index is given.</summary>
     public static string? Bootstrap(StateEdit edit, ulong index, ulong resetIndex, AclToken token, bool isLegacy)
     {

@@ -114,7 +114,8 @@ public sealed class KvHistoryView
     /// <summary>A single key can be read at the index of each of its versions, even if that version is older than the rule.</summary>
     private bool IsRetainedVersion(ulong index) => !_recurse && ListVersions().Any(version => version.Index == index);
 
-    private bool IsDiscarded(ulong index) => _rule.Gaps.Any(gap => gap.SnapshotIndex < index && index < gap.RestoreIndex);
+    private bool IsDiscarded(ulong index) => index > SystemMetadataCommands.FindUnmarkedRestore(_tables)
+        || _rule.Gaps.Any(gap => gap.SnapshotIndex < index && index < gap.RestoreIndex);
 
     private IEnumerable<KvVersion> DescribeChanges(KvHistoryRecord[] records)
     {
@@ -137,6 +138,7 @@ public sealed class KvHistoryView
         Flags = entry?.Flags ?? 0,
         Value = entry?.Value,
         Session = entry?.Session ?? "",
+        TtlNs = entry?.Expiry?.TtlNs ?? 0,
         Time = write?.Time,
         AccessorId = write?.Accessor ?? "",
     };

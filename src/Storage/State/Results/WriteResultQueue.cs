@@ -58,7 +58,7 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
     }
 
     /// <remarks>Nothing watches these rows, so they are written without recording a change.</remarks>
-    public void Add(StateEdit edit, WriteId id, long clock, byte[]? value)
+    public void Add(StateEdit edit, WriteId id, ulong caller, long clock, byte[]? value)
     {
         var row = new WriteResult
         {
@@ -66,6 +66,8 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
             High = id.High,
             Low = id.Low,
             Fingerprint = id.Fingerprint,
+            Caller = caller,
+            IsRetried = table == WriteResults.RetriedTable,
             Clock = clock,
             Value = value,
         };

@@ -19,16 +19,26 @@ public sealed class WriteResults
     /// <summary>The results of writes with an ID that an agent generated, by sequence number.</summary>
     internal static readonly GenericTable<WriteResult> AutomaticTable = new();
 
+    /// <summary>
+    /// The results of writes that an agent retried, by sequence number. They are retained as long as keys, because an earlier attempt may
+    /// still be on its way, for example in the socket of a paused server.
+    /// </summary>
+    internal static readonly GenericTable<WriteResult> RetriedTable = new();
+
     internal static readonly WriteResultLimits KeyedLimits = new(100_000, 32 << 20, TimeSpan.FromHours(24));
     internal static readonly WriteResultLimits AutomaticLimits = new(500_000, 32 << 20, TimeSpan.FromMinutes(1));
 
+    private static readonly ApplyError s_duplicate = new("the write was already applied");
+
     private readonly WriteResultQueue _keyed = new(KeyedTable, KeyedLimits);
     private readonly WriteResultQueue _automatic = new(AutomaticTable, AutomaticLimits);
+    private readonly WriteResultQueue _retried = new(RetriedTable, KeyedLimits);
+    private readonly WriteResultQueue[] _queues;
     private readonly Lock _gate = new();
     private readonly IMetrics _metrics;
     private long _clock;
 
-    internal WriteResults(IMetrics metrics) => _metrics = metrics;
+    internal WriteResults(IMetrics metrics) => (_metrics, _queues) = (metrics, [_keyed, _automatic, _retried]);
 
     /// <summary>
     /// The time of the newest result, in milliseconds. Each leader continues this clock with its own monotonic clock. It therefore never
@@ -36,46 +46,44 @@ public sealed class WriteResults
     /// </summary>
     public long Clock => Volatile.Read(ref _clock);
 
+    /// <summary>Returns whether a write with the ID has been applied.</summary>
+    public bool Contains(WriteId id) => Find(id) is not null;
+
     /// <summary>Looks up the result of a write that has been applied.</summary>
     /// <param name="result">The first result, or an error if the ID belongs to a different request.</param>
-    public bool TryGet(WriteId id, out object? result)
+    /// <param name="caller">See <see cref="CommandOrigin.Caller"/>.</param>
+    public bool TryGet(WriteId id, out object? result, ulong caller = 0)
     {
-        ArgumentNullException.ThrowIfNull(id);
-        WriteResult? row;
-        lock (_gate) row = QueueOf(id).Find(id);
-        result = null;
-        if (row is null) return false;
-        bool isSameRequest = row.Fingerprint == id.Fingerprint;
-        _metrics.IncrCounter(isSameRequest ? "write_results.replayed" : "write_results.key_reused");
-        result = isSameRequest ? WriteResultValue.Decode(row.Value) : new ApplyError(RpcErrors.KeyReused);
-        return true;
+        WriteResult? row = Find(id);
+        result = row is null ? null : Replay(row, id, caller);
+        return row is not null;
     }
 
     internal static void Restore(StateEdit edit, WriteResult row) =>
-        edit.Rows(row.Fingerprint == 0 ? AutomaticTable : KeyedTable).Set(WriteResultQueue.KeyOf(row), row);
+        edit.Rows(row.Fingerprint != 0 ? KeyedTable : row.IsRetried ? RetriedTable : AutomaticTable).Set(WriteResultQueue.KeyOf(row), row);
 
     /// <summary>Returns true, with the result, if the write must not be applied because it was or may have been applied before.</summary>
-    internal bool TryAnswer(WriteId id, long clock, out object? result)
+    internal bool TryAnswer(StateEdit edit, CommandOrigin origin, out object? result)
     {
-        if (TryGet(id, out result)) return true;
-        if (!QueueOf(id).MayHaveEvicted(id, Math.Max(_clock, clock))) return false;
+        WriteId id = origin.WriteId!;
+        if (Find(id) is { } row)
+        {
+            if (QueueOf(id) == _retried && !row.IsRetried) Retain(edit, origin, row.Caller, row.Value);
+            result = origin.Caller == 0 ? Replay(row, id, caller: 0) : s_duplicate;
+            return true;
+        }
+
+        result = null;
+        if (!MayHaveEvicted(id, Math.Max(_clock, origin.Clock))) return false;
         _metrics.IncrCounter("write_results.too_old");
         result = new ApplyError(RpcErrors.RetryTooOld);
         return true;
     }
 
-    internal void Add(StateEdit edit, WriteId id, long clock, object? result)
+    internal void Add(StateEdit edit, CommandOrigin origin, object? result)
     {
-        byte[]? value = WriteResultValue.Encode(result);
-        clock = Math.Max(_clock, clock);
-        lock (_gate)
-        {
-            QueueOf(id).Add(edit, id, clock, value);
-            _keyed.Trim(edit, clock);
-            _automatic.Trim(edit, clock);
-        }
-
-        Volatile.Write(ref _clock, clock);
+        if (origin.Caller == 0 || result is not ApplyError)
+            Retain(edit, origin, origin.Caller, origin.Reply ?? WriteResultValue.Encode(result));
     }
 
     /// <summary>Rebuilds the indexes after the tables were replaced.</summary>
@@ -83,20 +91,48 @@ public sealed class WriteResults
     {
         lock (_gate)
         {
-            _keyed.Load(tables);
-            _automatic.Load(tables);
+            foreach (WriteResultQueue queue in _queues) queue.Load(tables);
         }
 
-        Volatile.Write(ref _clock, Math.Max(_keyed.Newest?.Clock ?? 0, _automatic.Newest?.Clock ?? 0));
+        Volatile.Write(ref _clock, _queues.Max(static queue => queue.Newest?.Clock ?? 0));
     }
 
     /// <summary>Updates the gauges, which do not exist until a result has been retained.</summary>
     internal void ReportSizes()
     {
-        if (_keyed.Count + _automatic.Count == 0) return;
+        int automatic = _automatic.Count + _retried.Count;
+        if (_keyed.Count + automatic == 0) return;
         _metrics.SetGauge("write_results.keyed", _keyed.Count);
-        _metrics.SetGauge("write_results.automatic", _automatic.Count);
+        _metrics.SetGauge("write_results.automatic", automatic);
     }
 
-    private WriteResultQueue QueueOf(WriteId id) => id.HasKey ? _keyed : _automatic;
+    private WriteResult? Find(WriteId id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        lock (_gate) return id.HasKey ? _keyed.Find(id) : _retried.Find(id) ?? _automatic.Find(id);
+    }
+
+    private object? Replay(WriteResult row, WriteId id, ulong caller)
+    {
+        bool isSameRequest = row.Fingerprint == id.Fingerprint && row.Caller == caller;
+        _metrics.IncrCounter(isSameRequest ? "write_results.replayed" : "write_results.key_reused");
+        return isSameRequest ? WriteResultValue.Decode(row.Value) : new ApplyError(RpcErrors.KeyReused);
+    }
+
+    private bool MayHaveEvicted(WriteId id, long clock) =>
+        id.HasKey ? _keyed.MayHaveEvicted(id, clock) : _automatic.MayHaveEvicted(id, clock) || _retried.MayHaveEvicted(id, clock);
+
+    private void Retain(StateEdit edit, CommandOrigin origin, ulong caller, byte[]? value)
+    {
+        long clock = Math.Max(_clock, origin.Clock);
+        lock (_gate)
+        {
+            QueueOf(origin.WriteId!).Add(edit, origin.WriteId!, caller, clock, value);
+            foreach (WriteResultQueue queue in _queues) queue.Trim(edit, clock);
+        }
+
+        Volatile.Write(ref _clock, clock);
+    }
+
+    private WriteResultQueue QueueOf(WriteId id) => id.HasKey ? _keyed : id.MayBeApplied ? _retried : _automatic;
 }

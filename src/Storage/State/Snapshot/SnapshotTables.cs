@@ -70,6 +70,7 @@ internal static class SnapshotTables
         VisitMesh(visitor);
         VisitWriteResults(visitor, WriteResults.KeyedTable, ("idempotency key", "idempotency keys"));
         VisitWriteResults(visitor, WriteResults.AutomaticTable, ("write result", "write results"));
+        VisitWriteResults(visitor, WriteResults.RetriedTable, ("result of a retry", "results of retries"));
         VisitKvHistory(visitor);
         visitor.Visit(new SnapshotTable<SystemMetadataEntry>(
             CommandType.SystemMetadata, ("system metadata", "system metadata"), static t => t.Rare.Of(SystemMetadataCommands.Table),

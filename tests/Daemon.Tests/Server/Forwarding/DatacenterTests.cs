@@ -3,6 +3,7 @@ using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
@@ -99,6 +100,20 @@ public sealed class DatacenterTests : IAsyncLifetime
         Assert.Equal(500, refused.Status);
         Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", refused.Body, StringComparison.Ordinal);
         Assert.Equal(["dead", "gone"], _here.Datacenters.Failed);
+    }
+
+    [Fact]
+    public async Task Write_leaves_its_datacenter_without_an_automatic_id_and_only_if_no_attempt_was_applied()
+    {
+        Reach("s1", _port.Address);
+        var id = new WriteId { High = 1, Low = 1, Age = 5 };
+        var write = new KvsRequest { Datacenter = "dc2", Op = KvsOp.Set, DirEnt = new DirEntry { Key = "a"u8.ToArray() }, WriteId = id };
+        RpcResult<bool> unknown = await _here.PortServices.CallAsync(KvsMethods.Apply, write with { WriteId = id with { MayBeApplied = true } });
+        Assert.StartsWith("the outcome of the write is unknown", unknown.Error, StringComparison.Ordinal);
+        Assert.Equal(404, (await _there.GetAsync("/v1/kv/a")).Status);
+
+        Assert.Null((await _here.PortServices.CallAsync(KvsMethods.Apply, write)).Error);
+        Assert.Equal((200, 0), ((await _there.GetAsync("/v1/kv/a")).Status, _there.Levels.Level));
     }
 
     [Fact]

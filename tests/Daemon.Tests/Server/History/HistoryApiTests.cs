@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
@@ -153,6 +154,35 @@ public sealed class HistoryApiTests : IAsyncLifetime
         Reply reply = await _server.PutAsync(Rule);
         Assert.Equal((400, 0), (reply.Status, _server.Store.Current.Level));
         Assert.StartsWith("KV history rules need newer servers", reply.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Versions_show_their_ttls()
+    {
+        await PutAsync(Rule);
+        await PutAsync("/v1/kv/app/a?ttl=90s", "1");
+        await PutAsync("/v1/kv/app/a", "2");
+        JsonElement versions = (await _server.GetAsync("/v1/kv-history/app/a")).Json;
+        Assert.Equal((false, "1m30s"), (versions[0].TryGetProperty("TTL", out _), versions[1].GetProperty("TTL").GetString()));
+    }
+
+    [Fact]
+    public async Task Discarded_index_is_rejected_although_the_leader_fails_before_it_marks_the_restore()
+    {
+        await PutAsync(Rule);
+        await PutAsync("/v1/kv/app/a", "saved");
+        ulong saved = LastIndex;
+        byte[] archive = await _server.Http.Client.GetByteArrayAsync("/v1/snapshot");
+        await PutAsync("/v1/kv/app/a", "discarded");
+        string discarded = $"/v1/kv-history/app/?recurse&at={LastIndex}";
+        _server.Raft.AfterRestore = () => _server.Raft.Role = RaftRole.Follower;
+        Assert.Equal(500, (await _server.PutAsync("/v1/snapshot", archive)).Status);
+        _server.Raft.Role = RaftRole.Leader;
+        Assert.Equal((saved, 410), (_server.Store.Current.UnmarkedRestore, (await _server.GetAsync(discarded)).Status));
+
+        Assert.Null(await new RestoreMarker(_server.Store, _server.Commands).StartAsync(default));
+        Assert.Equal((LastIndex, 410), (_server.Store.Current.LastRestoreIndex(watches: null), (await _server.GetAsync(discarded)).Status));
+        foreach (ulong index in (ulong[])[saved, LastIndex]) Assert.Single(await ReadValuesAsync($"/v1/kv-history/app/?recurse&at={index}"));
     }
 
     [Fact]

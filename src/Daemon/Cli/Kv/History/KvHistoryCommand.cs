@@ -34,11 +34,15 @@ internal sealed class KvHistoryCommand : HistoryCommand
         Reply reply = await client.GetAsync(HistoryPathOf(key), query);
         string[][] rows = Read<string[][]>(reply, _recurse.Value ? DescribeWrites : DescribeVersions);
         if (rows.Length == 0) AclHint.Write(context, reply, "key:read");
-        context.Out.WriteLine(TextTable.Columns([["Index", "Time", "Token", _recurse.Value ? "Change" : "Value"], .. rows]));
+        string[] columns = _recurse.Value ? ["Change"] : ["TTL", "Value"];
+        context.Out.WriteLine(TextTable.Columns([["Index", "Time", "Token", .. columns], .. rows]));
     }
 
     private static string[][] DescribeVersions(JsonElement versions) =>
-        [.. versions.Items().Select(static version => CreateRow(version, version.Flag("Deleted") ? "(deleted)" : Abbreviate(version)))];
+    [
+        .. versions.Items().Select(static version =>
+            CreateRow(version, TextOrDash(version, "TTL"), version.Flag("Deleted") ? "(deleted)" : Abbreviate(version))),
+    ];
 
     /// <summary>Omits the versions without a time, because the other changes at their indexes are unknown.</summary>
     private static string[][] DescribeWrites(JsonElement versions) =>
@@ -51,13 +55,10 @@ internal sealed class KvHistoryCommand : HistoryCommand
     private static string DescribeChanges(IGrouping<bool, JsonElement> versions) =>
         (versions.Key ? "deleted " : "set ") + (versions.Count() is > 1 and var count ? $"{count} keys" : versions.First().Text("Key"));
 
-    private static string[] CreateRow(JsonElement version, string change) =>
-    [
-        Format(version.Number("Index")),
-        version.Text("Time") is { Length: > 0 } time ? time : "-",
-        version.Text("AccessorID") is { Length: > 0 } accessor ? accessor : "-",
-        change,
-    ];
+    private static string[] CreateRow(JsonElement version, params string[] details) =>
+        [Format(version.Number("Index")), TextOrDash(version, "Time"), TextOrDash(version, "AccessorID"), .. details];
+
+    private static string TextOrDash(JsonElement version, string name) => version.Text(name) is { Length: > 0 } text ? text : "-";
 
     private static string Abbreviate(JsonElement version)
     {
