@@ -12,6 +12,22 @@ internal sealed partial class LocalAgent
     /// <summary>The exposed checks by ID, with the proxy port and the original definition.</summary>
     private readonly Dictionary<string, (int Port, CheckType Own)> _exposed = new(StringComparer.Ordinal);
 
+    /// <summary>Returns the paths that a proxy must expose for the checks of a service, in the order of their ports.</summary>
+    public IReadOnlyList<ExposePath> GetExposedPaths(string serviceId)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _exposed
+                    .Where(check => serviceId.Equals(state.Check(check.Key)?.ServiceId, StringComparison.OrdinalIgnoreCase))
+                    .Select(static check => ExposedTarget.GetPath(check.Value.Own, check.Value.Port))
+                    .OfType<ExposePath>()
+                    .OrderBy(static path => path.ListenerPort),
+            ];
+        }
+    }
+
     private int ExposedPort(string checkId) => _exposed.GetValueOrDefault(checkId).Port;
 
     /// <summary>Routes the checks of a proxy's service through the proxy, or directly if the proxy does not expose checks.</summary>

@@ -19,6 +19,16 @@ internal static class CacheKeys
     public static CacheKey OfService(string type, string datacenter, ServiceSpecificRequest request) =>
         new(type, datacenter, request.Token, request.ServiceName.ToLowerInvariant(), Narrowing(request, null));
 
+    /// <summary>Builds a key for a query in which the case of the service name matters.</summary>
+    public static CacheKey OfExactService(string type, string datacenter, ServiceSpecificRequest request) =>
+        new(type, datacenter, request.Token, request.ServiceName, Narrowing(request, null));
+
+    public static CacheKey OfServiceKind(string type, string datacenter, ServiceDumpRequest request) =>
+        new(type, datacenter, request.Token, request.ServiceKind, request.UseServiceKind ? "k" : "");
+
+    public static CacheKey OfConfigEntry(string type, string datacenter, ConfigEntryQuery request) =>
+        new(type, datacenter, request.Token, request.Name, request.Kind);
+
     public static CacheKey OfNode(string type, string datacenter, NodeSpecificRequest request)
     {
         StringBuilder? text = null;

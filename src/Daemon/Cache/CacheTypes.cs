@@ -1,6 +1,8 @@
 using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -41,4 +43,25 @@ internal static class CacheTypes
 
     public static readonly CacheType<IntentionQueryRequest, IndexedIntentionMatches> IntentionMatch = new(
         CacheRules.Refreshed("intention-match"), IntentionMethods.Match, CacheKeys.OfIntentions);
+
+    public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
+        CacheRules.Refreshed("intention-upstreams"), MeshViewMethods.IntentionUpstreams, CacheKeys.OfExactService);
+
+    public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<GatewayService>> GatewayServices = new(
+        CacheRules.Refreshed("gateway-services"), MeshViewMethods.GatewayServices, CacheKeys.OfExactService);
+
+    public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceName>> ServiceNames = new(
+        CacheRules.Refreshed("catalog-services-list"), CatalogMethods.ServiceList, CacheKeys.OfDatacenter);
+
+    public static readonly CacheType<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
+        CacheRules.Refreshed("service-dump"), InternalMethods.ServiceDump, CacheKeys.OfServiceKind);
+
+    public static readonly CacheType<DcSpecificRequest, DatacenterIndexedCheckServiceNodes> FederatedGateways = new(
+        CacheRules.Refreshed("federation-state-list-mesh-gateways"), FederationMethods.ListMeshGateways, CacheKeys.OfDatacenter);
+
+    public static readonly CacheType<ConfigEntryQuery, IConfigEntry?> ConfigEntry = new(
+        CacheRules.Refreshed("config-entry"), ConfigEntryMethods.Get, CacheKeys.OfConfigEntry);
+
+    public static readonly CacheType<ConfigEntryQuery, ConfigEntryList> ConfigEntries = new(
+        CacheRules.Refreshed("config-entries"), ConfigEntryMethods.List, CacheKeys.OfConfigEntry);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
@@ -19,6 +20,17 @@ internal static class ExposedTarget
     {
         int slash = target.IndexOf('/', StringComparison.Ordinal);
         return Place(address, port) + (slash < 0 ? "" : target[slash..]);
+    }
+
+    /// <summary>Returns the path that a proxy must expose for an HTTP or gRPC check, or null if the check's target has no port.</summary>
+    /// <param name="listenerPort">The proxy port that the check connects to.</param>
+    public static ExposePath? GetPath(CheckType check, int listenerPort)
+    {
+        bool isHttp = check.Http.Length > 0;
+        if (!Uri.TryCreate(isHttp ? check.Http : "grpc://" + check.Grpc, UriKind.Absolute, out Uri? target) || target.Port < 0) return null;
+        return isHttp
+            ? new ExposePath(listenerPort, target.AbsolutePath, target.Port, "http", ParsedFromCheck: true)
+            : new ExposePath(listenerPort, "/grpc.health.v1.Health/Check", target.Port, "http2", ParsedFromCheck: true);
     }
 
     private static string Place(string address, int port) =>

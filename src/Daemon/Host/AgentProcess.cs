@@ -19,6 +19,7 @@ using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Watch;
+using Consul.Fast.Daemon.Xds.Watches;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
@@ -107,6 +108,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
+        Mesh = CreateMeshWatcher();
         _grpc = CreateGrpcPorts();
         _poolMetrics = new PoolMetrics(context.Metrics);
         ListenToPools();
@@ -133,6 +135,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     public Task<int> Ended => _ended.Task;
 
     public RouteTable Routes { get; }
+
+    public MeshWatcher Mesh { get; }
 
     public IMembership Lan => _pools.Lan;
 
@@ -279,6 +283,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
     }
 
+    private MeshWatcher CreateMeshWatcher() => new(
+        MeshAgents.From(_config), new MeshSources(_kept.Cache, _kept.Views, _kept.Leaves, _local.Agent, _tokens), _context.Time,
+        _context.Logging.CreateLogger("agent.proxycfg"));
+
     private GrpcPorts CreateGrpcPorts()
     {
         ILogger logger = _context.Logging.CreateLogger(_server is null ? "agent.grpc" : "agent.server.grpc");
@@ -358,6 +366,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _dns.DisposeAsync();
         if (_coordinates is not null) await _coordinates.DisposeAsync();
         if (_execution is not null) await _execution.DisposeAsync();
+        Mesh.Dispose();
         await _local.DisposeAsync();
         if (_certificate is not null) await _certificate.DisposeAsync();
         if (_trust is not null) await _trust.DisposeAsync();

@@ -1,0 +1,15 @@
+using System.Net.Sockets;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+
+namespace Consul.Fast.Daemon.Xds.Watches;
+
+/// <summary>Selects the settings that affect xDS resources. None of them is reloadable.</summary>
+internal static class MeshAgents
+{
+    public static MeshAgent From(AgentConfig config) => new(
+        config.Node.Datacenter, WithDot(config.Dns.Domain), WithDot(config.Dns.AltDomain), config.Addresses.AdvertiseLan.ToString(),
+        config.Connect.Enabled, config.Connect.AllowsByDefault ?? config.Acl.AppliedPolicy == "allow", Socket.OSSupportsIPv6);
+
+    private static string WithDot(string domain) => domain.Length == 0 || domain.EndsWith('.') ? domain : domain + ".";
+}

@@ -1,0 +1,25 @@
+using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Views;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Xds.Watches.Core;
+
+namespace Consul.Fast.Daemon.Xds.Watches;
+
+/// <summary>Loads the source queries from the agent cache, the service views, the leaf certificates and the local agent.</summary>
+/// <param name="views">Null if the streaming backend is disabled.</param>
+internal sealed class MeshSources(AgentCache cache, ServiceViews? views, LeafCertificates leaves, LocalAgent agent, TokenStore tokens)
+    : IMeshSources
+{
+    private readonly LocalSources _local = new(agent, tokens);
+
+    public Task FollowAsync(MeshQuery query, string token, ISourceSink sink, CancellationToken stop) => query switch
+    {
+        LocalProxyQuery proxy => _local.FollowProxyAsync(proxy.ProxyId, sink, stop),
+        ProxyTokenQuery proxy => _local.FollowProxyTokenAsync(proxy.ProxyId, sink, stop),
+        DefaultTokenQuery => _local.FollowDefaultTokenAsync(sink, stop),
+        ExposedChecksQuery checks => _local.FollowExposedChecksAsync(checks.ServiceId, sink, stop),
+        _ => new ServerSource(cache, views, leaves, token, sink, stop).FollowAsync(query),
+    };
+}

@@ -1,0 +1,79 @@
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
+
+namespace Consul.Fast.Daemon.Xds.Watches;
+
+/// <summary>The loop of a source that reads from the servers. A failed read keeps the last value, unless the token was denied.</summary>
+internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, CancellationToken stop)
+{
+    /// <summary>The longest wait for a change. It costs no RPC, and each wait ends with a check of the token's permissions.</summary>
+    public static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(10);
+
+    /// <summary>The shortest interval between reads that return no change, in case a server does not block.</summary>
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Errors that reject the query itself, mostly a chain that does not compile. Any other error may be an outage.</summary>
+    private static readonly string[] s_rejections =
+    [
+        RpcErrors.TokenNotFound, PrimaryRouting.MeshDisabled, "Must provide service name", "discovery chain \"", "detected circular",
+        "does not have a subset named", "has an external SNI set",
+    ];
+
+    /// <summary>The interval for data that has no blocking query; null if reads block.</summary>
+    public TimeSpan? PollInterval { get; init; }
+
+    /// <summary>Returns the value that an error stands for, or null if the error is a failure.</summary>
+    public Func<string, object?>? Fallback { get; init; }
+
+    /// <param name="read">Returns a result with a higher index than its argument, or the current result after <see cref="Wait"/>.</param>
+    /// <param name="select">Returns the source's value for a reply.</param>
+    /// <param name="same">Returns whether two replies have the same content.</param>
+    public async Task RunAsync<T>(Func<ulong, ValueTask<RpcResult<T>>> read, Func<T, object?> select, Func<T, T, bool> same)
+    {
+        var backoff = new Backoff(s_firstBackoff, s_maxBackoff);
+        RpcResult<T>? last = null;
+        while (!stop.IsCancellationRequested)
+        {
+            long start = time.GetTimestamp();
+            ulong index = last is { } known ? Math.Max(known.Meta.Index, 1) : 0;
+            RpcResult<T> reply = await read(index);
+            if (stop.IsCancellationRequested) return;
+            TimeSpan delay;
+            if (reply.Error is { } error)
+            {
+                if (HandleError(error, hasValue: last is not null)) last = null;
+                delay = backoff.Next() * (1 + (Random.Shared.NextDouble() / 2));
+            }
+            else
+            {
+                if (last is not { } previous || !same(previous.Value, reply.Value)) sink.Set(select(reply.Value));
+                last = reply;
+                backoff.Reset();
+                bool isNew = Math.Max(reply.Meta.Index, 1) != index;
+                delay = PollInterval ?? (isNew ? TimeSpan.Zero : s_minInterval - time.GetElapsedTime(start));
+            }
+
+            if (delay > TimeSpan.Zero) await Task.Delay(delay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <returns>Whether the last value was replaced.</returns>
+    private bool HandleError(string error, bool hasValue)
+    {
+        if (Fallback?.Invoke(error) is { } fallback)
+        {
+            sink.Set(fallback);
+            return true;
+        }
+
+        // A deleted token keeps its values: its sources fail one by one, and dropping each would dismantle a running proxy.
+        bool isRejected = RpcErrors.IsPermissionDenied(error)
+            || (!hasValue && Array.Exists(s_rejections, text => error.Contains(text, StringComparison.Ordinal)));
+        if (isRejected) sink.Reject();
+        sink.ReportFailure(error);
+        return isRejected;
+    }
+}
