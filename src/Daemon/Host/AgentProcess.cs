@@ -109,7 +109,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
         Mesh = CreateMeshWatcher();
-        _grpc = CreateGrpcPorts();
+        _grpc = CreateGrpcPorts(callers);
         _poolMetrics = new PoolMetrics(context.Metrics);
         ListenToPools();
         if (!config.Node.DisableRemoteExec)
@@ -287,10 +287,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         MeshAgents.From(_config), new MeshSources(_kept.Cache, _kept.Views, _kept.Leaves, _local.Agent, _tokens), _context.Time,
         _context.Logging.CreateLogger("agent.proxycfg"));
 
-    private GrpcPorts CreateGrpcPorts()
+    private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {
         ILogger logger = _context.Logging.CreateLogger(_server is null ? "agent.grpc" : "agent.server.grpc");
-        return new GrpcPorts(_config, _server?.Grpc ?? new GrpcHost(_config, _timers, _context.Metrics, logger), _timers, logger);
+        var ports = new GrpcPorts(_config, _server?.Grpc ?? new GrpcHost(_config, _timers, _context.Metrics, logger), _timers, logger);
+        AgentXds.AddTo(ports.Methods, Mesh, callers, _kept, _timers, _context);
+        return ports;
     }
 
     private HttpOptions HttpSettingsOf(AgentConfig config) =>
