@@ -87,9 +87,8 @@ public sealed class ExactlyOnceTests
 
         string tokens = (await client.Api.Get($"/v1/acl/tokens?consistent&{Manager}")).Expect(200).Text;
         Assert.Equal(finished, tokens.Split("failover-token").Length - 1);
-        Assert.Equal(finished, (await client.Api.Get($"/v1/query?consistent&{Manager}")).Expect(200).Json.GetArrayLength());
 
-        // A repeated policy or intention would fail as a duplicate, and a repeated token or unnamed query would exist twice.
+        // A repeated token would exist twice, and the other writes would fail as duplicates.
         async Task WriteAsync()
         {
             for (int n; (n = Interlocked.Increment(ref started)) <= Volatile.Read(ref limit); Interlocked.Increment(ref finished))
@@ -98,7 +97,7 @@ public sealed class ExactlyOnceTests
                 string token = $$"""{"Description":"failover-token","Policies":[{"Name":"p{{n}}"}]}""";
                 Assert.True(Guid.TryParse(Text(await client.Api.Put($"/v1/acl/token?{Manager}", token), "SecretID"), out _));
                 await PostAsync("/v1/connect/intentions", $$"""{"SourceName":"a","DestinationName":"d{{n}}","Action":"allow"}""");
-                await PostAsync("/v1/query", """{"Service":{"Service":"web"}}""");
+                await PostAsync("/v1/query", $$"""{"Name":"q{{n}}","Service":{"Service":"web"} }""");
             }
         }
 
