@@ -74,7 +74,7 @@ public sealed class InboundTests : SidecarFixture
     [Fact]
     public void An_invalid_value_is_reported_and_leaves_the_other_keys_in_effect()
     {
-        Configure("""{"protocol":"http","bind_port":70000,"local_request_timeout_ms":"soon","bind_address":["a"]}""");
+        Configure("""{"protocol":"http","bind_port":70000,"local_request_timeout_ms":"soon","bind_address":["a","b"]}""");
 
         AssertJson("""{"cluster":"local_app"}""", At(Listener("public_listener:0.0.0.0:21000"), InlineAction));
         Assert.Equal(3, Snapshot.Warnings.Count);

@@ -49,7 +49,7 @@ public sealed class UpstreamTests : SidecarFixture
     {
         Configure("""{"xds_fetch_timeout_ms":0}""");
         AddUpstream("db", """
-            {"balance_outbound_connections":"exact_balance","limits":[{"MaxConnections":1,"max_connections":"2","MaxPendingRequests":0}],
+            {"balance_outbound_connections":"exact_balance","limits":{"MaxConnections":1,"max_connections":"2","MaxPendingRequests":0},
              "passive_health_check":{"Interval":2000000000,"MaxFailures":4,"EnforcingConsecutive5xx":0,"MaxEjectionPercent":50,
                                      "base_ejection_time":"1m"}}
             """);
