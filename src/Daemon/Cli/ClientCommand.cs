@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -19,6 +20,10 @@ internal abstract class ClientCommand : FlagCommand
         context.Error.WriteLine(ConnectPrefix + error);
         return null;
     }
+
+    /// <summary>Returns the value of a flag, or of its environment variable if the flag is empty.</summary>
+    protected static string Given(Flag<string> flag, string variable, CommandContext context) =>
+        flag.Value.Length > 0 ? flag.Value : context.Environment(variable) ?? "";
 
     /// <summary>Returns an error message if there are more than <paramref name="expected"/> positional arguments, otherwise null.</summary>
     protected static string? TooMany(string[] arguments, int expected) =>

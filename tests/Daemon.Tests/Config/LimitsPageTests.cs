@@ -64,7 +64,7 @@ public sealed partial class LimitsPageTests
     [InlineData("operators in one template", "HilParser.MaxOperations")]
     [InlineData("characters that variables add", "BindingName.MaxGrowth")]
     [InlineData("address template result", "AddressTemplate.MaxLength")]
-    [InlineData("address template commands", "AddressTemplate.MaxSteps")]
+    [InlineData("address template commands", "TemplateEvaluator.MaxSteps")]
     [InlineData("address template nesting", "TemplateParser.MaxDepth")]
     [InlineData("policy name", "AclNames.PolicyNameMax")]
     [InlineData("role, service identity", "AclNames.RoleNameMax")]

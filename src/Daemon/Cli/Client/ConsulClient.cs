@@ -44,6 +44,11 @@ internal sealed class ConsulClient : IDisposable
 
     public ClientSettings Settings { get; }
 
+    /// <summary>The ACL token, from whichever flag, variable or file takes precedence.</summary>
+    public string Token => _token;
+
+    public bool UsesTls => _address.Scheme == "https";
+
     /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
     {

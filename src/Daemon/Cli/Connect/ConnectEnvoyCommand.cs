@@ -1,19 +1,161 @@
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Connect.EnvoyLaunch;
+using Consul.Fast.Daemon.Cli.Connect.Proxy;
+using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Envoy.Bootstrap;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Storage.Records;
+
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect envoy</c>: always fails, with a message that points to the built-in proxy.</summary>
-internal sealed class ConnectEnvoyCommand : ICommand
+/// <summary><c>consul connect envoy</c>: generates the bootstrap of a sidecar or gateway, and prints it or runs Envoy with it.</summary>
+internal sealed class ConnectEnvoyCommand : ClientCommand
 {
-    public string Name => "connect envoy";
+    private readonly GatewayFlags _gateway;
+    private readonly Flag<string> _proxyId;
+    private readonly Flag<string> _sidecarFor;
+    private readonly Flag<bool> _bootstrap;
+    private readonly Flag<string> _binary;
+    private readonly Flag<string> _version;
+    private readonly Flag<string> _adminBind;
+    private readonly Flag<string> _adminAccessLog;
+    private readonly Flag<string> _grpcAddress;
+    private readonly Flag<string> _grpcCaFile;
+    private readonly Flag<string> _grpcCaPath;
+    private readonly Flag<bool> _noCentralConfig;
+    private readonly Flag<bool> _omitDeprecatedTags;
+    private readonly Flag<string> _prometheusBackendPort;
+    private readonly Flag<string> _prometheusScrapePath;
+    private readonly Flag<string> _readyAddress;
+    private readonly Flag<long> _readyPort;
 
-    public string Synopsis => "Runs or Configures Envoy as a Connect proxy (not available yet)";
+    public ConnectEnvoyCommand()
+        : base(ClientFlagSets.Namespace)
+    {
+        _gateway = new GatewayFlags(Flags);
+        _proxyId = Flags.String("proxy-id", "The proxy's service ID on the local agent. Overrides CONNECT_PROXY_ID.");
+        _sidecarFor = Flags.String(
+            "sidecar-for", "ID of the local service to proxy. It must have exactly one registered proxy. Overrides CONNECT_SIDECAR_FOR.");
+        _bootstrap = Flags.Bool("bootstrap", "Print the bootstrap, which contains the ACL token, instead of running Envoy.");
+        _binary = Flags.String("envoy-binary", "Path to the Envoy binary. By default, PATH is searched for envoy.");
+        _version = Flags.String("envoy-version", "The version to put in the node metadata.", BootstrapSettings.DefaultEnvoyVersion);
+        _adminBind = Flags.String(
+            "admin-bind", "Address of Envoy's admin API, which reveals the token and the certificates' keys.", "localhost:19000");
+        _adminAccessLog = Flags.String("admin-access-log-path", "Path of the admin API's access log.", BootstrapSettings.NoAccessLog);
+        _grpcAddress = Flags.String("grpc-addr", "The agent's gRPC address: host:port, with an optional http:// or https://, or "
+            + "unix://path. Overrides CONSUL_GRPC_ADDR. The default is the agent's gRPC port on localhost.");
+        _grpcCaFile = Flags.String("grpc-ca-file", "CA file for the gRPC port, if it differs from -ca-file. Overrides CONSUL_GRPC_CACERT.");
+        _grpcCaPath = Flags.String("grpc-ca-path", "Directory of CA certificates for the gRPC port. Overrides CONSUL_GRPC_CAPATH.");
+        _noCentralConfig = Flags.Bool("no-central-config", "Ignore the bootstrap settings in the proxy's configuration.");
+        _omitDeprecatedTags = Flags.Bool("omit-deprecated-tags", "Omit the metric tags that consul.destination.* replaced.");
+        _prometheusBackendPort = Flags.String(
+            "prometheus-backend-port", "Serve envoy_prometheus_bind_addr from this port instead of the admin API.");
+        _prometheusScrapePath = Flags.String("prometheus-scrape-path", "The path to serve on envoy_prometheus_bind_addr.", "/metrics");
+        _readyAddress = Flags.String("envoy-ready-bind-address", "Serve /ready on this IP address. Requires -envoy-ready-bind-port.");
+        _readyPort = Flags.Int("envoy-ready-bind-port", "The port for -envoy-ready-bind-address.");
+        Flags.Bool("ignore-envoy-compatibility", "Accepted for compatibility. This command does not check Envoy's version.");
+    }
 
-    public string Help => """
-        Usage: consul-fast connect envoy [options]
+    public override string Name => "connect envoy";
 
-          Agents do not support Envoy's xDS API yet, so this command does nothing.
-          "consul-fast connect proxy" runs the built-in proxy.
+    public override string Synopsis => "Runs or Configures Envoy as a Connect proxy";
+
+    protected override string Usage => """
+        Usage: consul-fast connect envoy [options] [-- envoy options]
+
+          Generates Envoy's bootstrap configuration for a sidecar or a gateway, and
+          runs Envoy with it. The agent needs a gRPC port, and the token requires
+          service:write on the service or gateway.
+
+          Run the sidecar proxy registered for the service instance "web":
+
+              $ consul-fast connect envoy -sidecar-for web
+
+          Register and run a mesh gateway:
+
+              $ consul-fast connect envoy -gateway mesh -register -address 10.0.0.5:8443
         """;
 
-    public Task<int> RunAsync(string[] args, CommandContext context) => Task.FromResult(context.Fail(
-        "Envoy cannot be used yet: this agent does not speak its protocol (xDS). Use \"consul-fast connect proxy\", the built-in proxy."));
+    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
+    {
+        using ConsulClient? client = Connect(context);
+        if (client is null) return ExitCode.Error;
+        try
+        {
+            _gateway.Validate();
+            (string id, string cluster) = await SelectProxyAsync(client, context);
+            if (_gateway.Registers) await _gateway.RegisterAsync(client, id);
+            if (_gateway.Registers && !_bootstrap.Value) context.Out.WriteLine($"Registered service: {_gateway.Service}");
+            BootstrapSettings settings = await ReadSettingsAsync(client, id, cluster, context);
+            string json = EnvoyBootstrap.Generate(settings, warning => context.Error.WriteLine($"Warning: {warning}"));
+            byte[] bootstrap = Encoding.UTF8.GetBytes(json + "\n\n");
+            if (!_bootstrap.Value)
+                return context.Fail(EnvoyProcess.Exec(_binary.Value.Length > 0 ? _binary.Value : "envoy", arguments, bootstrap));
+            await context.RawOut.WriteAsync(bootstrap, context.Cancellation);
+            return ExitCode.Success;
+        }
+        catch (Exception ex) when (ex is CommandException or ResourceException)
+        {
+            return context.Fail(ex.Message);
+        }
+    }
+
+    /// <summary>Returns the proxy's ID, and the node's cluster name for a registration that names no destination service.</summary>
+    private async Task<(string Id, string Cluster)> SelectProxyAsync(ConsulClient client, CommandContext context)
+    {
+        string id = Given(_proxyId, "CONNECT_PROXY_ID", context);
+        if (id.Length > 0) return (id, _gateway.Kind.Length > 0 ? _gateway.Service : id);
+        if (Given(_sidecarFor, "CONNECT_SIDECAR_FOR", context) is { Length: > 0 } instance)
+        {
+            (id, string? error) = await ProxyPlans.FindSidecarAsync(client, instance);
+            return error is null ? (id, instance) : throw new CommandException(error);
+        }
+
+        if (_gateway.Kind.Length == 0)
+            throw new CommandException("No proxy ID specified. One of -proxy-id, -sidecar-for, or -gateway is required");
+        return _gateway.Registers ? (_gateway.Service, _gateway.Service) : await _gateway.FindAsync(client);
+    }
+
+    private async Task<BootstrapSettings> ReadSettingsAsync(ConsulClient client, string id, string cluster, CommandContext context)
+    {
+        (string, string) ca = (Given(_grpcCaFile, "CONSUL_GRPC_CACERT", context), Given(_grpcCaPath, "CONSUL_GRPC_CAPATH", context));
+        var settings = new BootstrapSettings
+        {
+            ProxyId = id,
+            Cluster = cluster,
+            Token = client.Token,
+            Agent = await EnvoyAddresses.FindAgentAsync(client, Given(_grpcAddress, "CONSUL_GRPC_ADDR", context), ca, context),
+            Admin = await EnvoyAddresses.ResolveAsync(_adminBind.Value, "admin bind", context.Cancellation),
+            AdminAccessLog = _adminAccessLog.Value.Length > 0 ? _adminAccessLog.Value : BootstrapSettings.NoAccessLog,
+            Ready = _readyAddress.Value.Length > 0 && _readyPort.Value != 0 ? new ServiceAddress(_readyAddress.Value, _readyPort.Value)
+                : _gateway.Kind == ServiceKinds.IngressGateway ? _gateway.CheckAddress : null,
+            EnvoyVersion = _version.Value,
+            OmitDeprecatedTags = _omitDeprecatedTags.Value,
+            PrometheusBackendPort = _prometheusBackendPort.Value,
+            PrometheusScrapePath = _prometheusScrapePath.Value,
+            Variables = context.Environment,
+        };
+        if (_readyAddress.Value.Length > 0 != (_readyPort.Value != 0))
+            context.Error.WriteLine("Warning: -envoy-ready-bind-address and -envoy-ready-bind-port are ignored unless both are set.");
+        Reply reply = await client.GetAsync($"/v1/agent/service/{QueryText.EscapePath(id)}");
+        return reply.TryRead(service => AddRegistration(settings, service), out BootstrapSettings? complete, out string error)
+            ? complete : throw new CommandException($"failed fetch proxy config from local agent: {error}");
+    }
+
+    private BootstrapSettings AddRegistration(BootstrapSettings settings, JsonElement service)
+    {
+        if (!ServiceKinds.IsProxy(service.Text("Kind"))) throw new CommandException("service is not a Connect proxy or gateway");
+        string destination = service.Field("Proxy").Text("DestinationServiceName");
+        JsonElement config = service.Field("Proxy").Field("Config");
+        return settings with
+        {
+            Cluster = destination.Length > 0 ? destination : settings.Cluster,
+            Service = destination.Length > 0 ? destination : service.Text("Service"),
+            Datacenter = service.Text("Datacenter"),
+            Config = config.ValueKind == JsonValueKind.Object && !_noCentralConfig.Value ? JsonFreeMap.Read(config) : null,
+        };
+    }
 }

@@ -152,9 +152,6 @@ internal sealed class ConnectProxyCommand : ClientCommand
         return true;
     }
 
-    private static string Given(Flag<string> flag, string variable, CommandContext context) =>
-        flag.Value.Length > 0 ? flag.Value : context.Environment(variable) ?? "";
-
     private static bool TryReadAddress(string text, out ProxyAddress address, out string error)
     {
         string? fault = HostPort.Divide(text, out string host, out string port);

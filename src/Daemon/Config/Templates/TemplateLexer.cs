@@ -11,6 +11,7 @@ internal enum TemplateTokenKind
     Text,
     Number,
     Dot,
+    Field,
     Pipe,
     Declare,
     Open,
@@ -41,6 +42,7 @@ internal static class TemplateLexer
     {
         char c = text[position];
         if (char.IsLetter(c) || c is '_' or '$') return ReadWord(text, ref position);
+        if (c == '.' && position + 1 < text.Length && char.IsLetter(text[position + 1])) return ReadWord(text, ref position);
         if (char.IsAsciiDigit(c) || (c is '-' or '+' && position + 1 < text.Length && char.IsAsciiDigit(text[position + 1])))
         {
             return ReadNumber(text, ref position);
@@ -68,7 +70,8 @@ internal static class TemplateLexer
         int start = position++;
         while (position < text.Length && (char.IsLetterOrDigit(text[position]) || text[position] == '_')) position++;
         string word = text[start..position];
-        return new TemplateToken(word[0] == '$' ? TemplateTokenKind.Variable : TemplateTokenKind.Word, word);
+        return new TemplateToken(
+            word[0] switch { '$' => TemplateTokenKind.Variable, '.' => TemplateTokenKind.Field, _ => TemplateTokenKind.Word }, word);
     }
 
     private static TemplateToken ReadNumber(string text, ref int position)

@@ -19,5 +19,5 @@ internal sealed record BranchNode(string Word, Pipeline Pipeline, IReadOnlyList<
 /// </param>
 internal sealed record Pipeline(IReadOnlyList<string> Variables, IReadOnlyList<IReadOnlyList<Operand>> Commands);
 
-/// <summary>An operand of a command: a literal, <c>.</c>, a variable, a function or a parenthesized pipeline.</summary>
+/// <summary>An operand of a command: a literal, <c>.</c>, a field, a variable, a function or a parenthesized pipeline.</summary>
 internal sealed record Operand(TemplateToken Token, Pipeline? Nested = null);

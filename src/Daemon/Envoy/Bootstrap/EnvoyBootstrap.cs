@@ -1,0 +1,99 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Snapshot;
+
+namespace Consul.Fast.Daemon.Envoy.Bootstrap;
+
+/// <summary>Generates the configuration that Envoy starts with. Envoy loads everything else from the agent.</summary>
+internal static class EnvoyBootstrap
+{
+    public const string AgentCluster = "local_agent";
+
+    /// <summary>Envoy's default limit of 100 rejects the regular expressions of long service names.</summary>
+    private const int MaxRegexProgramSize = 1 << 20;
+
+    /// <returns>Indented JSON.</returns>
+    /// <exception cref="ResourceException">A setting is invalid.</exception>
+    public static string Generate(BootstrapSettings settings, Action<string> warn)
+    {
+        var config = new BootstrapConfig(settings.Config, warn);
+        JsonObject bootstrap = WithoutNulls(new()
+        {
+            ["admin"] = CreateAdmin(settings),
+            ["node"] = new JsonObject
+            {
+                ["cluster"] = settings.Cluster,
+                ["id"] = settings.ProxyId,
+                ["metadata"] = new JsonObject { ["namespace"] = "default", ["envoy_version"] = settings.EnvoyVersion },
+            },
+            ["layered_runtime"] = new JsonObject
+            {
+                ["layers"] = new JsonArray(new JsonObject
+                {
+                    ["name"] = "base",
+                    ["static_layer"] = new JsonObject { ["re2.max_program_size.error_level"] = MaxRegexProgramSize },
+                }),
+            },
+            ["static_resources"] = StaticResources.Create(settings, config),
+            ["stats_sinks"] = BootstrapStats.CreateSinks(settings, config) is { Count: > 0 } sinks ? sinks : null,
+            ["stats_config"] = BootstrapStats.CreateConfig(settings, config),
+            ["stats_flush_interval"] = config.Text("envoy_stats_flush_interval") is { Length: > 0 } interval ? interval : null,
+            ["tracing"] = config.Json("envoy_tracing_json"),
+            ["dynamic_resources"] = CreateDynamicResources(settings.Token),
+        });
+        string template = config.Text(BootstrapTemplate.Key);
+        return Format(template.Length > 0 ? BootstrapTemplate.Evaluate(template, settings, bootstrap) ?? new JsonObject() : bootstrap);
+    }
+
+    public static string Format(JsonNode node)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        var options = new JsonWriterOptions { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+        using (var writer = new Utf8JsonWriter(buffer, options)) node.WriteTo(writer);
+        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+    }
+
+    public static JsonObject WithoutNulls(JsonObject json)
+    {
+        foreach ((string name, _) in json.Where(static member => member.Value is null).ToArray()) json.Remove(name);
+        return json;
+    }
+
+    private static JsonObject CreateAdmin(BootstrapSettings settings) => WithoutNulls(new()
+    {
+        ["access_log"] = settings.AdminAccessLog == BootstrapSettings.NoAccessLog ? null : new JsonArray(new JsonObject
+        {
+            ["name"] = "envoy.access_loggers.file",
+            ["typed_config"] = ProtoJson.Any(
+                "envoy.extensions.access_loggers.file.v3.FileAccessLog", new() { ["path"] = settings.AdminAccessLog }),
+        }),
+        ["address"] = StaticResources.Socket(settings.Admin),
+    });
+
+    private static JsonObject CreateDynamicResources(string token)
+    {
+        return new()
+        {
+            ["lds_config"] = CreateSource(),
+            ["cds_config"] = CreateSource(),
+            ["ads_config"] = new JsonObject
+            {
+                ["api_type"] = "DELTA_GRPC",
+                ["transport_api_version"] = "V3",
+                ["grpc_services"] = new JsonArray(new JsonObject
+                {
+                    ["initial_metadata"] = new JsonArray(new JsonObject { ["key"] = "x-consul-token", ["value"] = token }),
+                    ["envoy_grpc"] = new JsonObject { ["cluster_name"] = AgentCluster },
+                }),
+            },
+        };
+
+        // The timeout is disabled, so that Envoy never starts without its listeners and clusters.
+        static JsonObject CreateSource() =>
+            new() { ["ads"] = new JsonObject(), ["initial_fetch_timeout"] = "0s", ["resource_api_version"] = "V3" };
+    }
+}
