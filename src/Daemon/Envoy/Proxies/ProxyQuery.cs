@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Gateways;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Envoy.Snapshot;
@@ -29,6 +30,6 @@ internal sealed record ProxyLayoutQuery(string ProxyId, EnvoyVersion Version) : 
     {
         null => null,
         { Kind: ServiceKinds.ConnectProxy } sidecar => SidecarResources.Generate(snapshot, sidecar, Version),
-        { } other => throw new ResourceException($"service {ProxyId} has the unsupported kind \"{other.Kind}\""),
+        { } gateway => GatewayResources.Generate(snapshot, gateway, Version),
     };
 }

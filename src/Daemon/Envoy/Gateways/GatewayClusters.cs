@@ -1,0 +1,53 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Envoy.Gateways;
+
+/// <summary>Builds the clusters of mesh and terminating gateways, which are named after the SNI that selects them.</summary>
+internal static class GatewayClusters
+{
+    /// <summary>Returns the cluster of a local service, followed by the clusters of its subsets.</summary>
+    /// <param name="connect">Selects the service's proxies instead of its instances.</param>
+    public static IEnumerable<(string Name, ServiceTarget Target)> ForService(
+        ProxyContext proxy, string service, ServiceResolverConfigEntry resolver, bool connect)
+    {
+        string name = $"{service}.default.{proxy.Datacenter}.internal.{proxy.Roots.TrustDomain}";
+        SortedMap<ServiceResolverSubset> subsets = resolver.Subsets ?? SortedMap<ServiceResolverSubset>.Empty;
+        if (!subsets.TryGetValue(resolver.DefaultSubset, out ServiceResolverSubset unnamed)) unnamed = ServiceResolverSubset.None;
+        yield return (name, Select(unnamed));
+        foreach ((string subsetName, ServiceResolverSubset subset) in subsets) yield return ($"{subsetName}.{name}", Select(subset));
+
+        ServiceTarget Select(ServiceResolverSubset subset) =>
+            new(new(service, proxy.Datacenter, connect, subset.Filter), subset.OnlyPassing);
+    }
+
+    /// <summary>Adds a cluster. EDS cannot carry host names, so Envoy resolves one host name itself if the target has any.</summary>
+    /// <param name="connectTimeoutNs">Zero for the gateway's setting.</param>
+    /// <param name="customize">Changes the cluster before it is encoded.</param>
+    public static void Add(
+        ProxyLayoutBuilder layout, ProxyContext proxy, string name, GatewayTarget target, long connectTimeoutNs = 0,
+        Action<JsonObject>? customize = null)
+    {
+        if (connectTimeoutNs <= 0) connectTimeoutNs = proxy.Config.Milliseconds("connect_timeout_ms") ?? 0;
+        TargetSummary? summary = proxy.Snapshot.Get(target);
+        JsonObject cluster = summary?.Hostname is { } endpoint
+            ? CreateDns(proxy, name, connectTimeoutNs, endpoint) : Clusters.Eds(proxy, name, connectTimeoutNs);
+        if (summary is { HasOtherAddresses: true })
+            proxy.Warn($"cluster {name} uses only {summary.Hostname?.Address}; a host name cannot be combined with other addresses");
+        customize?.Invoke(cluster);
+        layout.AddCluster(cluster, summary?.Hostname is null ? new GatewayAssignmentQuery(name, target) : null);
+    }
+
+    private static JsonObject CreateDns(ProxyContext proxy, string name, long connectTimeoutNs, LbEndpoint endpoint)
+    {
+        bool isStrict = proxy.Config.Text("envoy_dns_discovery_type").Equals("strict_dns", StringComparison.OrdinalIgnoreCase);
+        JsonObject cluster = Clusters.Create(name, isStrict ? "STRICT_DNS" : "LOGICAL_DNS", connectTimeoutNs);
+        cluster["dns_refresh_rate"] = "10s";
+        cluster["dns_lookup_family"] = "V4_ONLY";
+        cluster["outlier_detection"] = Clusters.OutlierDetection(proxy, check: null);
+        cluster["load_assignment"] = Assignments.Inline(name, endpoint.ToJson());
+        return cluster;
+    }
+}
