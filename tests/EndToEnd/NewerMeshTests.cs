@@ -9,7 +9,7 @@ public sealed class NewerMeshTests
     public async Task Settings_without_effect_are_logged_and_reported_by_doctor()
     {
         const string Entry = "config entry service-defaults/web has fields that are stored but have no effect, "
-            + "because Envoy and cluster peering are not supported: MaxInboundConnections, MutualTLSMode\n";
+            + "because they are not supported: MutualTLSMode\n";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true}}""" });
         (await agent.Api.Put("/v1/config", """
             {"Kind":"service-defaults","Name":"web","MutualTLSMode":"strict","MaxInboundConnections":5,"LocalConnectTimeoutMs":5}

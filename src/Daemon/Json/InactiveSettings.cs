@@ -6,14 +6,20 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// Describes the mesh settings that are stored but have no effect, because they need Envoy or cluster peering. These are the kinds that
-/// Consul 1.10 lacks, and the fields with a state level that are not listed as active. A new field is therefore reported by default.
+/// Describes the mesh settings that are stored but not implemented. These are the kinds that Consul 1.10 lacks, and the fields with a state
+/// level that are not listed as active. A new field is therefore reported by default.
 /// </summary>
 internal static class InactiveSettings
 {
-    private const string Reason = "because Envoy and cluster peering are not supported";
-
-    private static readonly string[] s_active = ["LocalConnectTimeoutMs", "AllowEnablingPermissiveMutualTLS"];
+    private static readonly string[] s_active =
+    [
+        "AllowEnablingPermissiveMutualTLS", "ValidateClusters", "TLS", "HTTP",
+        "MaxInboundConnections", "LocalConnectTimeoutMs", "LocalRequestTimeoutMs", "BalanceInboundConnections",
+        "BalanceOutboundConnections", "EnforcingConsecutive5xx", "MaxEjectionPercent", "BaseEjectionTime",
+        "RequestTimeout", "Targets", "CaseInsensitive", "Contains", "IgnoreCase", "IdleTimeout", "RetryOn",
+        "RequestHeaders", "ResponseHeaders", "Defaults", "SDS", "TLSMinVersion", "TLSMaxVersion", "CipherSuites",
+        "MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests", "PassiveHealthCheck", "DisableAutoHostRewrite",
+    ];
 
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
     public static string? Describe(IConfigEntry entry)
@@ -25,7 +31,8 @@ internal static class InactiveSettings
             $"config entry {entry.EntryKind}/{entry.Name}", FindMissing(full.RootElement, reduced.RootElement).Except(s_active));
     }
 
-    public static string DescribeKind(string kind, string name) => $"config entry {kind}/{name} is stored but has no effect, {Reason}";
+    public static string DescribeKind(string kind, string name) =>
+        $"config entry {kind}/{name} is stored but has no effect, because its kind is not supported";
 
     /// <param name="owner">Names the registration.</param>
     /// <returns>A sentence, or null if the proxy has no such settings.</returns>
@@ -41,7 +48,7 @@ internal static class InactiveSettings
 
     private static string? DescribeFields(string owner, IEnumerable<string> fields) =>
         string.Join(", ", fields.Order(StringComparer.Ordinal)) is { Length: > 0 } names
-            ? $"{owner} has fields that are stored but have no effect, {Reason}: {names}" : null;
+            ? $"{owner} has fields that are stored but have no effect, because they are not supported: {names}" : null;
 
     /// <summary>Returns the names of the non-empty properties, at any depth, that the reduced value lacks.</summary>
     private static IEnumerable<string> FindMissing(JsonElement full, JsonElement reduced) => full.ValueKind switch
