@@ -30,6 +30,6 @@ internal static class ClientGroupRun
     }
 
     /// <summary>Console input blocks its thread, so it is read outside the thread pool.</summary>
-    private static Task<string?> ReadLineAsync() =>
+    public static Task<string?> ReadLineAsync() =>
         Task.Factory.StartNew(Console.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

@@ -18,6 +18,8 @@ internal enum Work
     Tokens,
     /// <summary>Repeats each of the heaviest allowed requests. Measures the latency of other clients that read a key.</summary>
     Stall,
+    /// <summary>Each connection is an Envoy sidecar on the gRPC port, coordinated by another process.</summary>
+    Proxies,
     /// <summary>No-op RPCs.</summary>
     RpcPing,
     /// <summary>Reads one key.</summary>
@@ -45,6 +47,7 @@ internal sealed record LoadOptions
                load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
                load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
                load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0]
+               load -work=proxies -address=127.0.0.1:8502 [-connections=64]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
           -kill       process id of the server, which is killed in the end; the clients go on with the server at -next

@@ -13,6 +13,12 @@ if (options.Work == Work.ClientGroup)
     return 0;
 }
 
+if (options.Work == Work.Proxies)
+{
+    await ProxiesRun.ExecuteAsync(options);
+    return 0;
+}
+
 LoadReport report = await (options.Work switch
 {
     Work.Watch => WatchRun.ExecuteAsync(options),

@@ -9,14 +9,13 @@ SERVERS, CHANGES = 3, 5
 RESERVED_FILES = 1000
 
 
-class ClientGroup(contextlib.AbstractContextManager):
-    """A `perf/Load` process; ClientGroupRun.cs describes its input and output."""
+class LoadProcess(contextlib.AbstractContextManager):
+    """A `perf/Load` process; ClientGroupRun.cs and ProxiesRun.cs describe its input and output."""
 
-    def __init__(self, server, numbers):
+    def __init__(self, *flags):
         assembly = next(ROOT.glob("perf/Load/bin/Release/*/Consul.Fast.Perf.Load.dll"), None)
         if not assembly:
             sys.exit("perf/Load is not built; run: dotnet build perf/Load -c Release")
-        flags = ["-work=client-group", f"-address={server.host}:8300", f"-first={numbers.start}", f"-connections={len(numbers)}"]
         self._process = spawn("dotnet", assembly, *flags, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
     def cpu(self):
@@ -25,8 +24,8 @@ class ClientGroup(contextlib.AbstractContextManager):
     def read(self):
         return self._process.stdout.readline() or sys.exit("a load generator has failed")
 
-    def expect_change(self):
-        self._process.stdin.write("\n")
+    def expect_change(self, text=""):
+        self._process.stdin.write(text + "\n")
         self.read()
 
     def stop(self):
@@ -35,6 +34,10 @@ class ClientGroup(contextlib.AbstractContextManager):
     def __exit__(self, *_):
         self._process.kill()
         self._process.wait()
+
+
+def client_group(server, numbers):
+    return LoadProcess("-work=client-group", f"-address={server.host}:8300", f"-first={numbers.start}", f"-connections={len(numbers)}")
 
 
 def clients_allowed():
@@ -63,7 +66,7 @@ def section(options, programs):
             return int(json.loads(leader.call("/v1/agent/self"))["Stats"]["raft"]["term"])
 
         first_term = term()
-        groups = [stack.enter_context(ClientGroup(server, range(count * index // SERVERS, count * (index + 1) // SERVERS)))
+        groups = [stack.enter_context(client_group(server, range(count * index // SERVERS, count * (index + 1) // SERVERS)))
                   for index, server in enumerate(servers)]
         for group in groups:
             group.read()
