@@ -9,7 +9,7 @@ namespace Consul.Fast.Perf.Load;
 /// </remarks>
 internal static class ProxiesRun
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
 
     public static async Task ExecuteAsync(LoadOptions options)
     {

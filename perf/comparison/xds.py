@@ -7,7 +7,7 @@ from .fleet import LoadProcess
 from .pages import thousands
 from .servers import Agent, cluster, settle, until
 
-SERVICES, UPSTREAMS, INSTANCES, CHANGES = 100, 10, 10, 7
+SERVICES, UPSTREAMS, INSTANCES, CHANGES = 100, 10, 10, 5
 GRPC_PORT = 8502
 
 
@@ -58,6 +58,6 @@ def measure(program, count):
 
 def section(options, programs):
     yield [f"{thousands(options.proxies)} proxies with ten upstreams each", *["Consul.Fast", "Consul"][:len(programs)]]
-    labels = ["an endpoint change has reached all: median; slowest of seven", "the client agent's CPU time per change",
+    labels = ["an endpoint change has reached all: median; slowest of five", "the client agent's CPU time per change",
               "its memory; its peak", "from its start until all proxies are configured"]
     yield from map(list, zip(labels, *[measure(program, options.proxies) for program in programs]))
