@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
@@ -9,7 +10,6 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Daemon.Xds.Watches;
-using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -107,13 +107,14 @@ public sealed class ServerSourceTests : IDisposable
     [Fact]
     public async Task A_leaf_is_renewed_after_a_root_rotation_and_before_it_expires()
     {
-        using var authority = new TestAuthority();
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var roots = Script(ConnectCaMethods.Roots, Roots("01", 1));
         ulong issued = 0;
         _servers.Serve(ConnectCaMethods.Sign, _ =>
         {
             var signer = X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier([(byte)roots.Next.Meta.Index]);
-            using X509Certificate2 certificate = authority.Issue("web", [], more: [signer]);
+            var request = new CertificateRequest("CN=web", key, HashAlgorithmName.SHA256) { CertificateExtensions = { signer } };
+            using X509Certificate2 certificate = request.CreateSelfSigned(_time.GetUtcNow(), _time.GetUtcNow().AddDays(3));
             return new(new IssuedCert
             {
                 CertPem = certificate.ExportCertificatePem(),
