@@ -47,7 +47,7 @@ public sealed class TerminatingGatewayTests() : GatewayFixture(ServiceKinds.Term
         {
             "leaf" => new LeafQuery("db"),
             "intentions" => new IntentionsQuery("db"),
-            _ => new ServiceSettingsQuery("db"),
+            _ => new CentralConfigQuery("db"),
         });
         Assert.Equal([$"legacy{Suffix}"], Names(ResourceType.Cluster));
         JsonArray chains = FilterChains(Listener);
@@ -126,6 +126,6 @@ public sealed class TerminatingGatewayTests() : GatewayFixture(ServiceKinds.Term
     {
         Snapshot.Set(new GatewayServicesQuery(Gateway.Service), [.. services.Select(static name => new GatewayService { Service = name })]);
         foreach (string service in services)
-            Snapshot.Set(new ServiceSettingsQuery(service), new ServiceConfigResponse { ProxyConfig = new FreeMap([new("protocol", protocol)]) });
+            Snapshot.Set(new CentralConfigQuery(service), new ServiceConfigResponse { ProxyConfig = new FreeMap([new("protocol", protocol)]) });
     }
 }

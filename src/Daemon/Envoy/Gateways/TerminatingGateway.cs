@@ -44,7 +44,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         IssuedCert? leaf = snapshot.Get(certificate);
         if (snapshot.IsRejected(certificate)) proxy.Warn($"omitting {service.Name}; the gateway's token needs service:write on it");
         IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(service.Name));
-        ServiceConfigResponse? settings = snapshot.Get(new ServiceSettingsQuery(service.Name));
+        ServiceConfigResponse? settings = snapshot.Get(new CentralConfigQuery(service.Name));
         IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name));
         if (leaf is null || intentions is null || settings is null || resolvers is null) return;
 

@@ -27,19 +27,6 @@ internal sealed record ChainQuery(
     string Service, string Datacenter, string Protocol = "", long ConnectTimeoutNs = 0, string MeshGatewayMode = "")
     : MeshQuery<CompiledDiscoveryChain>;
 
-/// <summary>A discovery chain, for a reader that continues without it.</summary>
-internal sealed record OptionalChainQuery(string Service, string Datacenter) : DerivedQuery<OptionalChain>
-{
-    public override OptionalChain? Compute(IMeshSnapshot snapshot)
-    {
-        var query = new ChainQuery(Service, Datacenter);
-        return snapshot.Get(query) is var chain && (chain is not null || snapshot.IsRejected(query)) ? new OptionalChain(chain) : null;
-    }
-}
-
-/// <param name="Chain">Null if the token may not read the service, or if Connect is disabled on the servers.</param>
-internal sealed record OptionalChain(CompiledDiscoveryChain? Chain);
-
 /// <summary>The instances of a service with their checks, healthy or not.</summary>
 /// <param name="Connect">Selects the proxies and Connect-native instances of the service.</param>
 internal sealed record InstancesQuery(string Service, string Datacenter, bool Connect, string Filter = "", string Tag = "")
@@ -63,7 +50,7 @@ internal sealed record ServiceNamesQuery : MeshQuery<IReadOnlyList<ServiceName>>
 internal sealed record GatewayServicesQuery(string Gateway) : MeshQuery<IReadOnlyList<GatewayService>>;
 
 /// <summary>The central configuration of a service: its service defaults merged with the proxy defaults.</summary>
-internal sealed record ServiceSettingsQuery(string Service) : MeshQuery<ServiceConfigResponse>;
+internal sealed record CentralConfigQuery(string Service) : MeshQuery<ServiceConfigResponse>;
 
 /// <summary>The config entry with this name, if it exists, or all entries of the kind if the name is empty.</summary>
 internal sealed record ConfigEntriesQuery(string Kind, string Name = "") : MeshQuery<IReadOnlyList<IConfigEntry>>;

@@ -44,7 +44,7 @@ internal sealed class ServerSource(
         DatacentersQuery => FollowAsync(CacheTypes.CatalogDatacenters, new DatacentersRequest()),
         ServiceNamesQuery => FollowAsync(CacheTypes.ServiceNames, new DcSpecificRequest()),
         GatewayServicesQuery links => FollowAsync(CacheTypes.GatewayServices, new ServiceSpecificRequest { ServiceName = links.Gateway }),
-        ServiceSettingsQuery settings => FollowAsync(CacheTypes.ServiceConfig, new ServiceConfigRequest { Name = settings.Service }),
+        CentralConfigQuery settings => FollowAsync(CacheTypes.ServiceConfig, new ServiceConfigRequest { Name = settings.Service }),
         ConfigEntriesQuery entries => FollowEntriesAsync(entries),
         _ => throw new ArgumentException($"{query} has no source", nameof(query)),
     };

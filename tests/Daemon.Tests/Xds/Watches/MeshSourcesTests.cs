@@ -37,7 +37,7 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.Equal(["dc1"], await agent.GetAsync(new DatacentersQuery()));
         Assert.Contains(await agent.GetAsync(new ServiceNamesQuery()), static service => service.Name == "db");
         Assert.Equal("legacy", Assert.Single(await agent.GetAsync(new GatewayServicesQuery("egress"))).Service);
-        Assert.NotNull((await agent.GetAsync(new ServiceSettingsQuery("db"))).ProxyConfig);
+        Assert.NotNull((await agent.GetAsync(new CentralConfigQuery("db"))).ProxyConfig);
         Assert.Single(await agent.GetAsync(new ConfigEntriesQuery(ConfigEntryKinds.TerminatingGateway)));
         Assert.Single(await agent.GetAsync(new ConfigEntriesQuery(ConfigEntryKinds.TerminatingGateway, "egress")));
         Assert.Empty(await agent.GetAsync(new ConfigEntriesQuery(ConfigEntryKinds.Mesh, "mesh")));
