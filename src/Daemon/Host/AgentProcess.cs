@@ -291,7 +291,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         ILogger logger = _context.Logging.CreateLogger(_server is null ? "agent.grpc" : "agent.server.grpc");
         var ports = new GrpcPorts(_config, _server?.Grpc ?? new GrpcHost(_config, _timers, _context.Metrics, logger), _timers, logger);
-        AgentXds.AddTo(ports.Methods, Mesh, callers, _kept, _timers, _context);
+        AgentXds.AddTo(ports.Methods, Mesh, callers, _tokens, _kept, _timers, _context);
         return ports;
     }
 

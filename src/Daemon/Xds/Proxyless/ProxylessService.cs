@@ -1,0 +1,56 @@
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Xds.Ads;
+using Consul.Fast.Daemon.Xds.Watches;
+
+namespace Consul.Fast.Daemon.Xds.Proxyless;
+
+/// <summary>Serves <c>StreamAggregatedResources</c>, the state-of-the-world protocol, to gRPC clients. Thread safe.</summary>
+/// <param name="defaultToken">Returns the agent's default token, for clients that send none.</param>
+internal sealed class ProxylessService(MeshWatcher watcher, Func<string> defaultToken)
+{
+    public async Task RunAsync(AdsStream stream)
+    {
+        WatchedSubscription[] subscriptions = [.. ResourceType.All.Select(type => new WatchedSubscription(type, watcher, stream.Wake))];
+        try
+        {
+            string? token = null;
+            while (await stream.WaitAsync())
+            {
+                bool hasRequests = ReadRequests(stream, subscriptions);
+                if (token is null && !hasRequests) continue;
+
+                // The watches belong to one token, so the client must reconnect after the agent's default token has been replaced.
+                token ??= SelectToken(stream);
+                if (token != SelectToken(stream)) throw new AdsException(GrpcCode.Unavailable, "the token of the stream has changed");
+                await stream.AuthorizeAsync(token);
+                foreach (WatchedSubscription subscription in subscriptions)
+                {
+                    if (subscription.TakeResponse(token) is { } response) await stream.WriteAsync(response);
+                }
+            }
+        }
+        finally
+        {
+            foreach (WatchedSubscription subscription in subscriptions) subscription.Dispose();
+        }
+    }
+
+    /// <returns>Whether there was a request.</returns>
+    private static bool ReadRequests(AdsStream stream, WatchedSubscription[] subscriptions)
+    {
+        bool hasRequests = false;
+        while (stream.ReadDiscoveryRequest() is { } request)
+        {
+            if (stream.Node?.Envoy is not null)
+                throw new AdsException(GrpcCode.Unimplemented, "Envoy must use the delta protocol; set api_type to DELTA_GRPC");
+            Array.Find(subscriptions, subscription => subscription.Type == request.Type)?.ReplaceNames(request.Names);
+            hasRequests = true;
+        }
+
+        return hasRequests;
+    }
+
+    private string SelectToken(AdsStream stream) =>
+        stream.Node is { Token.Length: > 0 } node ? node.Token : stream.HeaderToken is { Length: > 0 } header ? header : defaultToken();
+}
