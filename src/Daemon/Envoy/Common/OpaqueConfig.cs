@@ -12,6 +12,8 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 /// <param name="path">The path of the map, for warnings.</param>
 internal sealed class OpaqueConfig(FreeMap? map, Action<string> warn, string path)
 {
+    private const long DurationMax = 365 * 24 * GoDuration.Hour;
+
     public IEnumerable<string> Keys => map?.Pairs.Select(static pair => pair.Key) ?? [];
 
     /// <returns>Empty if the key is unset.</returns>
@@ -44,8 +46,8 @@ internal sealed class OpaqueConfig(FreeMap? map, Action<string> warn, string pat
 
     /// <summary>Reads a duration such as <c>10s</c>, or a number of nanoseconds, and returns nanoseconds.</summary>
     public long? Duration(string key) => Find(key) is string text && GoDuration.TryParse(text, out long nanoseconds, out _)
-        ? nanoseconds >= 0 ? nanoseconds : Ignore<long?>(key, "a positive duration")
-        : Number(key, long.MaxValue);
+        ? nanoseconds is >= 0 and <= DurationMax ? nanoseconds : Ignore<long?>(key, "a duration of up to a year")
+        : Number(key, DurationMax);
 
     public OpaqueConfig? Block(string key) => Find(key) switch
     {
