@@ -9,7 +9,7 @@ PROBES_PER_SECOND = 200
 PROBE_THREADS = 4
 # An agent throttles a client after about two seconds.
 ONSET_SECONDS = 3
-QUIET_SECONDS, FLOOD_SECONDS = 3, 4
+QUIET_SECONDS, FLOOD_SECONDS = 8, 8
 
 
 def probe(datacenter, agent, seconds):

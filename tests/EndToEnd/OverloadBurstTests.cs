@@ -18,4 +18,13 @@ public sealed class OverloadBurstTests
                 Assert.Equal(first.Body.Length, (await agent.Api.Get(OverloadSetup.LargeList)).Expect(200).Body.Length);
         }));
     }
+
+    [Fact]
+    public async Task Burst_of_large_writes_is_applied_completely()
+    {
+        using Agent agent = await Agent.StartAsync(OverloadSetup.Options);
+        string value = new('v', 128 * 1024);
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(async key => (await agent.Api.Put($"/v1/kv/large/{key}", value)).Expect(200)));
+        Assert.Equal(100, (await agent.Api.Get("/v1/kv/large/?keys")).Expect(200).Json.GetArrayLength());
+    }
 }

@@ -37,13 +37,21 @@ public sealed class OverloadTests : IDisposable
         // The client agent pays for encoding a large list, and the server for evaluating a filter.
         string list = $"{OverloadSetup.LargeList}&token={secret}";
         string filter = $"/v1/health/state/any?token={secret}&filter={Uri.EscapeDataString(@"Output matches `(\w+\s*){1,300}error`")}";
-        foreach ((string path, Agent limiting) in ((string, Agent)[])[(list, client), (filter, server)])
+        string value = new('v', 256 * 1024);
+        (Func<Task<Answer>> Send, Agent Limiting)[] floods =
+        [
+            (() => client.Api.Get(list), client),
+            (() => client.Api.Get(filter), server),
+            (() => client.Api.Get($"{list}&index=1"), client),
+            (() => client.Api.Put($"/v1/kv/large?token={secret}", value), client),
+        ];
+        foreach ((Func<Task<Answer>> send, Agent limiting) in floods)
         {
-            await FloodAsync(client.Api, path, session, async rejections =>
+            await FloodAsync(client.Api, send, session, async rejections =>
             {
                 await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting.Name}", Deadline);
                 Assert.Equal("5", rejections.First().Headers["Retry-After"]);
-                Assert.StartsWith("too many expensive reads from this client", rejections.First().Text, StringComparison.Ordinal);
+                Assert.StartsWith("too many expensive requests from this client", rejections.First().Text, StringComparison.Ordinal);
                 await Until.True(() => limiting.Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", Deadline);
                 await Until.True(() => IsQueuedAsync(limiting, accessor), "the token in operator top", Deadline);
             });
@@ -65,15 +73,15 @@ public sealed class OverloadTests : IDisposable
         await CreateAsync(server, "catalog/register", $$"""{"Node":"slow","Address":"10.0.0.1","Check":{{check}} }""");
     }
 
-    /// <summary>Repeats a read on many connections until the check ends. Another token's requests must all succeed.</summary>
-    private static async Task FloodAsync(Api agent, string path, string session, Func<ConcurrentQueue<Answer>, Task> check)
+    /// <summary>Repeats a request on many connections until the check ends. Another token's requests must all succeed.</summary>
+    private static async Task FloodAsync(Api agent, Func<Task<Answer>> send, string session, Func<ConcurrentQueue<Answer>, Task> check)
     {
-        await Until.True(async () => (await agent.Get(path)).Status == 200, "the first read");
+        await Until.True(async () => (await send()).Status == 200, "the first request");
         var rejections = new ConcurrentQueue<Answer>();
         Task checking = check(rejections);
         IEnumerable<Task> flood = Enumerable.Range(0, FloodConnections).Select(_ => RepeatAsync(async () =>
         {
-            if (await agent.Get(path) is { Status: 429 } rejection) rejections.Enqueue(rejection);
+            if (await send() is { Status: 429 } rejection) rejections.Enqueue(rejection);
         }));
         IEnumerable<Task> others = Enumerable.Range(0, 8).Select(_ => RepeatAsync(async () =>
         {

@@ -59,7 +59,7 @@ internal sealed class ServerCaller(
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             // The server is healthy, and moving on would spread the flood to the next one.
-            if (RpcErrors.IsClientOverload(error)) return RpcResult<TReply>.Fail(error);
+            if (RpcErrors.IsClientOverload(error)) return retry.Fail<TReply>(error);
             servers.NotifyFailed(server);
             _shortcut.NoteFailed(server, response.Outcome, error);
             if (timedOut) return retry.Fail<TReply>(RpcDeadline.Error);

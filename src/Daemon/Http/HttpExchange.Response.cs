@@ -304,7 +304,7 @@ internal sealed partial class HttpExchange
             if (pieces % PiecesPerTurn == 0) await ConnectionThread.LeaveAsync();
             ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
             ValueTask<FlushResult> writing = writer.WriteAsync(piece);
-            if (!writing.IsCompleted) EndRead();
+            if (!writing.IsCompleted) EndWork();
             FlushResult flushed = await writing;
             if (flushed.IsCompleted || flushed.IsCanceled) return;
             rest = rest[piece.Length..];

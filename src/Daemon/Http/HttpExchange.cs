@@ -177,7 +177,7 @@ internal sealed partial class HttpExchange
     /// <summary>Resets the exchange and releases its buffers, because the connection may stay idle for hours.</summary>
     internal void End()
     {
-        EndRead();
+        EndWork();
         _query.Clear();
         _body.Clear();
         DecodedBody = default;

@@ -14,7 +14,7 @@ internal sealed record HttpOptions
     /// <summary>Returns the token for requests that carry none; empty for anonymous.</summary>
     public Func<string> UserToken { get; init; } = static () => "";
 
-    /// <summary>Queues expensive reads; null to run all requests immediately.</summary>
+    /// <summary>Queues expensive requests; null to run all requests immediately.</summary>
     public OverloadGuard? Overload { get; init; }
 
     public ApiVersion ApiVersion { get; init; } = ApiVersion.V110;

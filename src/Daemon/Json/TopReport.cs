@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <param name="Clients">Counts by client address.</param>
 /// <param name="Tokens">Counts by token accessor ID; empty if ACLs are disabled.</param>
 /// <param name="Paths">Counts by HTTP method and path, or by RPC name.</param>
-/// <param name="Backlogs">The clients whose expensive reads have a standing queue at the end of the period.</param>
+/// <param name="Backlogs">The clients whose expensive requests have a standing queue at the end of the period.</param>
 [ConsulStruct]
 internal sealed record TopReport(
     int Seconds, long Requests, IReadOnlyList<TopRow> Clients, IReadOnlyList<TopRow> Tokens, IReadOnlyList<TopRow> Paths,
@@ -17,7 +17,7 @@ internal sealed record TopReport(
 [ConsulStruct]
 internal sealed record TopRow(string Name, long Requests, double Milliseconds);
 
-/// <summary>The queued expensive reads of one client address and token.</summary>
+/// <summary>The queued expensive requests of one client address and token.</summary>
 /// <param name="Client">The client's address.</param>
 /// <param name="Token">The token's accessor ID; empty if ACLs are disabled.</param>
 /// <param name="Queued">The number of waiting reads.</param>

@@ -53,7 +53,7 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
 
     /// <summary>Builds the registry that serves these methods over the network, dispatching through <paramref name="services"/>.</summary>
     /// <param name="watch">Counts RPCs while a <c>/v1/agent/top</c> request is active; null to disable counting.</param>
-    /// <param name="overload">Queues expensive reads; null to run all RPCs immediately.</param>
+    /// <param name="overload">Queues expensive requests; null to run all RPCs immediately.</param>
     public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null, OverloadGuard? overload = null)
     {
         var registry = new RpcRegistry();

@@ -98,7 +98,7 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public bool HasExpensiveFilter { get; set; }
 
-    /// <summary>Whether the read had to wait behind other expensive reads. It is not hedged, because that would add to the load.</summary>
+    /// <summary>Whether the read had to wait behind expensive requests. It is not hedged, because that would add to the load.</summary>
     [Field(Internal = true)]
     public bool WasQueued { get; set; }
 

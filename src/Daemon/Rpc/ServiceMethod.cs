@@ -28,7 +28,7 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 
     /// <summary>Creates the server's network handler, which dispatches to <paramref name="services"/>.</summary>
-    /// <param name="overload">Queues expensive reads; null to run all RPCs immediately.</param>
+    /// <param name="overload">Queues expensive requests; null to run all RPCs immediately.</param>
     public abstract RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload);
 }
 
@@ -106,8 +106,9 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// <summary>Creates a custom network handler that replaces the default one.</summary>
     public Func<Func<TRequest, ValueTask<RpcResult<TReply>>>, RpcMethod>? Special { get; init; }
 
-    /// <summary>Whether overload protection applies. ACL reads are exempt, because agents need them to authorize any request.</summary>
-    private bool MayQueue => Route == MethodRoute.Read && !HasEffect && !Name.StartsWith("ACL.", StringComparison.Ordinal);
+    /// <summary>Whether overload protection applies. ACL RPCs are exempt, because agents need them to authorize any request.</summary>
+    private bool MayQueue =>
+        Route is MethodRoute.Read or MethodRoute.Write && !HasEffect && !Name.StartsWith("ACL.", StringComparison.Ordinal);
 
     /// <summary>Returns the request as a read, which can be retried and canceled, or null if it is not a read.</summary>
     public QueryRequest? AsRead(TRequest request) => Route == MethodRoute.Write ? null : request as QueryRequest;
@@ -135,7 +136,7 @@ internal sealed class ServiceMethod<TRequest, TReply>(
             },
             WriteReply)
         {
-            Admission = overload is not null && MayQueue ? new RpcReadAdmission<TRequest>(overload) : null,
+            Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload) : null,
         };
 
     /// <summary>Serves a request from another agent, and returns the reply to encode.</summary>

@@ -153,7 +153,7 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <summary>Counts this agent's RPC and HTTP requests.</summary>
     public RequestWatch Watch { get; } = new();
 
-    /// <summary>Queues the expensive reads from both RPC and HTTP.</summary>
+    /// <summary>Queues the expensive requests from both RPC and HTTP.</summary>
     public OverloadGuard Overload { get; }
 
     /// <summary>Has the methods that this server offers on the public gRPC ports.</summary>

@@ -34,7 +34,7 @@ public static class RpcErrors
     public const string RateLimited = "RPC rate limit exceeded";
 
     /// <summary>Overload protection rejected a read. The suffix makes Consul agents respond with status 429 without retrying.</summary>
-    public const string ClientOverload = "too many expensive reads from this client are queued: " + RateLimited;
+    public const string ClientOverload = "too many expensive requests from this client are queued: " + RateLimited;
 
     /// <summary>A server's request limit rejected an RPC that another server may accept.</summary>
     public const string RetryElsewhere = "rate limit exceeded, try again later or against a different server";

@@ -32,7 +32,7 @@ internal sealed class OperatorTopCommand : OperatorCommand
           included. Tokens are identified by accessor ID. Blocking queries are counted
           when they complete. Each agent reports only its own clients. Secrets, and
           names that your token may not read, are shown as <hidden>. A last table lists
-          the clients whose expensive reads are queued by overload protection.
+          the clients whose expensive requests are queued by overload protection.
 
               $ consul-fast operator top
               $ consul-fast operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500

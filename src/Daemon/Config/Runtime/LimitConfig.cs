@@ -30,7 +30,7 @@ internal sealed record LimitConfig
 
     public bool OverloadProtection { get; init; } = KeyDefaults.Flag("limits.overload_protection");
 
-    /// <summary>The queueing delay beyond which overload protection may reject a client's expensive reads.</summary>
+    /// <summary>The queueing delay beyond which overload protection may reject a client's expensive requests.</summary>
     public TimeSpan OverloadMaxDelay { get; init; } = KeyDefaults.Duration("limits.overload_max_delay");
 
     /// <summary>Maximum size of a KV value in bytes.</summary>

@@ -30,12 +30,8 @@ internal sealed class ReadRoute<TRequest, TReply>(
         style.TryParseOptions(exchange, request) && (parse is null || parse(exchange, request));
 
     /// <summary>Runs the fetch and render phases for a parsed request.</summary>
-    public ValueTask ServeAsync(HttpExchange exchange, TRequest request)
-    {
-        bool isBlocking = request.MinQueryIndex > 0;
-        return !isBlocking && exchange.BeginRead(_expensive, request)
-            ? QueueAsync(exchange, request) : ServeAsync(exchange, request, isBlocking);
-    }
+    public ValueTask ServeAsync(HttpExchange exchange, TRequest request) => exchange.MustQueue(_expensive, request)
+        ? QueueAsync(exchange, request) : ServeAsync(exchange, request, isBlocking: request.MinQueryIndex > 0);
 
     protected override ValueTask RenderAsync(HttpExchange exchange, TRequest request, in RpcResult<TReply> result)
     {
@@ -47,6 +43,8 @@ internal sealed class ReadRoute<TRequest, TReply>(
             return (style.Headers.HasFlag(MetaHeaders.OnError) ? failure.WithMeta() : failure).ErrorAsync(error);
         }
 
+        // A blocking query whose index is outdated no longer blocks, so repeating it costs as much as any other read.
+        if (request.MinQueryIndex == 0 || result.Meta.Index > request.MinQueryIndex) exchange.RecordCost(_expensive, request);
         var response = new ReadResponse(exchange, result.Meta);
         if (result.Meta.IsCached) response.WithCacheStatus();
         if (style.Headers.HasFlag(MetaHeaders.OnSuccess)) response.WithMeta();
@@ -56,7 +54,7 @@ internal sealed class ReadRoute<TRequest, TReply>(
 
     private async ValueTask QueueAsync(HttpExchange exchange, TRequest request)
     {
-        if (await exchange.TryEnterQueueAsync()) await ServeAsync(exchange, request, isBlocking: false);
+        if (await exchange.TryEnterQueueAsync(request)) await ServeAsync(exchange, request, isBlocking: false);
     }
 }
 

@@ -25,7 +25,7 @@ internal sealed class ExpensiveReads
         return hashes[hash % TableSize] == hash && (request.Datacenter.Length == 0 || request.Datacenter == datacenter);
     }
 
-    /// <summary>Records the cost of a successful read.</summary>
+    /// <summary>Records the cost of a successful read that would not block if it were repeated.</summary>
     public void Record(QueryRequest request, long responseBytes)
     {
         bool isExpensive = responseBytes >= ResponseBytesMin || request.HasExpensiveFilter;
@@ -36,9 +36,8 @@ internal sealed class ExpensiveReads
         else if (hashes[hash % TableSize] == hash) hashes[hash % TableSize] = 0;
     }
 
-    /// <summary>Blocking, cached and change reads share their work, and anti-entropy depends on the reads of one node.</summary>
-    private static bool IsExempt(QueryRequest request) =>
-        request.MinQueryIndex > 0 || request.UseCache || request is ChangesRequest or NodeSpecificRequest;
+    /// <summary>Cached and change reads share their work, and anti-entropy depends on the reads of one node.</summary>
+    private static bool IsExempt(QueryRequest request) => request.UseCache || request is ChangesRequest or NodeSpecificRequest;
 
     /// <summary>Returns a positive hash of what the request reads.</summary>
     private static int Hash(QueryRequest request)
@@ -53,6 +52,7 @@ internal sealed class ExpensiveReads
             _ => null,
         });
         hash.Add(request.Filter);
+        hash.Add(request.MinQueryIndex);
         hash.Add(request.HeldVersion.Length > 0);
         return Math.Max(1, hash.ToHashCode() & int.MaxValue);
     }

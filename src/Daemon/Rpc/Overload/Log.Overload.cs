@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Rpc.Overload;
 internal static partial class OverloadLog
 {
     [LoggerMessage(6860, LogLevel.Warning,
-        "limiting a client that sends too many expensive reads: client={Client} accessorID={Accessor} queued={Queued} delay={Delay}ms "
+        "limiting a client that sends too many expensive requests: client={Client} accessorID={Accessor} queued={Queued} delay={Delay}ms "
         + "rejected={Rejected}")]
     public static partial void ClientOverloads(ILogger logger, Requester client, string accessor, int queued, long delay, long rejected);
 }

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Rpc.Overload;
 
 /// <summary>
-/// An agent's overload protection: runs one <see cref="FairQueue{TKey}"/> for the expensive reads from HTTP and from other agents. A read
-/// holds its slot from before its lookup until its response is encoded, which bounds the work on every thread, connection and server that
-/// it passes through. Other requests never enter the queue. The timer runs only while reads wait. Thread safe.
+/// An agent's overload protection: runs one <see cref="FairQueue{TKey}"/> for the expensive requests from HTTP and from other agents. A
+/// request holds its slot until its response is encoded, which bounds the work on every thread, connection and server that it passes
+/// through. Other requests never enter the queue. The timer runs only while requests wait. Thread safe.
 /// </summary>
 internal sealed class OverloadGuard
 {
@@ -78,10 +78,10 @@ internal sealed class OverloadGuard
     }
 
     /// <summary>Waits for a slot, which the caller must release. Completes synchronously if one is free.</summary>
-    /// <returns>Null if the read must be rejected with <see cref="RpcErrors.ClientOverload"/>.</returns>
-    public async ValueTask<ReadSlot?> EnterAsync(Requester requester, QueryRequest request)
+    /// <returns>Null if the request must be rejected with <see cref="RpcErrors.ClientOverload"/>.</returns>
+    public async ValueTask<Slot?> EnterAsync(Requester requester)
     {
-        var slot = new ReadSlot(this);
+        var slot = new Slot(this);
         if (!TryAdd(requester, slot))
         {
             _metrics.IncrCounter("overload.rejected");
@@ -90,7 +90,7 @@ internal sealed class OverloadGuard
         }
 
         if (slot.Started.Task.IsCompleted) return slot;
-        request.WasQueued = true;
+        slot.HasWaited = true;
         await slot.Started.Task;
         _metrics.AddSample("overload.delay", (slot.StartedAt - slot.ArrivedAt).TotalMilliseconds);
         return slot;
@@ -102,7 +102,7 @@ internal sealed class OverloadGuard
         lock (_gate) return _queue.GetBacklogs(Now);
     }
 
-    /// <summary>Applies the settings. Disabling the protection starts all waiting reads.</summary>
+    /// <summary>Applies the settings. Disabling the protection starts all waiting requests.</summary>
     public void Reload(LimitConfig limits)
     {
         lock (_gate)
@@ -112,7 +112,7 @@ internal sealed class OverloadGuard
         }
     }
 
-    private bool TryAdd(Requester requester, ReadSlot slot)
+    private bool TryAdd(Requester requester, Slot slot)
     {
         lock (_gate)
         {
@@ -123,7 +123,7 @@ internal sealed class OverloadGuard
         }
     }
 
-    private void Release(ReadSlot slot, bool hasSucceeded)
+    private void Release(Slot slot, bool hasSucceeded)
     {
         lock (_gate)
         {
@@ -133,10 +133,10 @@ internal sealed class OverloadGuard
         }
     }
 
-    /// <summary>Starts the reads that may start, and sets the timer for the next deadline or review.</summary>
+    /// <summary>Starts the requests that may start, and sets the timer for the next deadline or review.</summary>
     private void Dispatch(TimeSpan now)
     {
-        while (_queue.StartNext(now) is ReadSlot slot) slot.Started.SetResult();
+        while (_queue.StartNext(now) is Slot slot) slot.Started.SetResult();
         if (_queue.Waiting == 0 && _backlogged is null) return;
         TimeSpan due = _reviewedAt + ReviewInterval;
         if (_queue.FindDeadline(now) is { } deadline && deadline < due) due = deadline;
@@ -182,10 +182,12 @@ internal sealed class OverloadGuard
         OverloadLog.ClientOverloads(_logger, backlog.Key, accessor, backlog.Waiting, delay, backlog.Rejected);
     }
 
-    /// <summary>The permission to run one expensive read.</summary>
-    internal sealed class ReadSlot(OverloadGuard guard) : Ticket<Requester>
+    /// <summary>The permission to run one expensive request.</summary>
+    internal sealed class Slot(OverloadGuard guard) : Ticket<Requester>
     {
         public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool HasWaited { get; set; }
 
         public void Release(bool hasSucceeded) => guard.Release(this, hasSucceeded);
     }

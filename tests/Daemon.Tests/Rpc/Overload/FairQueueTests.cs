@@ -17,7 +17,7 @@ public sealed class FairQueueTests
         Assert.Equal(0, flood.Rejected);
         double before = flood.CpuMilliseconds;
         machine.Run(seconds: 40);
-        Assert.InRange((flood.CpuMilliseconds - before) / (40_000 * cores), 0.1, 0.27);
+        Assert.InRange((flood.CpuMilliseconds - before) / (40_000 * cores), 0.05, 0.14);
         Assert.NotEqual(0, flood.Rejected);
         Assert.Equal((0, 0.0), (sequential.Rejected, sequential.LongestWait));
         Backlog<SimulatedClient> backlog = Assert.Single(machine.Queue.GetBacklogs(machine.Now));

@@ -6,10 +6,12 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Rpc.Overload;
 
-/// <summary>Tests the guard on a fake clock, and the prediction of expensive reads.</summary>
+/// <summary>Tests the guard on a fake clock, and the prediction of expensive requests.</summary>
 public sealed class OverloadGuardTests
 {
     private const int Large = ExpensiveReads.ResponseBytesMin;
@@ -19,7 +21,7 @@ public sealed class OverloadGuardTests
 
     private readonly FakeTimeProvider _time = new();
     private readonly LogLines _log = new();
-    private readonly Queue<Task<OverloadGuard.ReadSlot?>> _reads = new();
+    private readonly Queue<Task<OverloadGuard.Slot?>> _reads = new();
     private readonly OverloadGuard _guard;
 
     public OverloadGuardTests() => _guard = new(new AgentConfig(), OpenAccess.Instance, cores: 4, _time, NoMetrics.Instance, _log);
@@ -28,7 +30,7 @@ public sealed class OverloadGuardTests
     public async Task Flood_that_delays_another_token_is_rejected_and_logged_at_a_limited_rate()
     {
         await FloodAsync(seconds: 15, other: Flooder with { Secret = "other" });
-        Task<OverloadGuard.ReadSlot?> late = EnterAsync(Flooder);
+        Task<OverloadGuard.Slot?> late = EnterAsync(Flooder);
         Assert.False(late.IsCompleted);
         _time.Advance(OverloadGuard.RejectionDelay);
         Assert.Null(await late.WaitAsync(Until.Deadline));
@@ -73,19 +75,41 @@ public sealed class OverloadGuardTests
     }
 
     [Fact]
-    public void Blocking_cached_remote_and_anti_entropy_reads_never_queue()
+    public void Cached_remote_and_anti_entropy_reads_never_queue()
     {
         var reads = new ExpensiveReads();
         reads.Record(new DcSpecificRequest(), Large);
         reads.Record(new NodeSpecificRequest(), Large);
         Assert.True(reads.Contains(new DcSpecificRequest(), "dc1"));
-        Assert.False(reads.Contains(new DcSpecificRequest { MinQueryIndex = 1 }, "dc1"));
         Assert.False(reads.Contains(new DcSpecificRequest { UseCache = true }, "dc1"));
         Assert.False(reads.Contains(new DcSpecificRequest { Datacenter = "dc2" }, "dc1"));
         Assert.False(reads.Contains(new NodeSpecificRequest(), "dc1"));
     }
 
-    private Task<OverloadGuard.ReadSlot?> EnterAsync(Requester requester) => _guard.EnterAsync(requester, new KeyRequest()).AsTask();
+    [Fact]
+    public void Blocking_query_queues_only_with_the_index_that_was_recorded()
+    {
+        var reads = new ExpensiveReads();
+        reads.Record(new DcSpecificRequest(), Large);
+        reads.Record(new DcSpecificRequest { MinQueryIndex = 1 }, Large);
+        Assert.True(reads.Contains(new DcSpecificRequest { MinQueryIndex = 1 }, "dc1"));
+        Assert.False(reads.Contains(new DcSpecificRequest { MinQueryIndex = 2 }, "dc1"));
+    }
+
+    [Fact]
+    public void Write_is_expensive_if_its_values_are_large_together()
+    {
+        var half = new DirEntry { Key = "k"u8.ToArray(), Value = new byte[ExpensiveWrites.ValueBytesMin / 2] };
+        var set = new TxnOp { Kv = new TxnKvOp(KvsOp.Set, half) };
+        var large = new KvsRequest { DirEnt = half with { Value = new byte[ExpensiveWrites.ValueBytesMin] } };
+        Assert.False(ExpensiveWrites.Contains(new KvsRequest { DirEnt = half }, "dc1"));
+        Assert.True(ExpensiveWrites.Contains(large, "dc1"));
+        Assert.False(ExpensiveWrites.Contains(large with { Datacenter = "dc2" }, "dc1"));
+        Assert.False(ExpensiveWrites.Contains(new TxnRequest { Ops = [set, new TxnOp()] }, "dc1"));
+        Assert.True(ExpensiveWrites.Contains(new TxnRequest { Ops = [set, set] }, "dc1"));
+    }
+
+    private Task<OverloadGuard.Slot?> EnterAsync(Requester requester) => _guard.EnterAsync(requester).AsTask();
 
     /// <summary>Queues 200 reads, and completes four per second while a second requester sends short requests.</summary>
     private async Task FloodAsync(int seconds, Requester other)

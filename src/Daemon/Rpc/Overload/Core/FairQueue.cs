@@ -1,50 +1,50 @@
 namespace Consul.Fast.Daemon.Rpc.Overload.Core;
 
 /// <summary>
-/// Decides when each expensive read starts. A few reads run concurrently, and flows take turns. As in CoDel, overload is recognized by
-/// queueing delay that persists: a flow with such a standing queue is throttled while other clients need the agent, and its new reads are
-/// rejected once the delay exceeds <see cref="MaxDelay"/>. A queued read is never rejected. Pure and not thread safe; after any change,
-/// call <see cref="StartNext"/> until it returns null.
+/// Decides when each expensive request starts. A few run concurrently, and flows take turns. As in CoDel, overload is recognized by
+/// queueing delay that persists: a flow with such a standing queue is throttled while other clients need the agent, and its new requests
+/// are rejected once the delay exceeds <see cref="MaxDelay"/>. A queued request is never rejected. Pure and not thread safe; after any
+/// change, call <see cref="StartNext"/> until it returns null.
 /// </summary>
 /// <param name="cores">The number of processors.</param>
 internal sealed class FairQueue<TKey>(int cores)
     where TKey : notnull
 {
-    /// <summary>The number of waiting reads from which a throttled flow's new reads may be rejected.</summary>
+    /// <summary>The number of waiting requests from which a throttled flow's new requests may be rejected.</summary>
     public const int ThrottledWaitingMax = 32;
 
-    /// <summary>The number of waiting reads from which any flow's new reads may be rejected.</summary>
+    /// <summary>The number of waiting requests from which any flow's new requests may be rejected.</summary>
     public const int WaitingMax = 1024;
 
     /// <summary>How long a queue must stand before its flow is throttled.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a read keeps its slot. A slower read is probably waiting for a server, and continues without a slot.</summary>
+    /// <summary>How long a request keeps its slot. A slower one is probably waiting for a server, and continues without a slot.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(2);
 
     private const int SlotsMin = 4;
 
     /// <summary>A throttled flow gets one in this many cores.</summary>
-    private const int ThrottleDivisor = 4;
+    private const int ThrottleDivisor = 8;
 
-    /// <summary>A read that waited less than this shows that its flow has no standing queue.</summary>
+    /// <summary>A request that waited less than this shows that its flow has no standing queue.</summary>
     private static readonly TimeSpan TargetDelay = TimeSpan.FromMilliseconds(5);
 
     private readonly Dictionary<TKey, Flow<TKey>> _flows = [];
 
-    /// <summary>The reads that occupy a slot, oldest first.</summary>
+    /// <summary>The requests that occupy a slot, oldest first.</summary>
     private readonly List<Ticket<TKey>> _running = [];
 
-    /// <summary>Slots added while no read succeeds, so that an outage fails reads as quickly as it would without a queue.</summary>
+    /// <summary>Slots added while no request succeeds, so that an outage fails requests as quickly as it would without a queue.</summary>
     private int _extraSlots;
 
     private TimeSpan _succeededAt;
     private TimeSpan _stalledAt;
 
-    /// <summary>The number of reads that may run concurrently. As many again are reserved for flows that have no read running.</summary>
+    /// <summary>The number of requests that may run concurrently. As many again are reserved for flows that have none running.</summary>
     public int Slots { get; } = Math.Max(SlotsMin, cores);
 
-    /// <summary>If false, all reads start immediately.</summary>
+    /// <summary>If false, all requests start immediately.</summary>
     public bool IsEnabled { get; set; } = true;
 
     public TimeSpan MaxDelay { get; set; } = TimeSpan.MaxValue;
@@ -60,7 +60,7 @@ internal sealed class FairQueue<TKey>(int cores)
     /// </summary>
     private int BacklogMin => Slots + SlotsMin;
 
-    /// <summary>Queues a read. Returns false if it is rejected.</summary>
+    /// <summary>Queues a request. Returns false if it is rejected.</summary>
     public bool TryAdd(TKey key, Ticket<TKey> ticket, TimeSpan now)
     {
         ExpireLeases(now);
@@ -77,7 +77,7 @@ internal sealed class FairQueue<TKey>(int cores)
         return true;
     }
 
-    /// <summary>Starts a waiting read and returns it; null if none may start now.</summary>
+    /// <summary>Starts a waiting request and returns it; null if none may start now.</summary>
     public Ticket<TKey>? StartNext(TimeSpan now)
     {
         ExpireLeases(now);
@@ -93,18 +93,18 @@ internal sealed class FairQueue<TKey>(int cores)
         return ticket;
     }
 
-    /// <summary>Ends a read that has started.</summary>
+    /// <summary>Ends a request that has started.</summary>
     public void Finish(Ticket<TKey> ticket, bool hasSucceeded, TimeSpan now)
     {
         if (hasSucceeded) (_succeededAt, _extraSlots) = (now, 0);
         if (ticket.RunningIn is not { } flow) return;
-        // With few cores, a single slot is already more than a throttled flow's share, so the flow also rests between its reads.
+        // With few cores, a single slot is already more than a throttled flow's share, so the flow also rests between its requests.
         if (cores < ThrottleDivisor && IsThrottled(flow, now))
             flow.ResumesAt = now + ((now - ticket.StartedAt) * (ThrottleDivisor - cores) / cores);
         FreeSlot(ticket, flow);
     }
 
-    /// <summary>Returns the next time at which a read may start without another call; null if no read is waiting for a time.</summary>
+    /// <summary>Returns the next time at which a request may start without another call; null if none is waiting for a time.</summary>
     public TimeSpan? FindDeadline(TimeSpan now)
     {
         if (Waiting == 0) return null;
@@ -124,7 +124,7 @@ internal sealed class FairQueue<TKey>(int cores)
             .Select(flow => new Backlog<TKey>(flow.Key, flow.Waiting.Count, flow.GetDelay(now), flow.Rejected, IsThrottled(flow, now))),
     ];
 
-    /// <summary>Returns the flow with the fewest running reads, and among those the one that has waited longest for its turn.</summary>
+    /// <summary>Returns the flow with the fewest running requests, and among those the one that has waited longest for its turn.</summary>
     private Flow<TKey>? ChooseFlow(TimeSpan now)
     {
         Flow<TKey>? best = null;
