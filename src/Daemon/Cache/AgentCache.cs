@@ -19,11 +19,6 @@ internal sealed class AgentCache(
     RpcServices services, DeliveryAuthorizer authorizer, LeaderContacts contacts, string datacenter, CacheLimits limits, TimeProvider time,
     IMetrics metrics, ILogger logger) : IDisposable
 {
-    /// <summary>The wait time for a request that does not specify one.</summary>
-    private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
-
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
-
     /// <summary>The maximum age of a result that is not refreshed in the background and must not be served indefinitely.</summary>
     internal static readonly TimeSpan DefaultMaxAge = TimeSpan.FromSeconds(1);
 
@@ -176,8 +171,7 @@ internal sealed class AgentCache(
     {
         CacheDemand demand = DemandOf(request, type.Rules);
         CacheKey key = type.KeyOf(request, datacenter);
-        TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : DefaultWait;
-        if (limit > LongestWait) limit = LongestWait;
+        TimeSpan limit = LocalWait.Of(request);
         TimeSpan start = Now;
         ulong? known = null;
         while (true)

@@ -29,7 +29,7 @@ public sealed class KvChangeAclTests : IAsyncLifetime
         string token = await _agent.SecretAsync(Partial);
         RpcResult<KvChangeSet> first = await NextAsync(Request("a/", 0, token: token));
         Assert.Equal(("resync a/open/1=x", true), (Of(first), first.Meta.FilteredByAcls));
-        Assert.NotEqual(KvChangeSet.FullView, first.Value.View);
+        Assert.NotEqual(IChangeSet.FullView, first.Value.View);
 
         Task<RpcResult<KvChangeSet>> waiting = await WaitAsync(first.Value, token);
         await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "y");

@@ -36,8 +36,6 @@ internal sealed class KvChangeFeeds(
     private static readonly TimeSpan s_upstreamWait = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan s_backoff = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_defaultWait = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentDictionary<KvFeedKey, KvChangeFeed> _feeds = new();
     private readonly CancellationTokenSource _stop = new();
@@ -60,8 +58,7 @@ internal sealed class KvChangeFeeds(
     {
         if (request.MinQueryIndex == 0 || request.RequireConsistent || request.LimitsStaleness()) return await FetchAsync(request);
         KvFeedKey key = KvFeedKey.Of(request, datacenter);
-        TimeSpan limit = request.MaxQueryTime <= TimeSpan.Zero ? s_defaultWait : request.MaxQueryTime;
-        if (limit > s_longestWait) limit = s_longestWait;
+        TimeSpan limit = LocalWait.Of(request);
         long start = timers.Time.GetTimestamp();
         (ulong after, string view) = (request.MinQueryIndex, request.View);
         for (bool isProbed = false; ;)

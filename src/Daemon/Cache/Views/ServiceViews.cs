@@ -18,8 +18,6 @@ internal sealed class ServiceViews : IDisposable
     internal static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(20);
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     private readonly ConcurrentDictionary<ViewKey, ServiceView> _views = new();
     private readonly CancellationTokenSource _stop = new();
@@ -101,8 +99,7 @@ internal sealed class ServiceViews : IDisposable
     /// <summary>Waits for a state newer than the request's index. Returns the latest state when the wait time expires.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ServiceView view, ServiceSpecificRequest request)
     {
-        TimeSpan limit = request.MaxQueryTime <= TimeSpan.Zero ? DefaultWait : request.MaxQueryTime;
-        if (limit > LongestWait) limit = LongestWait;
+        TimeSpan limit = LocalWait.Of(request);
         while (true)
         {
             if (view.State is null) _contacts.Check(Feed.Server, request);

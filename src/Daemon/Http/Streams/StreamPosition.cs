@@ -11,9 +11,9 @@ internal readonly record struct StreamPosition(ulong Index, string View)
     public static readonly StreamPosition None = new(0, "");
 
     /// <summary>The view in the form that <see cref="ChangesRequest"/> takes.</summary>
-    public string RequestView => View.Length == 0 ? KvChangeSet.FullView : View;
+    public string RequestView => View.Length == 0 ? IChangeSet.FullView : View;
 
-    public static StreamPosition After(IChangeSet set) => new(Math.Max(set.Index, 1), set.View == KvChangeSet.FullView ? "" : set.View);
+    public static StreamPosition After(IChangeSet set) => new(Math.Max(set.Index, 1), set.View == IChangeSet.FullView ? "" : set.View);
 
     public static bool TryParse(string text, out StreamPosition position)
     {

@@ -20,6 +20,9 @@ public abstract class ChangesRequest : QueryRequest
 /// <summary>The reply to a <see cref="ChangesRequest"/>.</summary>
 public interface IChangeSet
 {
+    /// <summary>The view of a token that may read everything that the stream selects.</summary>
+    const string FullView = "all";
+
     /// <summary>The index to resume from. It also advances while nothing in the stream changes.</summary>
     ulong Index { get; }
 

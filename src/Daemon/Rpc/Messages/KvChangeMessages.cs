@@ -16,9 +16,6 @@ public sealed class KvChangesRequest : ChangesRequest
 [ConsulStruct]
 public sealed record KvChangeSet : IChangeSet
 {
-    /// <summary>The view of a token that may read everything that the stream selects.</summary>
-    public const string FullView = "all";
-
     public static readonly KvChangeSet None = new();
 
     public ulong Index { get; init; }

@@ -135,7 +135,7 @@ internal sealed class KvReplicator(
         if (mark > listing.Index) mark = null;
         string reason = deletes.Count == 0 ? ""
             : mark is null ? UnknownHistory
-            : listing.View != KvChangeSet.FullView ? HiddenKeys
+            : listing.View != IChangeSet.FullView ? HiddenKeys
             : listed == 0 ? EmptySource : "";
 
         // Without a mark, later listings cannot delete these keys either.

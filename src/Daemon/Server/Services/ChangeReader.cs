@@ -21,7 +21,7 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     public bool HasHidden { get; protected set; }
 
     protected string View { get; } = readsAll
-        ? KvChangeSet.FullView : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(caller.PermissionsVersion)), 0, ViewBytes);
+        ? IChangeSet.FullView : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(caller.PermissionsVersion)), 0, ViewBytes);
 
     /// <summary>Returns the changes after the position, a resync if there would be a gap, or null if nothing has changed.</summary>
     public TSet? Read(ClusterState state) =>
