@@ -56,6 +56,16 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Shutdown_ends_a_wait_like_a_timeout()
+    {
+        Task<RpcResult<KvChangeSet>> waiting = await WaitAsync(1);
+        _feeds.Dispose();
+        RpcResult<KvChangeSet> result = await waiting.WaitAsync(Until.Deadline);
+        Assert.Null(result.Error);
+        Assert.True(result.Value.IsEmpty);
+    }
+
+    [Fact]
     public async Task Waiting_consumer_allocates_less_than_1_KiB()
     {
         await WaitAsync(1);

@@ -232,6 +232,17 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Overload_rejection_of_a_retry_reports_the_unknown_outcome()
+    {
+        await using var server = new ScriptedServer(
+            "a", static call => RpcResult<string>.Fail(call == 1 ? RpcErrors.MakingCallPrefix + RpcErrors.EndOfFile : RpcErrors.ClientOverload));
+        _servers.Add(server.Address);
+        var write = new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = [1] }, WriteId = new WriteId { Low = 1 } };
+        Assert.EndsWith(RpcErrors.EndOfFile, (await Caller().CallAsync(KvsMethods.Apply, write)).Error);
+        Assert.Equal(2, server.Calls);
+    }
+
+    [Fact]
     public void Error_after_an_unknown_outcome_does_not_invite_a_repeat()
     {
         var retry = new WriteRetry(new WriteId(), TimeProvider.System);

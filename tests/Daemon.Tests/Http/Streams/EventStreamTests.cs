@@ -245,6 +245,15 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
 
     private Task<SseClient> OpenAsync(ulong? index = null) => SseClient.OpenAsync(_http, "/events", index?.ToString());
 
+    [Fact]
+    public async Task Token_that_was_unresolved_at_the_start_is_not_taken_for_a_changed_one()
+    {
+        await StartAsync();
+        var key = new TopicKey("kv", "dc1", "secret", Permissions: null);
+        Assert.Null(await _streams.AuthorizeAsync(key));
+        Assert.Equal(EventStreams.PermissionsChanged, await _streams.AuthorizeAsync(key with { Permissions = "earlier" }));
+    }
+
     private async Task StartAsync(string transport = "http")
     {
         bool isEncrypted = transport is "https" or "h2";

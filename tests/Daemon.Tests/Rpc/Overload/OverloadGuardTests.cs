@@ -101,7 +101,7 @@ public sealed class OverloadGuardTests
     {
         var half = new DirEntry { Key = "k"u8.ToArray(), Value = new byte[ExpensiveWrites.ValueBytesMin / 2] };
         var set = new TxnOp { Kv = new TxnKvOp(KvsOp.Set, half) };
-        var large = new KvsRequest { DirEnt = half with { Value = new byte[ExpensiveWrites.ValueBytesMin] } };
+        var large = new KvsRequest { DirEnt = new DirEntry { Key = half.Key, Value = new byte[ExpensiveWrites.ValueBytesMin] } };
         Assert.False(ExpensiveWrites.Contains(new KvsRequest { DirEnt = half }, "dc1"));
         Assert.True(ExpensiveWrites.Contains(large, "dc1"));
         Assert.False(ExpensiveWrites.Contains(large with { Datacenter = "dc2" }, "dc1"));
