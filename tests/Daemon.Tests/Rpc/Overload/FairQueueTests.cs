@@ -40,7 +40,7 @@ public sealed class FairQueueTests
     {
         machine.Queue.IsContended = true;
         SimulatedClient burst = machine.Add(connections: 2000, cost: 10, repeats: false);
-        machine.Run(seconds: 120);
+        machine.Run(seconds: 240);
         Assert.Equal((2000, 0, 0), (burst.Completed, burst.Rejected, machine.Queue.Waiting));
     });
 

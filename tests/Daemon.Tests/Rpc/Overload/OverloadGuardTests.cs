@@ -24,7 +24,7 @@ public sealed class OverloadGuardTests
     private readonly Queue<Task<OverloadGuard.Slot?>> _reads = new();
     private readonly OverloadGuard _guard;
 
-    public OverloadGuardTests() => _guard = new(new AgentConfig(), OpenAccess.Instance, cores: 4, _time, NoMetrics.Instance, _log);
+    public OverloadGuardTests() => _guard = new(new AgentConfig(), OpenAccess.Instance, cores: 8, _time, NoMetrics.Instance, _log);
 
     [Fact]
     public async Task Flood_that_delays_another_token_is_rejected_and_logged_at_a_limited_rate()
