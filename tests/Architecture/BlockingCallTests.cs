@@ -79,7 +79,6 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Endpoints/HostPlatform.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/Ui/ProviderFrame.cs", Files)] = "an operator's own scripts, read on a work queue",
         [("src/Daemon/Http/Ui/UiFolder.cs", Files)] = "an operator's own web UI, read on a work queue",
-        [("src/Daemon/Files/UnixSocketFile.cs", Files)] = "the start",
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Backup/", Files)] = "runs on a work queue",
         [("src/Daemon/Server/Restore/InitialSnapshot.cs", Files)] = "the start, and a work queue",
