@@ -1,5 +1,6 @@
 using Consul.Fast.Interop.Tests.Dns;
 using Consul.Fast.Interop.Tests.Programs;
+using Consul.Fast.Interop.Tests.Proxyless;
 using Consul.Fast.Interop.Tests.State;
 
 namespace Consul.Fast.Interop.Tests;
@@ -23,6 +24,7 @@ internal static class Peers
     {
         PythonConsul.Name => PythonConsul.Missing,
         NodePackages.Name => NodePackages.Missing,
+        GrpcClient.Node or GrpcClient.Python => GrpcClient.Missing(peer),
         GoPrograms.Name => GoPrograms.Missing,
         SerfAgent.Name => SerfAgent.Missing,
         ConsulAgent.Name => ConsulAgent.Missing,
@@ -37,5 +39,6 @@ internal static class Peers
     };
 
     private static bool IsOptional(string peer) =>
-        peer is ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name || PeerProgram.IsOptional(peer);
+        peer is ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name || PeerProgram.IsOptional(peer)
+        || GrpcClient.IsOptional(peer);
 }
