@@ -66,6 +66,14 @@ public sealed class MeshGatewayTests : GatewayFixture
         Assert.Empty(Snapshot.Warnings);
     }
 
+    [Fact]
+    public void Proxy_with_a_host_name_does_not_displace_the_others()
+    {
+        Snapshot.Set(new ServiceNamesQuery(), [new ServiceName("db")]);
+        Snapshot.SetInstances("db", FakeSnapshot.Instance("db.test", 1), FakeSnapshot.Instance("10.0.0.1", 2));
+        Assert.Equal(["10.0.0.1:2"], Endpoints($"db{Suffix}"));
+    }
+
     [Theory]
     [InlineData("{}", "default:0.0.0.0:8443")]
     [InlineData("""{"envoy_gateway_no_default_bind":true,"envoy_gateway_bind_tagged_addresses":"true"}""", "lan:10.0.0.1:1")]

@@ -11,13 +11,15 @@ namespace Consul.Fast.Daemon.Envoy.Gateways;
 /// </summary>
 internal abstract record GatewayTarget : DerivedQuery<TargetSummary>
 {
+    protected virtual bool AllowsHostnames => true;
+
     /// <returns>Null until the endpoints have been loaded.</returns>
     public abstract IEnumerable<LbEndpoint>? Load(IMeshSnapshot snapshot);
 
     public sealed override TargetSummary? Compute(IMeshSnapshot snapshot)
     {
         if (Load(snapshot)?.ToArray() is not { } endpoints) return null;
-        LbEndpoint? hostname = endpoints.Where(static endpoint => !Addresses.IsIp(endpoint.Address))
+        LbEndpoint? hostname = endpoints.Where(endpoint => AllowsHostnames && !Addresses.IsIp(endpoint.Address))
             .OrderBy(static endpoint => !endpoint.IsHealthy).Cast<LbEndpoint?>().FirstOrDefault();
         return new(endpoints.Length == 0, hostname, hostname is { } used && endpoints.Any(endpoint => endpoint.Address != used.Address));
     }
@@ -36,6 +38,9 @@ internal sealed record GatewayAssignmentQuery(string Cluster, GatewayTarget Targ
 /// <summary>Instances in the local datacenter.</summary>
 internal sealed record ServiceTarget(InstancesQuery Instances, bool OnlyPassing = false) : GatewayTarget
 {
+    /// <summary>A mesh gateway uses the same proxies as the sidecars do, which ignore host names.</summary>
+    protected override bool AllowsHostnames => !Instances.Connect;
+
     public override IEnumerable<LbEndpoint>? Load(IMeshSnapshot snapshot) =>
         snapshot.Get(Instances)?.Select(instance => LbEndpoint.From(instance, wan: false, OnlyPassing));
 }
