@@ -6,6 +6,7 @@ namespace Consul.Fast.Interop.Tests.Programs;
 public sealed class NomadTests : IDisposable
 {
     private const int Allocations = 3;
+    private const int GrpcPort = 8503;
 
     private const string AgentRules = $$"""
         agent "{{SecuredCluster.ClientName}}" { policy = "read" }
@@ -27,9 +28,11 @@ public sealed class NomadTests : IDisposable
     [PeerFact(PeerProgram.Nomad)]
     public async Task Job_registers_services_follows_a_key_and_leaves_nothing_behind()
     {
-        await _cluster.StartAsync();
+        await _cluster.StartAsync(1, static name => "verify_incoming_https = true connect { enabled = true } "
+            + (name == SecuredCluster.ClientName ? $"ports {{ grpc_tls = {GrpcPort} }}" : ""));
         using var backend = new Backend(_cluster.Network, "web");
         RunningProgram nomad = await StartNomadAsync();
+        await WaitForConnectAttributesAsync();
         (await _cluster.Client.Api.PutAsync("/v1/kv/shop/greeting", "hello")).Expect(200);
 
         await _cluster.Network.RunAsync([Nomad, "job", "run", "-detach", nomad.WriteFile("shop.nomad.hcl", CreateJob(backend.Port))]);
@@ -154,6 +157,23 @@ public sealed class NomadTests : IDisposable
           task_identity { aud = ["consul.io"] ttl = "1h" }
         }
         """;
+
+    /// <summary>Nomad places sidecars and gateways only on nodes that have these attributes.</summary>
+    private Task WaitForConnectAttributesAsync()
+    {
+        IsolatedApi api = _cluster.CreateApi("http://127.0.0.1:4646");
+        return _cluster.WaitAsync(
+            async () =>
+            {
+                JsonElement nodes = await api.ReadAsync("/v1/nodes");
+                if (nodes.GetArrayLength() == 0) return "";
+                JsonElement attributes = (await api.ReadAsync($"/v1/node/{nodes[0].GetProperty("ID")}")).GetProperty("Attributes");
+                return string.Join(' ', attributes.EnumerateObject().Where(static item => item.Name is "consul.connect" or "consul.grpc")
+                    .Select(static item => $"{item.Name}={item.Value}").Order(StringComparer.Ordinal));
+            },
+            $"consul.connect=true consul.grpc={GrpcPort}",
+            "Nomad's fingerprint");
+    }
 
     private Task WaitForInstancesAsync(string service, string query, int count) => _cluster.WaitAsync(
         async () => (await _cluster.ReadInstancesAsync(service, query)).Length, count, $"the instances of {service}?{query}");
