@@ -36,6 +36,8 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
     /// <summary>Whether this datacenter stores tokens.</summary>
     public bool KeepsTokens => IsPrimary || copiesTokens();
 
+    public static bool IsMeshDisabled(string error) => error.Contains(MeshDisabled, StringComparison.Ordinal);
+
     /// <summary>Routes an ACL RPC to the requested datacenter. Fails if ACLs are disabled.</summary>
     public static RpcResult<T> Asked<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest => here.IsEnabled ? request : RpcResult<T>.Fail(AccessErrors.Disabled);

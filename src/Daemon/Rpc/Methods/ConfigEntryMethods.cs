@@ -81,6 +81,8 @@ internal static class ConfigEntryMethods
 
     public static bool IsInvalid(string error) => error.Contains(InvalidPrefix, StringComparison.Ordinal);
 
+    public static bool IsUnknownKind(string error) => error.Contains("invalid config entry kind", StringComparison.Ordinal);
+
     private static ConfigEntryRequest ReadRequest(ref MsgPackReader reader) => ConfigEntryRequestCodec.Read(ref reader)!;
 
     private static RpcResult<ConfigEntryRequest> InPrimary(ConfigEntryRequest request, PrimaryRouting here)

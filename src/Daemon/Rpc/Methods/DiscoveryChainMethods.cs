@@ -7,6 +7,11 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>DiscoveryChain</c> RPC service.</summary>
 internal static class DiscoveryChainMethods
 {
+    private static readonly string[] s_compileErrors =
+    [
+        "Must provide service name", "discovery chain \"", "detected circular", "does not have a subset named", "has an external SNI set",
+    ];
+
     public static readonly ServiceMethod<DiscoveryChainRequest, CompiledDiscoveryChain?> Get = new(
         "DiscoveryChain.Get", MethodRoute.Read, RpcScheduling.ThreadPool,
         DiscoveryChainRequestCodec.Write, DiscoveryChainRequestCodec.Read,
@@ -15,4 +20,8 @@ internal static class DiscoveryChainMethods
         Access = new("service:read") { Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.Name) },
         Place = PrimaryRouting.Mesh,
     };
+
+    /// <summary>Returns whether the request or the config entries do not yield a chain.</summary>
+    public static bool IsCompileError(string error) =>
+        Array.Exists(s_compileErrors, text => error.Contains(text, StringComparison.Ordinal));
 }

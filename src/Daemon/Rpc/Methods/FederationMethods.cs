@@ -40,4 +40,8 @@ internal static class FederationMethods
     {
         Access = new("node:read, service:read") { Filter = DatacenterIndexedCheckServiceNodes.Shown },
     };
+
+    /// <summary>Returns whether some of the servers are too old for federation states.</summary>
+    public static bool IsUnsupported(string error) => error.Contains("rpc: can't find service", StringComparison.Ordinal)
+        || error.Contains("Federation states are currently disabled", StringComparison.Ordinal);
 }

@@ -40,7 +40,8 @@ internal sealed class ServerSource(
             new ServiceDumpRequest { Datacenter = gateways.Datacenter, ServiceKind = ServiceKinds.MeshGateway, UseServiceKind = true },
             static dump => dump.Nodes ?? []),
         FederatedGatewaysQuery => FollowAsync(
-            CacheTypes.FederatedGateways, new DcSpecificRequest(), fallback: static error => LacksFederation(error) ? s_noGateways : null),
+            CacheTypes.FederatedGateways, new DcSpecificRequest(),
+            fallback: static error => FederationMethods.IsUnsupported(error) ? s_noGateways : null),
         DatacentersQuery => FollowAsync(CacheTypes.CatalogDatacenters, new DatacentersRequest()),
         ServiceNamesQuery => FollowAsync(CacheTypes.ServiceNames, new DcSpecificRequest()),
         GatewayServicesQuery links => FollowAsync(CacheTypes.GatewayServices, new ServiceSpecificRequest { ServiceName = links.Gateway }),
@@ -58,11 +59,6 @@ internal sealed class ServerSource(
         OverrideConnectTimeoutNs = query.ConnectTimeoutNs,
         OverrideMeshGateway = new MeshGatewayConfig(query.MeshGatewayMode),
     };
-
-    private static bool Mentions(string error, string text) => error.Contains(text, StringComparison.Ordinal);
-
-    private static bool LacksFederation(string error) =>
-        Mentions(error, "rpc: can't find service") || Mentions(error, "Federation states are currently disabled");
 
     /// <summary>Compares replies by content. A server also ends a blocking query for writes that leave the result as it was.</summary>
     private static bool HaveSameEncoding<T>(RpcEncoder<RpcResult<T>> write, T left, T right)
@@ -140,8 +136,7 @@ internal sealed class ServerSource(
                 CacheTypes.ConfigEntry, request, static entry => entry is null ? Array.Empty<IConfigEntry>() : [entry],
                 EmptyIfKindIsUnknown);
 
-        static object? EmptyIfKindIsUnknown(string error) =>
-            Mentions(error, "invalid config entry kind") ? Array.Empty<IConfigEntry>() : null;
+        static object? EmptyIfKindIsUnknown(string error) => ConfigEntryMethods.IsUnknownKind(error) ? Array.Empty<IConfigEntry>() : null;
     }
 
     private Task FollowPreparedAsync(PreparedInstancesQuery query)

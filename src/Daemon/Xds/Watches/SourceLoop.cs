@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Xds.Watches;
@@ -14,13 +15,6 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
 
     /// <summary>The shortest interval between reads that return no change, in case a server does not block.</summary>
     private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>Errors that reject the query itself, mostly a chain that does not compile. Any other error may be an outage.</summary>
-    private static readonly string[] s_rejections =
-    [
-        RpcErrors.TokenNotFound, PrimaryRouting.MeshDisabled, "Must provide service name", "discovery chain \"", "detected circular",
-        "does not have a subset named", "has an external SNI set",
-    ];
 
     /// <summary>The interval for data that has no blocking query; null if reads block.</summary>
     public TimeSpan? PollInterval { get; init; }
@@ -60,6 +54,10 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
         }
     }
 
+    /// <summary>Returns whether the error is about the query itself. Any other error may be an outage.</summary>
+    private static bool RejectsQuery(string error) =>
+        RpcErrors.IsTokenNotFound(error) || PrimaryRouting.IsMeshDisabled(error) || DiscoveryChainMethods.IsCompileError(error);
+
     /// <returns>Whether the last value was replaced.</returns>
     private bool HandleError(string error, bool hasValue)
     {
@@ -70,8 +68,7 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
         }
 
         // A deleted token keeps its values: its sources fail one by one, and dropping each would dismantle a running proxy.
-        bool isRejected = RpcErrors.IsPermissionDenied(error)
-            || (!hasValue && Array.Exists(s_rejections, text => error.Contains(text, StringComparison.Ordinal)));
+        bool isRejected = RpcErrors.IsPermissionDenied(error) || (!hasValue && RejectsQuery(error));
         if (isRejected) sink.Reject();
         sink.ReportFailure(error);
         return isRejected;
