@@ -1,4 +1,5 @@
 using Consul.Fast.Interop.Tests.Dns;
+using Consul.Fast.Interop.Tests.Envoy;
 using Consul.Fast.Interop.Tests.Programs;
 using Consul.Fast.Interop.Tests.Proxyless;
 using Consul.Fast.Interop.Tests.State;
@@ -25,6 +26,7 @@ internal static class Peers
         PythonConsul.Name => PythonConsul.Missing,
         NodePackages.Name => NodePackages.Missing,
         GrpcClient.Node or GrpcClient.Python => GrpcClient.Missing(peer),
+        EnvoyProgram.Name => EnvoyProgram.Missing,
         GoPrograms.Name => GoPrograms.Missing,
         SerfAgent.Name => SerfAgent.Missing,
         ConsulAgent.Name => ConsulAgent.Missing,
@@ -39,6 +41,6 @@ internal static class Peers
     };
 
     private static bool IsOptional(string peer) =>
-        peer is ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name || PeerProgram.IsOptional(peer)
-        || GrpcClient.IsOptional(peer);
+        peer is ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name or EnvoyProgram.Name
+        || PeerProgram.IsOptional(peer) || GrpcClient.IsOptional(peer);
 }
