@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Tests.Envoy;
 
-/// <summary>Converts the resources of Consul 1.10 into those expected from this agent. Every intended difference is listed here.</summary>
+/// <summary>Converts the resources of Consul 1.10 into those expected from this agent.</summary>
 internal static class RecordedResources
 {
     private const string HttpProtocolOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
@@ -77,6 +77,11 @@ internal static class RecordedResources
             case "FilterChain" when ListenerJson.FindConnectionManager(json) is { } manager:
                 UpgradeHttpChain(json, manager);
                 break;
+            // A terminating gateway closes a connection whose SNI matches no service.
+            case "FilterChain" when json["filters"] is JsonArray and [_, { } proxy]
+                && (string?)proxy["typed_config"]!["stat_prefix"] == "terminating_gateway.default":
+                json["filters"]!.AsArray().RemoveAt(0);
+                break;
         }
     }
 
@@ -86,16 +91,15 @@ internal static class RecordedResources
             ListenerJson.GetItems(manager, "http_filters").Any(filter => (string?)filter["name"] == $"envoy.filters.http.{name}");
 
         string prefix = (string)manager["stat_prefix"]!;
-        bool isPublic = prefix == "public_listener";
         manager["upgrade_configs"] = new JsonArray(new JsonObject { ["upgrade_type"] = "websocket" });
         if (HasFilter("rbac")) manager["normalize_path"] = true;
-        if ((isPublic || prefix.StartsWith("ingress_upstream", StringComparison.Ordinal))
+        if ((prefix == "public_listener" || prefix.StartsWith("ingress_upstream", StringComparison.Ordinal))
             && chain["transport_socket"]?["typed_config"]?["common_tls_context"] is { } tls)
         {
             tls["alpn_protocols"] = manager.ContainsKey("http2_protocol_options") ? new JsonArray("h2", "http/1.1") : new("http/1.1");
         }
 
-        if (!isPublic || HasFilter("grpc_stats")) return;
+        if (!HasFilter("rbac") || HasFilter("grpc_stats")) return;
         manager["forward_client_cert_details"] = "APPEND_FORWARD";
         manager["set_current_client_cert_details"] =
             new JsonObject { ["subject"] = true, ["cert"] = true, ["chain"] = true, ["dns"] = true, ["uri"] = true };
@@ -106,8 +110,9 @@ internal static class RecordedResources
         switch (message)
         {
             case "CertificateValidationContext" when json.Remove("match_subject_alt_names", out JsonNode? names):
+                string type = ((string)names![0]!["exact"]!).StartsWith("spiffe:", StringComparison.Ordinal) ? "URI" : "DNS";
                 json["match_typed_subject_alt_names"] = new JsonArray(
-                    [.. names!.AsArray().Select(static name => new JsonObject { ["san_type"] = "URI", ["matcher"] = name!.DeepClone() })]);
+                    [.. names.AsArray().Select(name => new JsonObject { ["san_type"] = type, ["matcher"] = name!.DeepClone() })]);
                 break;
             case "HeaderMatcher":
                 foreach (string kind in new[] { "exact", "prefix", "suffix", "safe_regex" })

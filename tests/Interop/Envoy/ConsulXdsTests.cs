@@ -43,7 +43,11 @@ public sealed partial class ConsulXdsTests
                 .SelectMany(resource => Flatten(resource.Label, RecordedResources.Upgrade(resource.Message, resource.Decode(), version))),
         ];
         List<ServedResource> own = await MeshFixture.FetchAsync(ownPort, proxy, version);
-        string[] actual = [.. own.SelectMany(static resource => Flatten(resource.Label, resource.Decode()))];
+        string[] actual =
+        [
+            .. own.SelectMany(static resource => Flatten(resource.Label, resource.Decode()))
+                .Where(static line => !NewerFeature().IsMatch(line)),
+        ];
         return expected.Except(actual).Select(static line => $"- {line}")
             .Concat(actual.Except(expected).Select(static line => $"+ {line}"));
     }
@@ -55,6 +59,10 @@ public sealed partial class ConsulXdsTests
         JsonArray { Count: > 0 } list => list.SelectMany((item, index) => Flatten($"{path}[{index}]", item)),
         _ => [ClusterSpecific().Replace($"{path} = {node}", "*")],
     };
+
+    /// <summary>Matches an automatic virtual IP, and HTTP/2 from a terminating gateway to its service. Consul 1.10 has neither.</summary>
+    [GeneratedRegex(@"^clear-proxy Listener outbound.*prefix_ranges\[1\]|^out Cluster legacy.*typed_extension_protocol_options")]
+    private static partial Regex NewerFeature();
 
     [GeneratedRegex(@"[0-9a-f-]{36}\.consul|(?<=-----\n)[A-Za-z0-9+/=\n]+(?=-----END)")]
     private static partial Regex ClusterSpecific();

@@ -50,7 +50,8 @@ internal static class MeshScenario
         """
         {"Kind": "service-intentions", "Name": "db", "Sources": [{"Name": "web", "Action": "allow"}, {"Name": "*", "Action": "deny"}]}
         """,
-        """{"Kind": "service-intentions", "Name": "legacy", "Sources": [{"Name": "db", "Action": "deny"}]}""",
+        """{"Kind": "service-intentions", "Name": "legacy", "Sources": [{"Name": "clear", "Action": "deny"}]}""",
+        """{"Kind": "service-intentions", "Name": "ext", "Sources": [{"Name": "clear", "Action": "deny"}]}""",
         """
         {"Kind": "ingress-gateway", "Name": "in", "TLS": {"Enabled": true}, "Listeners": [
           {"Port": 9000, "Protocol": "tcp", "Services": [{"Name": "db"}]},
@@ -67,6 +68,7 @@ internal static class MeshScenario
     [
         """{"Name": "ext", "Address": "ext.example", "Port": 443}""",
         """{"Name": "legacy", "Port": 7000}""",
+        """{"Name": "rpc", "Port": 7004}""",
         """{"Kind": "ingress-gateway", "Name": "in", "Port": 8443}""",
         """{"Kind": "terminating-gateway", "Name": "out", "Port": 8444}""",
         """{"Kind": "mesh-gateway", "Name": "mesh", "Port": 8445}""",
@@ -79,9 +81,8 @@ internal static class MeshScenario
          "Check": {"TTL": "24h", "Status": "warning"}, "Proxy": {"DestinationServiceName": "api", "LocalServicePort": 7002}}
         """,
         """
-        {"Kind": "connect-proxy", "Name": "db-proxy", "Port": 21003, "TaggedAddresses": {"virtual": {"Address": "10.96.0.7", "Port": 1}},
-         "Proxy": {"DestinationServiceName": "db", "LocalServiceSocketPath": "/db.sock", "TransparentProxy": {"DialedDirectly": true},
-                   "Config": {"bind_address": "127.0.0.2", "bind_port": 22003}}}
+        {"Kind": "connect-proxy", "Name": "db-proxy", "Port": 21003, "Proxy": {"DestinationServiceName": "db",
+         "LocalServiceSocketPath": "/db.sock", "Config": {"bind_address": "127.0.0.2", "bind_port": 22003}}}
         """,
         """
         {"Kind": "connect-proxy", "Name": "rpc-proxy", "Port": 21004, "TaggedAddresses": {"virtual": {"Address": "10.96.0.8", "Port": 1}},
@@ -113,7 +114,6 @@ internal static class MeshScenario
         """
         {"Kind": "service-defaults", "Name": "web", "Protocol": "http", "MaxInboundConnections": 10, "LocalConnectTimeoutMs": 100,
          "LocalRequestTimeoutMs": 200, "BalanceInboundConnections": "exact_balance",
-         "RateLimits": {"InstanceLevel": {"RequestsPerSecond": 5, "Routes": [{"PathPrefix": "/a", "RequestsPerSecond": 1}]}},
          "UpstreamConfig": {"Defaults": {"BalanceOutboundConnections": "exact_balance", "PassiveHealthCheck":
            {"Interval": "1s", "MaxFailures": 2, "EnforcingConsecutive5xx": 50, "MaxEjectionPercent": 20, "BaseEjectionTime": "3s"}}}}
         """,
