@@ -64,6 +64,7 @@ internal static class MeshScenario
         """,
     ];
 
+    /// <summary>Only a proxy with a <c>DestinationServiceID</c> inherits its protocol from the service defaults.</summary>
     private static readonly string[] s_services =
     [
         """{"Name": "ext", "Address": "ext.example", "Port": 443}""",
@@ -87,10 +88,11 @@ internal static class MeshScenario
         """
         {"Kind": "connect-proxy", "Name": "rpc-proxy", "Port": 21004, "TaggedAddresses": {"virtual": {"Address": "10.96.0.8", "Port": 1}},
          "Proxy": {"DestinationServiceName": "rpc", "LocalServicePort": 7004, "TransparentProxy": {"DialedDirectly": true},
-                   "Config": {"local_request_timeout_ms": 0, "local_connect_timeout_ms": 250}}}
+                   "DestinationServiceID": "rpc", "Config": {"local_request_timeout_ms": 0, "local_connect_timeout_ms": 250}}}
         """,
         """
         {"Kind": "connect-proxy", "Name": "web-proxy", "Port": 21005, "Proxy": {"DestinationServiceName": "web", "LocalServicePort": 7005,
+         "DestinationServiceID": "web",
          "Expose": {"Paths": [{"Path": "/metrics", "LocalPathPort": 9102, "ListenerPort": 21600, "Protocol": "http2"}]}, "Upstreams": [
            {"DestinationName": "db", "LocalBindPort": 9191, "Config": {"connect_timeout_ms": 1234,
             "limits": {"max_connections": 0, "max_pending_requests": 6}, "passive_health_check": {"interval": "22s", "max_failures": 3}}},
