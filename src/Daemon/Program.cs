@@ -1,10 +1,8 @@
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Host;
-using Consul.Fast.Net.Transport;
+using Consul.Fast.Net.Platform;
 
-StandardStreams.ReplaceClosed();
-OpenFiles.RaiseLimit();
-// Must run before the runtime sets up signal handling, which would keep ignoring the signals that the parent process ignored.
-SignalActions.StopIgnoring(OwnProcess.EndSignal);
-return await new CommandDispatcher(CommandList.All()).RunAsync(args, CommandContext.ForProcess());
+CurrentPlatform.Processes.Initialize();
+CommandContext context = CommandContext.ForProcess();
+if (CurrentPlatform.CheckSelection(context.Environment(CurrentPlatform.Variable)) is { } error) return context.Fail(error);
+return await WindowsService.RunAsync(args, () => new CommandDispatcher(CommandList.All()).RunAsync(args, context));

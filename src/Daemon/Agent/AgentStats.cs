@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Agent;
 
@@ -50,7 +51,7 @@ internal static class AgentStats
         new("cpu_count", Text(Environment.ProcessorCount)),
         new("goroutines", Text(ThreadPool.ThreadCount)),
         new("max_procs", Text(Environment.ProcessorCount)),
-        new("os", OperatingSystem.IsLinux() ? "linux" : OperatingSystem.IsMacOS() ? "darwin" : "unknown"),
+        new("os", CurrentPlatform.SystemName),
         new("version", RuntimeInformation.FrameworkDescription),
     ]);
 

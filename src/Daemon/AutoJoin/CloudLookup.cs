@@ -42,7 +42,8 @@ internal sealed class CloudLookup(
         GetSetting(key, variables) ?? throw new DiscoveryException($"{key} is required");
 
     /// <summary>Returns a path in the home directory, or null if there is no home directory.</summary>
-    public string? GetHomePath(string path) => GetVariable("HOME") is { } home ? Path.Combine(home, path) : null;
+    public string? GetHomePath(string path) =>
+        (GetVariable("HOME") ?? GetVariable("USERPROFILE")) is { } home ? Path.Combine(home, path) : null;
 
     /// <summary>Returns the entry's <c>endpoint</c>, or null if it has none.</summary>
     public string? GetEndpoint() => GetSetting("endpoint") is { } url ? ToBaseUrl("endpoint", url) : null;

@@ -9,9 +9,4 @@ internal sealed record ScriptCommand(IReadOnlyList<string> Args)
 
     /// <summary>The data for stdin; null for none.</summary>
     public ReadOnlyMemory<byte>? Input { get; init; }
-
-    /// <summary>Returns the arguments that run a script in a shell.</summary>
-    /// <param name="shell">The user's shell; null or empty for <c>/bin/sh</c>.</param>
-    public static IReadOnlyList<string> InShell(string script, string? shell) =>
-        [string.IsNullOrEmpty(shell) ? "/bin/sh" : shell, "-c", script];
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -60,7 +61,7 @@ internal sealed class CommandContext
             Environment = System.Environment.GetEnvironmentVariable,
             VariableNames = static () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
             Program = ProgramName.GetCurrent(),
-            IsOutputRead = StandardStreams.IsOutputRead,
+            IsOutputRead = CurrentPlatform.Processes.IsOutputRead,
             IsOutputTerminal = !Console.IsOutputRedirected,
             IsErrorTerminal = !Console.IsErrorRedirected,
         };

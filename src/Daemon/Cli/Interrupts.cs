@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -45,8 +46,7 @@ internal sealed class NewFiles
     private void CreateFile(string path, byte[] content, UnixFileMode mode)
     {
         CreateDirectory(Path.GetDirectoryName(path)!);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = mode;
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 }.WithMode(mode);
         using var file = new FileStream(path, options);
         _created.Push(new FileInfo(path));
         file.Write(content);
@@ -58,8 +58,7 @@ internal sealed class NewFiles
     {
         if (Directory.Exists(path)) return;
         CreateDirectory(Path.GetDirectoryName(path)!);
-        _created.Push(OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, PrivateMode | UnixFileMode.UserExecute));
+        _created.Push(PlatformFiles.CreateDirectory(path, PlatformFiles.PrivateDirectory));
         DiskSync.SyncParentDirectory(path);
     }
 }

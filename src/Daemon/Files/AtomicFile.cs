@@ -1,4 +1,5 @@
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Files;
 
@@ -8,8 +9,6 @@ namespace Consul.Fast.Daemon.Files;
 /// </summary>
 internal sealed class AtomicFile : IDisposable
 {
-    private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     private readonly string _path;
     private readonly string _temporary;
     private bool _placed;
@@ -34,10 +33,9 @@ internal sealed class AtomicFile : IDisposable
     {
         string temporary = durable ? $"{path}-{Guid.NewGuid()}.tmp" : path + ".tmp";
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = Mode;
         try
         {
-            using var stream = new FileStream(temporary, options);
+            using var stream = new FileStream(temporary, options.WithMode(PlatformFiles.PrivateFile));
             stream.Write(content);
             if (durable) DiskSync.SyncFile(stream);
         }

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Platform;
+
 namespace Consul.Fast.Daemon.Files;
 
 /// <summary>The size and free space of a file system, in bytes.</summary>
@@ -10,7 +12,7 @@ internal readonly record struct DiskSpace(long Size, long Free)
         if (directory.Length == 0) return default;
         try
         {
-            var drive = new DriveInfo(directory);
+            DriveInfo drive = PlatformFiles.GetDrive(directory);
             return new DiskSpace(drive.TotalSize, drive.AvailableFreeSpace);
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Platform;
+
 namespace Consul.Fast.Daemon.Files;
 
 /// <summary>A script written to a temporary file while it runs, so that its shebang line can select the interpreter.</summary>
@@ -14,7 +16,7 @@ internal sealed class TemporaryScript : IDisposable
     /// <exception cref="UnauthorizedAccessException">Access to the file or its directory is denied.</exception>
     public static TemporaryScript Create(string prefix, ReadOnlySpan<byte> content)
     {
-        string path = System.IO.Path.Combine(System.IO.Path.GetTempPath(), prefix + Guid.NewGuid().ToString("N"));
+        string path = System.IO.Path.Combine(System.IO.Path.GetTempPath(), $"{prefix}{Guid.NewGuid():N}{PlatformShell.ScriptExtension}");
         var script = new TemporaryScript(path);
         try
         {
@@ -24,8 +26,7 @@ internal sealed class TemporaryScript : IDisposable
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.Write,
                 BufferSize = 0,
-                UnixCreateMode = Mode,
-            };
+            }.WithMode(Mode);
             using var stream = new FileStream(path, options);
             stream.Write(content);
             return script;

@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -74,6 +75,8 @@ internal sealed class AgentCommand : ICommand
         ILogger logger = logging.CreateLogger("agent");
         LogRemarks(loaded, logger);
         if (loaded.Config.Server.Enabled) OpenFiles.OfProcess.WarnWhenFew(logger);
+        if (loaded.Config.Server.Enabled && !CurrentPlatform.IsTestedForServers)
+            ProcessLog.UntestedPlatform(logger, CurrentPlatform.SystemName);
         AgentConfig config = Prepare(loaded.Config);
         string hostName = environment.HostName();
         await using var sinks = new MetricSinks(config.Telemetry, hostName, logger);

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Host;
 
@@ -18,8 +19,7 @@ internal static class DataDirectory
         try
         {
             bool isNew = !Directory.Exists(path);
-            if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
-            else Directory.CreateDirectory(path, Mode);
+            PlatformFiles.CreateDirectory(path, Mode);
             if (isNew) DiskSync.SyncParentDirectory(path);
             string probe = Path.Combine(path, $".write-{Environment.ProcessId}.tmp");
             File.WriteAllBytes(probe, []);

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -40,7 +41,7 @@ internal sealed class HostGauges : IDisposable
         {
             EmitCpus();
             EmitMemory();
-            if (HostInfoJson.Content("/proc/uptime") is { } uptime) _metrics.SetGauge("host.uptime", HostInfoJson.Number(uptime));
+            _metrics.SetGauge("host.uptime", CurrentPlatform.Host.ReadUptime());
             if (_directory.Length > 0) EmitDisk();
             _hasFailed = false;
         }
@@ -54,16 +55,13 @@ internal sealed class HostGauges : IDisposable
     /// <summary>Emits each CPU's usage since the previous measurement, or since boot for the first measurement.</summary>
     private void EmitCpus()
     {
-        foreach (string line in (HostInfoJson.Content("/proc/stat") ?? "").Split('\n'))
+        foreach (CpuTimes now in CurrentPlatform.Host.ReadCpuTimes())
         {
-            // The line without a number is the sum of all CPUs.
-            if (line is not ['c', 'p', 'u', >= '0' and <= '9', ..]) continue;
-            if (line.Split(' ') is not [var name, .. { Length: >= CpuTimes.Columns } columns]) continue;
-            CpuTimes now = CpuTimes.Parse(columns), last = _lastTimes.GetValueOrDefault(name);
-            _lastTimes[name] = now;
+            CpuTimes last = _lastTimes.GetValueOrDefault(now.Name);
+            _lastTimes[now.Name] = now;
             if (now.Total <= last.Total) continue;
             double scale = 100.0 / (now.Total - last.Total);
-            var cpu = new MetricLabel("cpu", name);
+            var cpu = new MetricLabel("cpu", now.Name);
             Set("host.cpu.total", (now.Busy - last.Busy) * scale, cpu);
             Set("host.cpu.user", (now.User - last.User) * scale, cpu);
             Set("host.cpu.system", (now.Kernel - last.Kernel) * scale, cpu);
@@ -94,19 +92,4 @@ internal sealed class HostGauges : IDisposable
     }
 
     private void Set(string name, double value, MetricLabel label) => _metrics.Series(MetricKind.Gauge, name, label).Record(value);
-
-    /// <summary>The clock ticks that one CPU has spent in each state.</summary>
-    private readonly record struct CpuTimes(long User, long Kernel, long Idle, long IoWait, long Total)
-    {
-        /// <summary>The columns that add up to the total. Later columns count guest time again.</summary>
-        public const int Columns = 8;
-
-        public long Busy => Total - Idle - IoWait;
-
-        public static CpuTimes Parse(string[] columns)
-        {
-            long[] ticks = [.. columns.Take(Columns).Select(HostInfoJson.Number)];
-            return new CpuTimes(User: ticks[0], Kernel: ticks[2], Idle: ticks[3], IoWait: ticks[4], ticks.Sum());
-        }
-    }
 }

@@ -15,4 +15,7 @@ internal static partial class ProcessLog
 
     [LoggerMessage(5656, LogLevel.Warning, "failed to collect host metrics: error={Error}")]
     public static partial void HostMetricsFailed(ILogger logger, string error);
+
+    [LoggerMessage(5657, LogLevel.Warning, "servers are not tested for production on this platform; run them on Linux: os={System}")]
+    public static partial void UntestedPlatform(ILogger logger, string system);
 }

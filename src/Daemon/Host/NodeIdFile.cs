@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Host;
 
@@ -12,8 +13,6 @@ internal static class NodeIdFile
 {
     private const string Name = "node-id";
     private const string InvalidSetting = "specified NodeID is invalid";
-    private static readonly string[] HostIdFiles =
-        ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", "/proc/sys/kernel/random/boot_id"];
 
     /// <summary>
     /// Returns this node's ID as a lowercase UUID. A newly generated ID is written to the data directory, which must exist.
@@ -57,26 +56,8 @@ internal static class NodeIdFile
 
     private static string NewId(NodeConfig node)
     {
-        if (node.DisableHostNodeId || HostId() is not { } host) return Guid.NewGuid().ToString("D");
-        byte[] hash = SHA512.HashData(Encoding.ASCII.GetBytes(host.ToLowerInvariant()));
+        if (node.DisableHostNodeId || CurrentPlatform.Host.ReadHostId() is not { } host) return Guid.NewGuid().ToString("D");
+        byte[] hash = SHA512.HashData(Encoding.ASCII.GetBytes(host));
         return new Guid(hash.AsSpan(0, 16), bigEndian: true).ToString("D");
-    }
-
-    /// <summary>Returns the host's UUID from the operating system, or null if there is none.</summary>
-    private static string? HostId()
-    {
-        foreach (string file in HostIdFiles)
-        {
-            try
-            {
-                if (File.Exists(file) && Guid.TryParse(File.ReadAllText(file).Trim(), out Guid id)) return id.ToString("D");
-            }
-            catch (UnauthorizedAccessException)
-            {
-                // Some of these files are readable only by root; try the next one.
-            }
-        }
-
-        return null;
     }
 }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Cli;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
@@ -10,6 +9,7 @@ using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Daemon.Watch;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -83,16 +83,9 @@ internal static class StartupChecks
             throw new ConfigException($"unexpected ACL default policy value of \"{acl.DefaultPolicy}\"");
     }
 
-    /// <summary>The runtime loads OpenSSL for the first hash or certificate, and aborts the process if it is missing.</summary>
     private static void CheckOpenSsl()
     {
-        foreach (string library in (string[])["libssl.so.3", "libssl.so.1.1"])
-        {
-            if (!NativeLibrary.TryLoad(library, out nint handle)) continue;
-            NativeLibrary.Free(handle);
-            return;
-        }
-
+        if (!PlatformTls.IsOpenSslMissing()) return;
         throw new ConfigException("OpenSSL is not installed: cannot load libssl.so.3. Install the libssl3 or openssl-libs package");
     }
 

@@ -41,7 +41,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     private readonly CancellationTokenSource _inputEnded = new();
     private readonly CancellationTokenSource _deadline = new();
     private readonly Pipe _input = new(s_input);
-    private PolledStream? _encrypted;
+    private NetworkStream? _encrypted;
     private SslStream? _stream;
     private Task _receiving = Task.CompletedTask;
 
@@ -75,11 +75,12 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Task.FromResult(((ITlsConnectionFeature)this).ClientCertificate);
 
     /// <summary>Lets a poller read the socket for the connection's lifetime. Must be called before the handshake.</summary>
-    public void Attach(SocketPoller poller)
+    /// <param name="poller">Null to read through the runtime instead.</param>
+    public void Attach(SocketPoller? poller)
     {
         Poller = poller;
         // A handshake takes milliseconds, which would delay the poller's other connections.
-        _encrypted = new PolledStream(Socket, poller) { CompletesOnThreadPool = true };
+        _encrypted = poller is null ? new SocketStream(Socket) : new PolledStream(Socket, poller) { CompletesOnThreadPool = true };
     }
 
     /// <summary>
@@ -95,7 +96,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         }
 
         // Wait on the poller: an operation that waits on the socket itself registers it with the runtime's event loop permanently.
-        await WaitAsync(_encrypted!);
+        if (Poller is not null) await WaitAsync(_encrypted!);
         if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } refusal) return refusal;
         TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
@@ -104,7 +105,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         IsHttp2 = outcome.Facts!.Alpn == "h2";
         if (IsHttp2 && outcome.Facts.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
         ((ITlsConnectionFeature)this).ClientCertificate = outcome.Facts.PeerCertificate;
-        _encrypted!.CompletesOnThreadPool = false;
+        if (_encrypted is PolledStream polled) polled.CompletesOnThreadPool = false;
         _receiving = ReceiveAsync(_stream, _input.Writer);
         return null;
     }

@@ -18,7 +18,7 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
 
     /// <summary>Returns true if the connection is ready for HTTP.</summary>
     /// <param name="isAdmitted">False for a client over the connection limit, whose failures are not logged.</param>
-    public async Task<bool> RunAsync(HttpsConnection connection, SocketPoller poller, bool isAdmitted)
+    public async Task<bool> RunAsync(HttpsConnection connection, SocketPoller? poller, bool isAdmitted)
     {
         lock (_inFlight)
         {

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -25,7 +26,7 @@ internal static partial class RecordInput
         string script = fields.String("Script");
         CheckType check = CheckTypeFields(fields);
         if (fields.Has("ID")) check = check with { CheckId = id };
-        return check.ScriptArgs is null && script.Length > 0 ? check with { ScriptArgs = ["/bin/sh", "-c", script] } : check;
+        return check.ScriptArgs is null && script.Length > 0 ? check with { ScriptArgs = [.. PlatformShell.Command(script)] } : check;
     }
 
     /// <summary>

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Cli.Children;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Watch;
 
@@ -11,19 +11,16 @@ internal sealed class CommandHandler(IReadOnlyList<string> args, Interrupts inte
     /// <summary>Runs the command. Returns null if it succeeded or was interrupted, otherwise an error message.</summary>
     public async Task<string?> HandleAsync(WatchResult result)
     {
-        using ProcessInput? input = ProcessInput.Open(out string error);
-        if (input is null) return $"Error starting handler: {error}";
         var launch = new ProcessLaunch(args)
         {
-            Input = input.Descriptor,
+            Input = result.Json,
             Variables = new Dictionary<string, string>
             {
                 [ScriptHandler.IndexVariable] = result.Index.ToString(CultureInfo.InvariantCulture),
             },
         };
-        await using ChildGroup? handler = ChildGroup.Start(launch, interrupts, errors, out error);
+        await using ChildGroup? handler = ChildGroup.Start(launch, interrupts, errors, out string error);
         if (handler is null) return $"Error starting handler: {error}";
-        _ = input.WriteAsync(result.Json);
         await ((Task)handler.Exited).WaitAsync(interrupts.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (handler.IsInterrupted && !await handler.WaitUntilEmptyAsync()) handler.Kill();
         ProcessEnd end = await handler.Exited;

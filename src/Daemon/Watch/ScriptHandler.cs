@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;

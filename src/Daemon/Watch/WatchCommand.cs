@@ -1,10 +1,10 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Watch;
 
@@ -108,7 +108,7 @@ internal sealed class WatchCommand : ClientCommand
         await using var interrupts = new Interrupts(context.Cancellation);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(interrupts.Token);
         CommandHandler? command = arguments.Length == 0 ? null : new CommandHandler(
-            _shell.Value ? ScriptCommand.InShell(string.Join(' ', arguments), context.Environment("SHELL")) : arguments,
+            _shell.Value ? PlatformShell.Command(string.Join(' ', arguments), context.Environment("SHELL")) : arguments,
             interrupts, context.Error);
         int exitCode = ExitCode.Success;
         await new WatchRunner(plan, client, HandleAsync, ReportError, TimeProvider.System).RunAsync(stop.Token);

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Gossip.Node;
 
@@ -64,12 +65,13 @@ internal sealed class SnapshotFile : IDisposable
     public void Replace(string lines)
     {
         string fresh = _path + ".compact";
-        var stream = new FileStream(fresh, FileMode.Create, FileAccess.ReadWrite, FileShare.Read);
+        var stream = new FileStream(fresh, FileMode.Create, FileAccess.ReadWrite, FileShare.Read | FileShare.Delete);
         try
         {
             stream.Write(Encoding.UTF8.GetBytes(lines));
             DiskSync.SyncFile(stream);
-            File.Move(fresh, _path, overwrite: true);
+            if (PlatformFiles.CanReplaceOpenFiles) File.Move(fresh, _path, overwrite: true);
+            else CloseAndReplace(fresh);
         }
         catch
         {
@@ -83,6 +85,20 @@ internal sealed class SnapshotFile : IDisposable
     }
 
     public void Dispose() => _stream.Dispose();
+
+    private void CloseAndReplace(string fresh)
+    {
+        try
+        {
+            _stream.Dispose();
+            File.Move(fresh, _path, overwrite: true);
+        }
+        catch
+        {
+            _stream = new FileStream(_path, FileMode.Append, FileAccess.Write, FileShare.Read);
+            throw;
+        }
+    }
 
     /// <summary>Returns the offset just past the last newline.</summary>
     private static long EndOfLines(FileStream stream)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Numerics;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Buffers;
 
@@ -91,7 +92,7 @@ public sealed class BufferPool(TimeProvider time, long retainedBytesMax = Buffer
             ScheduleTrim();
         }
 
-        foreach (byte[] array in idle) UnusedPages.Release(array);
+        foreach (byte[] array in idle) CurrentPlatform.Processes.ReleasePages(array);
     }
 
     /// <summary>The free arrays of one size, reused in LIFO order so that surplus arrays stay idle.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Buffers;
 
@@ -118,7 +119,7 @@ public sealed class PinnedBlockPool(
         public void Rent() => Volatile.Write(ref _returned, 0);
 
         /// <summary>Permanently releases the memory of an unused block.</summary>
-        public void Discard() => UnusedPages.Release(array);
+        public void Discard() => CurrentPlatform.Processes.ReleasePages(array);
 
         public void Dispose()
         {

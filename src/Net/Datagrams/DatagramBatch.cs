@@ -73,8 +73,8 @@ public sealed class DatagramBatch : IDisposable
     /// </summary>
     public Span<byte> NextSlot => Slot(Count)[..SlotBytes];
 
-    /// <summary>The native message headers for the slots; created lazily.</summary>
-    internal MessageVector Vector => field ??= new MessageVector(this);
+    /// <summary>The native message headers for the slots, which a batching endpoint creates on first use.</summary>
+    internal object? NativeState { get; set; }
 
     public ref readonly Datagram this[int index]
     {

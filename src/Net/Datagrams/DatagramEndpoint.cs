@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Datagrams;
@@ -23,12 +24,8 @@ public static class DatagramEndpoint
             if (options.LocalEndPoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             SetReceiveBuffer(socket, options.ReceiveBufferBytes, logger);
             socket.Bind(options.LocalEndPoint);
-            if (options.TellsLocalAddress) PacketOrigin.Enable(socket);
-            bool isBatched = options.Mode != DatagramMode.Portable && IsBatchingThere(socket, logger);
-            IDatagramEndpoint endpoint = isBatched
-                ? new BatchedDatagramEndpoint(socket, logger) { TellsOrigin = options.TellsLocalAddress }
-                : new PortableDatagramEndpoint(socket, logger);
-            Log.DatagramEndpointBound(logger, endpoint.LocalEndPoint, endpoint.Mode, GrantedReceiveBuffer(socket));
+            IDatagramEndpoint endpoint = CurrentPlatform.Sockets.CreateEndpoint(socket, options, logger);
+            Log.DatagramEndpointBound(logger, endpoint.LocalEndPoint, endpoint.Mode, CurrentPlatform.Sockets.GetReceiveBufferSize(socket));
             return endpoint;
         }
         catch
@@ -36,13 +33,6 @@ public static class DatagramEndpoint
             socket.Dispose();
             throw;
         }
-    }
-
-    private static bool IsBatchingThere(Socket socket, ILogger logger)
-    {
-        string? reason = NativeMessages.WhyUnavailable(socket.SafeHandle);
-        if (reason is not null) Log.DatagramBatchingUnavailable(logger, reason);
-        return reason is null;
     }
 
     private static void SetReceiveBuffer(Socket socket, int wanted, ILogger logger)
@@ -60,10 +50,7 @@ public static class DatagramEndpoint
             }
         }
 
-        int granted = GrantedReceiveBuffer(socket);
+        int granted = CurrentPlatform.Sockets.GetReceiveBufferSize(socket);
         if (granted < wanted) Log.DatagramReceiveBufferSmall(logger, wanted, granted);
     }
-
-    /// <summary>Linux reports twice the requested size; the other half is its own overhead.</summary>
-    private static int GrantedReceiveBuffer(Socket socket) => socket.ReceiveBufferSize / (OperatingSystem.IsLinux() ? 2 : 1);
 }

@@ -186,6 +186,10 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         {
             _readable.GetResult();
         }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.MessageSize)
+        {
+            // Windows reports that the waiting datagram does not fit the empty buffer.
+        }
         catch (SocketException e) when (Volatile.Read(ref _closed) == 0)
         {
             // A one-shot error, such as "port unreachable". The datagrams queued behind it must still be read.

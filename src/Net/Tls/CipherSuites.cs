@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -40,7 +41,7 @@ internal static class CipherSuites
     /// <summary>
     /// Returns an explicit list of the default suites without the broken ciphers, or null on Windows, where the OS decides.
     /// </summary>
-    public static CipherSuitesPolicy? ForOldRules() => OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy(
+    public static CipherSuitesPolicy? ForOldRules() => !PlatformTls.CanSelectCipherSuites ? null : new CipherSuitesPolicy(
         Always.Concat(Known.Where(static pair => !IsBroken(pair.Key)).Select(static pair => pair.Value).Reverse()));
 
     /// <summary>
@@ -61,7 +62,7 @@ internal static class CipherSuites
         }
 
         if (error is not null) return false;
-        if (OperatingSystem.IsWindows())
+        if (!PlatformTls.CanSelectCipherSuites)
         {
             error = "tls_cipher_suites: cipher suites are controlled by the operating system on this platform";
             return false;

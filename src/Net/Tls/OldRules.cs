@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -27,7 +28,7 @@ public static class OldRules
     {
         // Despite its name, AllowNoEncryption cannot disable encryption here, because the cipher suites are listed explicitly.
 #pragma warning disable SYSLIB0040
-        return isOld && !OperatingSystem.IsWindows() ? EncryptionPolicy.AllowNoEncryption : EncryptionPolicy.RequireEncryption;
+        return isOld && PlatformTls.CanSelectCipherSuites ? EncryptionPolicy.AllowNoEncryption : EncryptionPolicy.RequireEncryption;
 #pragma warning restore SYSLIB0040
     }
 

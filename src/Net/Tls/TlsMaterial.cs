@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -12,7 +13,7 @@ internal sealed class TlsMaterial
         Settings = settings;
         Authorities = authorities;
         Certificate = certificate;
-        Protocols = TlsVersions.From(settings.MinVersion);
+        Protocols = PlatformTls.Restrict(TlsVersions.From(settings.MinVersion));
     }
 
     public TlsSettings Settings { get; }
@@ -57,9 +58,8 @@ internal sealed class TlsMaterial
         bool isOld = TlsVersions.HasOld(settings.MinVersion) || (certificate is not null && OldRules.AreNeededFor(certificate));
         if (!CipherSuites.TryCreate(settings.CipherSuites, isOld, out CipherSuitesPolicy? ciphers, out error)) return false;
 
-        // Offline: use only the intermediates in the file, and never download any.
         SslStreamCertificateContext? shown = null;
-        if (certificate is not null) shown = SslStreamCertificateContext.Create(certificate, others, offline: true);
+        if (certificate is not null) shown = PlatformTls.CreateContext(certificate, others);
         material = new TlsMaterial(settings, authorities, shown)
         {
             Ciphers = ciphers,

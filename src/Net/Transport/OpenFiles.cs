@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Transport;
@@ -38,13 +39,7 @@ public sealed class OpenFiles
 
     internal OpenFiles(IDescriptorTable table) => _table = table;
 
-    public static OpenFiles OfProcess { get; } = new(new DescriptorTable());
-
-    /// <summary>
-    /// Raises the open file limit to the hard limit, which is usually far above the default. Must be called before the configuration is
-    /// validated against the limit.
-    /// </summary>
-    public static void RaiseLimit() => DescriptorTable.Raise();
+    public static OpenFiles OfProcess { get; } = new(CurrentPlatform.Sockets.Descriptors);
 
     /// <summary>Logs a warning if the open file limit is low for a server.</summary>
     public void WarnWhenFew(ILogger logger)

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Transport;
 
@@ -15,7 +16,7 @@ public sealed class SocketPoller : IDisposable
     private static SocketPoller? _ofThread;
 
     private readonly Lock _gate = new();
-    private readonly Epoll _epoll = new(BatchMax);
+    private readonly ISocketEvents _events = CurrentPlatform.Sockets.CreateEvents(BatchMax);
     private readonly PollerTimers _timers;
 
     /// <summary>Registered sockets, indexed by file descriptor.</summary>
@@ -37,6 +38,12 @@ public sealed class SocketPoller : IDisposable
     public static SocketPoller? Current => _ofThread;
 
     /// <summary>
+    /// Whether a <see cref="PolledSocket"/> can be read. If not, a poller serves only a few sockets, whose <c>onArrival</c> must consume
+    /// the data.
+    /// </summary>
+    public static bool SupportsStreams => CurrentPlatform.Sockets.IsEdgeTriggered;
+
+    /// <summary>
     /// Registers a socket until the result is disposed. The caller keeps ownership of the socket, which is made non-blocking.
     /// </summary>
     /// <param name="onArrival">
@@ -55,7 +62,7 @@ public sealed class SocketPoller : IDisposable
             var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor, onArrival);
             if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
             _sockets[descriptor] = polled;
-            _epoll.Add(socket.SafeHandle, polled.Tag);
+            _events.Add(socket, polled.Tag);
             return polled;
         }
     }
@@ -73,7 +80,7 @@ public sealed class SocketPoller : IDisposable
             }
 
             _posted.Add(work);
-            if (_posted.Count == 1) _epoll.Interrupt();
+            if (_posted.Count == 1) _events.Interrupt();
         }
     }
 
@@ -86,7 +93,7 @@ public sealed class SocketPoller : IDisposable
     {
         lock (_gate)
         {
-            if (!_isDisposed) _epoll.Interrupt();
+            if (!_isDisposed) _events.Interrupt();
             _isDisposed = true;
         }
     }
@@ -97,7 +104,7 @@ public sealed class SocketPoller : IDisposable
         {
             if (Find(polled.Tag) is null) return;
             _sockets[(uint)polled.Tag] = null;
-            _epoll.Remove(socket.SafeHandle);
+            _events.Remove(socket);
         }
     }
 
@@ -108,7 +115,7 @@ public sealed class SocketPoller : IDisposable
         if (_ofThread == this) return;
         lock (_gate)
         {
-            if (!_isDisposed) _epoll.Interrupt();
+            if (!_isDisposed) _events.Interrupt();
         }
     }
 
@@ -117,11 +124,11 @@ public sealed class SocketPoller : IDisposable
         _ofThread = this;
         for (bool goesOn = true; goesOn;)
         {
-            int count = _epoll.Wait(_timers.PlanWait());
+            int count = _events.Wait(_timers.PlanWait());
             using WorkBatch batch = WorkBatch.Begin();
             for (int i = 0; i < count; i++)
             {
-                (ulong tag, bool hasEnded) = _epoll.EventAt(i);
+                (ulong tag, bool hasEnded) = _events.EventAt(i);
                 if (tag == 0) goesOn = RunPosted();
                 else Find(tag)?.OnArrival(hasEnded);
             }
@@ -129,7 +136,7 @@ public sealed class SocketPoller : IDisposable
             _timers.FireDue();
         }
 
-        _epoll.Dispose();
+        _events.Dispose();
     }
 
     /// <returns>False if the poller has been disposed.</returns>

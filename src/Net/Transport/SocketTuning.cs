@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Transport;
 
@@ -15,9 +16,6 @@ public static class SocketTuning
     /// <summary>Keepalive idle time and probe interval, as in Consul. A peer is considered dead after nine unanswered probes.</summary>
     private const int KeepAliveSeconds = 15;
 
-    private const int ProtocolTcp = 6;
-    private const int NotSentLowWater = 25;
-
     /// <summary>Disables Nagle's algorithm and enables keepalives. Options that the platform lacks are ignored.</summary>
     public static void Apply(Socket socket)
     {
@@ -26,7 +24,7 @@ public static class SocketTuning
         {
             socket.NoDelay = true;
             EnableKeepAlive(socket);
-            if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(ProtocolTcp, NotSentLowWater, BitConverter.GetBytes(UnsentMax));
+            CurrentPlatform.Sockets.LimitUnsent(socket, UnsentMax);
         }
         catch (SocketException)
         {
@@ -38,8 +36,15 @@ public static class SocketTuning
     public static void EnableKeepAlive(Socket socket)
     {
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+        }
+        catch (SocketException ex) when (ex.SocketErrorCode is SocketError.ProtocolOption or SocketError.InvalidArgument)
+        {
+            // Older versions of Windows lack these options, and use their own intervals.
+        }
     }
 
     /// <summary>Converts an IPv4-mapped IPv6 endpoint to IPv4.</summary>

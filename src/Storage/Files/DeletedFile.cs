@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
@@ -15,11 +16,11 @@ internal sealed class DeletedFile : IDisposable
     /// <returns>Null if the file is small, has another hard link or is not writable.</returns>
     public static DeletedFile? Delete(string path)
     {
-        SafeFileHandle? file = LargeFile.Open(path);
+        SafeFileHandle? file = CurrentPlatform.Files.DetectsSharing ? LargeFile.Open(path) : null;
         try
         {
             File.Delete(path);
-            if (file is null || LargeFile.CountNames(file) != 0) return null;
+            if (file is null || CurrentPlatform.Files.CountNames(file) != 0) return null;
             var deleted = new DeletedFile(file);
             file = null;
             return deleted;
@@ -34,7 +35,7 @@ internal sealed class DeletedFile : IDisposable
     /// <exception cref="IOException">Also thrown if the file system cannot tell whether the file is open elsewhere.</exception>
     public void Shorten(long bytes)
     {
-        if (LargeFile.HasOtherUser(_file) ?? throw DiskIo.Failure("fcntl")) return;
+        if (CurrentPlatform.Files.HasOtherUser(_file) ?? throw new IOException("cannot tell whether the file is in use")) return;
         Length = Math.Max(0, Length - bytes);
         LargeFile.Shorten(_file, Length);
     }

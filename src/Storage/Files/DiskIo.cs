@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
@@ -26,11 +26,10 @@ internal interface IDiskIo
 /// The production implementation. Uses buffered writes followed by one <c>fdatasync</c>: this measured as fast as write-through for a
 /// single write, and a batch of several pages still costs only one sync.
 /// </summary>
-internal sealed partial class DiskIo : IDiskIo
+internal sealed class DiskIo : IDiskIo
 {
-    private const uint WaitThenWrite = 1 | 2;
-    private const int NotPermitted = 1;
-    private const int NoSuchCall = 38;
+    /// <summary>Lets Windows delete a segment that is still being read.</summary>
+    public const FileShare Sharing = FileShare.ReadWrite | FileShare.Delete;
 
     public static readonly DiskIo Instance = new();
 
@@ -39,7 +38,7 @@ internal sealed partial class DiskIo : IDiskIo
         var length = File.Exists(path) ? new FileInfo(path).Length : 0;
         // Preallocation prevents writes within the file from failing for lack of space, and makes syncs cheap.
         return length >= size
-            ? File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite)
+            ? File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, Sharing)
             : OpenReserved(path, size);
     }
 
@@ -47,31 +46,17 @@ internal sealed partial class DiskIo : IDiskIo
 
     public void Sync(SafeFileHandle file) => DiskSync.SyncData(file);
 
-    /// <summary>Waits for in-flight writeback, then starts writeback of the remaining dirty pages. Does not guarantee durability.</summary>
-    public void WriteBack(SafeFileHandle file)
-    {
-        if (SyncRange(file, 0, 0, WaitThenWrite) == 0) return;
-        if (Marshal.GetLastPInvokeError() is not (NotPermitted or NoSuchCall)) throw Failure("sync_file_range");
-        Sync(file);
-    }
-
     public void Delete(string path) => GradualDeleter.Shared.Delete(path);
 
     public void SyncDirectory(string path) => DiskSync.SyncDirectory(path);
 
-    /// <summary>Creates an exception for this thread's last system call error.</summary>
-    public static IOException Failure(string call) =>
-        new($"{call}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
-
     private static SafeFileHandle OpenReserved(string path, long size)
     {
-        var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, Sharing);
         try
         {
-            File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            // Returns the error instead of setting errno.
-            var error = Reserve(handle, 0, size);
-            if (error != 0) throw new IOException($"cannot reserve {size} bytes for {path}: {Marshal.GetPInvokeErrorMessage(error)}");
+            PlatformFiles.MakePrivate(handle);
+            CurrentPlatform.Files.Reserve(handle, path, size);
             DiskSync.SyncFile(handle, path);
             return handle;
         }
@@ -81,10 +66,4 @@ internal sealed partial class DiskIo : IDiskIo
             throw;
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
-    private static partial int SyncRange(SafeFileHandle file, long offset, long length, uint flags);
-
-    [LibraryImport("libc", EntryPoint = "posix_fallocate")]
-    private static partial int Reserve(SafeFileHandle file, long offset, long length);
 }

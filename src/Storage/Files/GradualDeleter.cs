@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Platform;
+
 namespace Consul.Fast.Storage.Files;
 
 /// <summary>
@@ -28,7 +30,7 @@ public sealed class GradualDeleter
 
     /// <summary>The process-wide instance, so that several files are never truncated concurrently.</summary>
     public static GradualDeleter Shared { get; } = new(
-        static directory => new DriveInfo(directory).AvailableFreeSpace,
+        static directory => PlatformFiles.GetDrive(directory).AvailableFreeSpace,
         static deleter => new Thread(deleter.Run) { IsBackground = true, Name = "file-deleter" }.Start());
 
     /// <summary>Bytes that have not been freed yet.</summary>

@@ -1,4 +1,5 @@
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Storage.Files;
 
@@ -15,8 +16,7 @@ public sealed class WriteBackFile(string path) : IDisposable
         Mode = FileMode.OpenOrCreate,
         Access = FileAccess.Write,
         BufferSize = 0,
-        UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-    });
+    }.WithMode(PlatformFiles.PrivateFile));
 
     private int _unsent;
 
@@ -25,7 +25,7 @@ public sealed class WriteBackFile(string path) : IDisposable
         _file.Write(bytes);
         _unsent += bytes.Length;
         if (_unsent < Portion) return;
-        DiskIo.Instance.WriteBack(_file.SafeFileHandle);
+        CurrentPlatform.Files.WriteBack(_file.SafeFileHandle);
         _unsent = 0;
     }
 

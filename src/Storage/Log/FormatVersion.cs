@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Log;
@@ -31,7 +32,7 @@ public static class FormatVersion
     /// <exception cref="DataFormatException">The directory was written by a newer version, or its version file is unreadable.</exception>
     public static uint Check(string directory)
     {
-        Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
         var path = Path.Combine(directory, FileName);
         if (File.Exists(path)) return Read(path).Salt;
         var log = Path.Combine(directory, FasterRaftLog.DirectoryName);

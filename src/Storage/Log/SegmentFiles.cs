@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -31,12 +32,12 @@ internal sealed class SegmentFiles : IDisposable
         _io = io;
         _mark = mark;
         Size = size;
-        Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
         foreach (var path in Directory.EnumerateFiles(directory, "*" + Suffix))
         {
             if (int.TryParse(Path.GetFileNameWithoutExtension(path), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             {
-                _open.Add(number, File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite));
+                _open.Add(number, File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, DiskIo.Sharing));
             }
         }
     }

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
@@ -37,8 +38,7 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
         {
             Mode = FileMode.CreateNew,
             Access = FileAccess.Write,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        });
+        }.WithMode(PlatformFiles.PrivateFile));
         file.Write(SnapshotMetaJson.Encode(complete));
         DiskSync.SyncFile(file);
     }

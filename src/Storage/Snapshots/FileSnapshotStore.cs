@@ -1,6 +1,7 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 using Microsoft.Extensions.Logging;
@@ -18,8 +19,6 @@ public sealed class FileSnapshotStore : ISnapshotStore
     internal const string MetaFile = "meta.json";
     internal const string StateFile = "state.lz4";
     internal const string UnfinishedSuffix = ".tmp";
-
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly Lock _gate = new();
     private readonly SpareSnapshot _spare = new(GradualDeleter.Shared);
@@ -39,7 +38,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         _time = time;
         _logger = logger ?? NullLogger.Instance;
         _retained = retained;
-        Directory.CreateDirectory(_directory, OwnerOnly);
+        PlatformFiles.CreateDirectory(_directory, PlatformFiles.PrivateDirectory);
         foreach (var unfinished in Directory.EnumerateDirectories(_directory, "*" + UnfinishedSuffix))
             GradualDeleter.Shared.DeleteDirectory(unfinished);
         // Log compaction relies on these snapshots, and the previous process may have exited between a rename and its sync.
@@ -73,7 +72,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 var id = $"{term}-{index}-{time}";
                 var path = PathOf(id);
                 if (Directory.Exists(path) || Directory.Exists(path + UnfinishedSuffix)) continue;
-                Directory.CreateDirectory(path + UnfinishedSuffix, OwnerOnly);
+                PlatformFiles.CreateDirectory(path + UnfinishedSuffix, PlatformFiles.PrivateDirectory);
                 Tidy(() => _spare.MoveInto(path + UnfinishedSuffix));
                 return new FileSnapshotSink(this, path, new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0));
             }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Storage.Snapshots;
 
@@ -176,8 +177,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
                 Mode = FileMode.CreateNew,
                 Access = FileAccess.ReadWrite,
                 Options = FileOptions.DeleteOnClose,
-                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-            });
+            }.WithMode(PlatformFiles.PrivateFile));
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

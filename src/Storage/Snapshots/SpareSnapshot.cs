@@ -1,4 +1,5 @@
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -45,11 +46,12 @@ internal sealed class SpareSnapshot(GradualDeleter deleter)
     private static bool IsUnshared(string path)
     {
         using SafeFileHandle? file = LargeFile.Open(path);
-        return file is not null && LargeFile.CountNames(file) == 1 && LargeFile.HasOtherUser(file) == false;
+        return file is not null && CurrentPlatform.Files.CountNames(file) == 1 && CurrentPlatform.Files.HasOtherUser(file) == false;
     }
 
     private bool IsWorthKeeping(string retired) =>
-        new DirectoryInfo(retired).LinkTarget is null
+        CurrentPlatform.Files.DetectsSharing
+        && new DirectoryInfo(retired).LinkTarget is null
         && new FileInfo(StateIn(retired)) is { Exists: true, Length: > LargeFile.Small } state
         && deleter.HasRoomToHold(retired, state.Length);
 }

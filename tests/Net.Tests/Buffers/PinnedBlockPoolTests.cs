@@ -1,5 +1,6 @@
 using System.Buffers;
 using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Tests.Buffers;
 
@@ -83,13 +84,13 @@ public sealed class PinnedBlockPoolTests
     {
         byte[][] arrays = [NewArray(), NewArray(), NewArray()];
         foreach (byte[] array in arrays) Array.Fill(array, (byte)1);
-        UnusedPages.Release(arrays[1]);
+        CurrentPlatform.Processes.ReleasePages(arrays[1]);
         if (OperatingSystem.IsLinux()) Assert.Equal(0, arrays[1][PinnedBlockPool.LargeBlock / 2]);
         Assert.All([arrays[0], arrays[2]], static array => Assert.Equal(-1, array.AsSpan().IndexOfAnyExcept((byte)1)));
         Array.Fill(arrays[1], (byte)2);
         GC.Collect();
         Assert.Equal(-1, arrays[1].AsSpan().IndexOfAnyExcept((byte)2));
-        UnusedPages.Release(NewArray(0));
+        CurrentPlatform.Processes.ReleasePages(NewArray(0));
     }
 
     private static byte[] NewArray(int length = PinnedBlockPool.LargeBlock) =>

@@ -1,4 +1,6 @@
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Platform.Linux;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
@@ -64,7 +66,7 @@ public sealed class OpenFilesTests
     public void Descriptor_limit_is_raised_to_the_hard_limit()
     {
         if (!OperatingSystem.IsLinux()) return;
-        OpenFiles.RaiseLimit();
+        DescriptorTable.Raise();
         string row = File.ReadLines("/proc/self/limits").First(static line => line.StartsWith("Max open files", StringComparison.Ordinal));
         string[] limits = row["Max open files".Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(limits[1], limits[0]);

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -124,7 +125,7 @@ internal sealed class RemoteExecution(
             string script = file?.Path ?? job.Command;
             ExecutionLog.Executing(logger, job.Args.Count > 0 ? string.Join(' ', job.Args) : script);
             return await ExecuteAsync(
-                job.Args.Count > 0 ? job.Args : ScriptCommand.InShell(script, Environment.GetEnvironmentVariable("SHELL")),
+                job.Args.Count > 0 ? job.Args : PlatformShell.Command(script, Environment.GetEnvironmentVariable("SHELL")),
                 GoDuration.ToTimeSpan(job.WaitNs), own).ConfigureAwait(false);
         }
         catch (Exception fault) when (file is null && fault is IOException or UnauthorizedAccessException)

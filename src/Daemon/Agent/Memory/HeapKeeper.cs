@@ -1,4 +1,5 @@
 using System.Runtime;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Agent.Memory;
 
@@ -20,7 +21,7 @@ internal sealed class HeapKeeper : IDisposable
     private static void Trim()
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        NativeHeap.Trim();
+        CurrentPlatform.Processes.TrimNativeHeap();
     }
 
     private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);

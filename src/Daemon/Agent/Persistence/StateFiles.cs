@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 
@@ -13,8 +14,6 @@ namespace Consul.Fast.Daemon.Agent.Persistence;
 /// <param name="durable">Whether to fsync each file before it replaces the old version.</param>
 internal sealed class StateFiles(string directory, bool durable, ILogger logger)
 {
-    private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
     /// <summary>The smallest unit that a disk writes atomically.</summary>
     private const int SectorBytes = 512;
 
@@ -99,11 +98,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
         if (path != current && Path.GetFileName(path).Length < Path.GetFileName(current).Length) File.Move(path, current, overwrite: true);
     }
 
-    private void CreateDirectory()
-    {
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(directory);
-        else Directory.CreateDirectory(directory, DirectoryMode);
-    }
+    private void CreateDirectory() => PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
 
     private string PathOf(string id) => Path.Combine(directory, NameOf(id));
 

@@ -1,16 +1,12 @@
-using System.IO.Pipes;
 using System.Text;
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Net.Tasks;
-using Microsoft.Win32.SafeHandles;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 
 /// <summary>Runs the command of an <c>exec=</c> entry without a shell, and reads IP addresses from its output.</summary>
 internal static class ExecProvider
 {
-    private const int SignalKill = 9;
     private const int OutputBytesMax = 1 << 20;
     private const int ErrorBytesMax = 4096;
     private const int ShownWordMax = 100;
@@ -37,46 +33,34 @@ internal static class ExecProvider
 
     private static async Task<(ProcessEnd End, byte[] Output)> RunAsync(CloudLookup lookup, TailBuffer errors)
     {
-        using var output = new OutputPipe();
-        using var error = new OutputPipe();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lookup.Cancellation);
-        var launch = new ProcessLaunch(lookup.Entry.Command) { Output = output.WritingEnd, Error = error.WritingEnd, OwnGroup = true };
-        OwnProcess process = await lookup.Blocking.RunAsync(() => Start(launch, stop.Token)).ConfigureAwait(false);
-        output.CloseWritingEnd();
-        error.CloseWritingEnd();
-        Task errorsRead = errors.FillAsync(error.Reader, stop.Token);
+        var launch = new ProcessLaunch(lookup.Entry.Command) { Output = ProcessOutputMode.Separate };
+        using SpawnedProcess process = await lookup.Blocking.RunAsync(() => Start(launch, stop.Token)).ConfigureAwait(false);
+        Task errorsRead = errors.FillAsync(process.Errors, stop.Token);
         try
         {
-            byte[] content = await CloudHttp.ReadAsync(output.Reader, OutputBytesMax, stop.Token).ConfigureAwait(false)
+            byte[] content = await CloudHttp.ReadAsync(process.Output, OutputBytesMax, stop.Token).ConfigureAwait(false)
                 ?? throw new DiscoveryException($"executable returned more than {OutputBytesMax >> 20} MiB of output");
             await errorsRead.ConfigureAwait(false);
             // A process that has closed its output may keep running, so the kill stays registered until the process is reaped.
-            return (await ReapAsync(process).ConfigureAwait(false), content);
+            return (await process.ReapAsync().ConfigureAwait(false), content);
         }
         catch
         {
             await stop.CancelAsync().ConfigureAwait(false);
             await errorsRead.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await ReapAsync(process).ConfigureAwait(false);
+            await process.ReapAsync().ConfigureAwait(false);
             throw;
         }
     }
 
     /// <summary>Starts the process. Its group is killed synchronously on cancellation, because the agent may exit right after.</summary>
-    private static OwnProcess Start(ProcessLaunch launch, CancellationToken stop)
+    private static SpawnedProcess Start(ProcessLaunch launch, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        OwnProcess process = OwnProcess.Start(launch, out string error) ?? throw new DiscoveryException(error);
-        _ = stop.UnsafeRegister(_ => process.Signal(SignalKill), null);
+        SpawnedProcess process = CurrentPlatform.Processes.Start(launch, out string error) ?? throw new DiscoveryException(error);
+        _ = stop.UnsafeRegister(_ => process.Kill(), null);
         return process;
-    }
-
-    private static async Task<ProcessEnd> ReapAsync(OwnProcess process)
-    {
-        var backoff = new Backoff(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
-        ProcessEnd end;
-        while (!process.TryReap(out end)) await Task.Delay(backoff.Next()).ConfigureAwait(false);
-        return end;
     }
 
     /// <summary>Hides the arguments that a command quotes in its output, including the values of <c>--name=value</c> options.</summary>
@@ -87,25 +71,4 @@ internal static class ExecProvider
 
     private static DiscoveryException InvalidAddress(string word, IReadOnlyList<string> command) =>
         new($"executable returned invalid IP address: {string.Concat(HideArguments(word, command).Take(ShownWordMax))}");
-
-    private sealed class OutputPipe : IDisposable
-    {
-        private readonly SafePipeHandle _writing;
-
-        public OutputPipe() => Reader = OwnProcess.TryOpenPipe(out SafePipeHandle reading, out _writing, out string error)
-            ? new AnonymousPipeClientStream(PipeDirection.In, reading) : throw new DiscoveryException(error);
-
-        public AnonymousPipeClientStream Reader { get; }
-
-        public int WritingEnd => (int)_writing.DangerousGetHandle();
-
-        /// <summary>The reader reaches EOF only after the agent has closed its own copy of the writing end.</summary>
-        public void CloseWritingEnd() => _writing.Dispose();
-
-        public void Dispose()
-        {
-            _writing.Dispose();
-            Reader.Dispose();
-        }
-    }
 }

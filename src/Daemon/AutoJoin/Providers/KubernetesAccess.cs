@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.AutoJoin.Formats;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 
@@ -160,7 +161,7 @@ internal sealed class KubernetesAccess : IDisposable
         {
             var identity = X509Certificate2.CreateFromPem(certificate, key);
             _certificates.Add(identity);
-            return SslStreamCertificateContext.Create(identity, issuers, offline: true);
+            return PlatformTls.CreateContext(identity, issuers);
         }
         catch (Exception ex) when (ex is CryptographicException or ArgumentException)
         {

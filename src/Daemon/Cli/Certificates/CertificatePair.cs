@@ -3,6 +3,7 @@ using System.Text;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
@@ -67,8 +68,7 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
 
     private static void Write(string path, string text, UnixFileMode mode)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = mode;
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write }.WithMode(mode);
         bool created = false;
         try
         {

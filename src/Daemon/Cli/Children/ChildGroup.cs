@@ -1,70 +1,49 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
-using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Children;
 
-/// <summary>
-/// A user's command, run in its own process group so that signals reach every process it starts. The group receives the signals
-/// that would end this process, can use the terminal, and is killed if this process dies.
-/// </summary>
-internal sealed partial class ChildGroup : IAsyncDisposable
+/// <summary>A user's command and the processes that it starts. The group receives the signals that would end this process.</summary>
+internal sealed class ChildGroup : IAsyncDisposable
 {
     /// <summary>The time between the signal that asks a command to stop and SIGKILL.</summary>
     public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
 
-    private const int ErrorNoProcess = 3;
-
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
+    private readonly SpawnedProcess _leader;
+    private readonly IProcessGroup _group;
     private readonly Interrupts _interrupts;
-    private readonly TextWriter _errors;
-    private readonly KillSwitch? _killSwitch;
-    private readonly TerminalSharing? _terminal;
-    private readonly PosixSignalRegistration[] _forwarded;
     private volatile bool _isInterrupted;
-    private volatile bool _sentTerminate;
 
-    private ChildGroup(OwnProcess leader, bool readsStdin, Interrupts interrupts, TextWriter errors)
+    private ChildGroup(SpawnedProcess leader, Interrupts interrupts, TextWriter errors)
     {
-        Id = leader.Id;
+        _leader = leader;
         _interrupts = interrupts;
-        _errors = errors;
-        _killSwitch = KillSwitch.TryArm(Id, out string error);
-        if (_killSwitch is null) errors.WriteLine($"Warning, the child will keep running if this process is killed: {error}");
-        _terminal = TerminalSharing.TryStart(leader, readsStdin);
-        Exited = leader.WaitAsync();
-        _forwarded = [Forward(PosixSignal.SIGHUP, SignalNumber.Hangup), Forward(PosixSignal.SIGQUIT, SignalNumber.Quit)];
+        _group = leader.Supervise(warning => errors.WriteLine($"Warning, {warning}"));
         interrupts.ForwardTo(signal =>
         {
             _isInterrupted = true;
-            Send(ProcessSignals.Number(signal));
+            _group.Forward(signal);
         });
     }
 
-    /// <summary>The ID of the group and of its leader, the process that was started.</summary>
-    public int Id { get; }
+    /// <summary>The ID of the leader, the process that was started.</summary>
+    public int Id => _leader.Id;
 
     /// <summary>Completes when the leader exits. Other members of the group may still run.</summary>
-    public Task<ProcessEnd> Exited { get; }
+    public Task<ProcessEnd> Exited => _group.Exited;
 
     /// <summary>Whether this process was asked to shut down. True before the group receives the forwarded signal.</summary>
     public bool IsInterrupted => _isInterrupted || _interrupts.Token.IsCancellationRequested;
 
     /// <returns>Null and the error if the command cannot be started.</returns>
     public static ChildGroup? Start(ProcessLaunch launch, Interrupts interrupts, TextWriter errors, out string error) =>
-        OwnProcess.Start(launch with { OwnGroup = true }, out error) is { } leader
-            ? new ChildGroup(leader, readsStdin: launch.Input == 0, interrupts, errors) : null;
+        CurrentPlatform.Processes.Start(launch, out error) is { } leader ? new ChildGroup(leader, interrupts, errors) : null;
 
-    /// <summary>Sends SIGTERM, unless the group already received it: a second one would run the command's cleanup twice.</summary>
-    public void Terminate()
-    {
-        if (!_sentTerminate) Send(SignalNumber.Terminate);
-        // A stopped process handles the signal only when it runs.
-        Send(SignalNumber.Continue);
-    }
+    public void Terminate() => _group.Terminate();
 
-    public void Kill() => Send(SignalNumber.Kill);
+    public void Kill() => _group.Kill();
 
     /// <summary>
     /// Waits for every member of the group to exit. Returns false if any is still running after <see cref="GracePeriod"/>.
@@ -72,7 +51,7 @@ internal sealed partial class ChildGroup : IAsyncDisposable
     public async Task<bool> WaitUntilEmptyAsync()
     {
         long start = Stopwatch.GetTimestamp();
-        while (!Exited.IsCompleted || SignalGroup(0) != ErrorNoProcess)
+        while (!_group.IsEmpty)
         {
             if (Stopwatch.GetElapsedTime(start) >= GracePeriod) return false;
             await Task.Delay(s_pollInterval);
@@ -85,29 +64,8 @@ internal sealed partial class ChildGroup : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _interrupts.ForwardTo(null);
-        foreach (PosixSignalRegistration registration in _forwarded) registration.Dispose();
         if (!Exited.IsCompleted) Kill();
-        _killSwitch?.Dispose();
-        if (_terminal is not null) await _terminal.DisposeAsync();
+        await _group.DisposeAsync();
+        _leader.Dispose();
     }
-
-    private PosixSignalRegistration Forward(PosixSignal signal, int number) => PosixSignalRegistration.Create(signal, context =>
-    {
-        context.Cancel = true;
-        Send(number);
-    });
-
-    private void Send(int signal)
-    {
-        if (signal == SignalNumber.Terminate) _sentTerminate = true;
-        if (SignalGroup(signal) is not (0 or ErrorNoProcess) and int error)
-            _errors.WriteLine($"Warning, could not forward signal: {Marshal.GetPInvokeErrorMessage(error)}");
-    }
-
-    /// <summary>The kernel does not reuse a group's ID while the group has members, so this works after the leader has exited.</summary>
-    /// <returns>The error number, or 0.</returns>
-    private int SignalGroup(int signal) => SendSignal(-Id, signal) == 0 ? 0 : Marshal.GetLastPInvokeError();
-
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int SendSignal(int pid, int signal);
 }

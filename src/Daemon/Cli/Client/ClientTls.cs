@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
@@ -180,6 +181,6 @@ internal sealed class ClientTls
     {
         var issuers = new X509Certificate2Collection();
         issuers.ImportFromPem(certificate);
-        return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificate, key), issuers, offline: true);
+        return PlatformTls.CreateContext(X509Certificate2.CreateFromPem(certificate, key), issuers);
     }
 }

@@ -93,7 +93,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
             string json = EnvoyBootstrap.Generate(settings, warning => context.Error.WriteLine($"Warning: {warning}"));
             byte[] bootstrap = Encoding.UTF8.GetBytes(json + "\n\n");
             if (!_bootstrap.Value)
-                return context.Fail(EnvoyProcess.Exec(_binary.Value.Length > 0 ? _binary.Value : "envoy", arguments, bootstrap));
+                return await EnvoyProcess.ExecAsync(_binary.Value.Length > 0 ? _binary.Value : "envoy", arguments, bootstrap);
             await context.RawOut.WriteAsync(bootstrap, context.Cancellation);
             return ExitCode.Success;
         }

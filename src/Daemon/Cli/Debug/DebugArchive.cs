@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -21,8 +22,7 @@ internal static class DebugArchive
         {
             Mode = FileMode.CreateNew,
             Access = FileAccess.Write,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        };
+        }.WithMode(PlatformFiles.PrivateFile);
         try
         {
             await using (var file = new FileStream(temporary, options))

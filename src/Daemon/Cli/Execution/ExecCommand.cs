@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Agent.Execution;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 

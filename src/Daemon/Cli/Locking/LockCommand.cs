@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 

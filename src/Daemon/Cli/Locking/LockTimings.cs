@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Cli.Locking;
 /// <summary>The timings that ensure a holder's command has exited before the next holder can start.</summary>
 /// <remarks>
 /// Counted from the moment the last successful renewal was sent, the command gets SIGTERM at 15 s (the TTL) and SIGKILL at 20 s, and
-/// the <see cref="Watchdog"/> fires at 21 s. A failed node check can invalidate a lock's session right after that renewal, so the
+/// the watchdog fires at 21 s. A failed node check can invalidate a lock's session right after that renewal, so the
 /// lock-delay is 22 s. Lock-delay does not protect a semaphore slot, so a semaphore's session has no node check: it ends when it
 /// expires, which the servers do after twice the TTL, at 30 s.
 /// </remarks>

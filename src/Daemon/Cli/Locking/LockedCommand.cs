@@ -1,6 +1,6 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli.Children;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
@@ -28,17 +28,17 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
         if (holding.FindLoss() is { } reason) return ReportLoss(reason);
         progress.Tell("Starting handler");
         if (passInput) progress.Tell("Stdin passed to handler process");
-        var launch = new ProcessLaunch(shell ? ScriptCommand.InShell(string.Join(' ', words), context.Environment("SHELL")) : words)
+        var launch = new ProcessLaunch(shell ? PlatformShell.Command(string.Join(' ', words), context.Environment("SHELL")) : words)
         {
-            Input = passInput ? 0 : null,
+            InheritsInput = passInput,
             Variables = new Dictionary<string, string>
             {
                 ["CONSUL_LOCK_HELD"] = "true",
                 ["CONSUL_LOCK_FENCING_TOKEN"] = holding.FencingToken.ToString(CultureInfo.InvariantCulture),
             },
         };
-        using Watchdog? watchdog = Watchdog.TryCreate(out string error);
-        if (watchdog is null) context.Error.WriteLine($"Warning, the child will keep running if this process is stopped: {error}");
+        using IWatchdog? watchdog = CurrentPlatform.Processes.TryCreateWatchdog(out string? error);
+        if (error is not null) context.Error.WriteLine($"Warning, the child will keep running if this process is stopped: {error}");
         watchdog?.Reset(holding.TimeLeft + LockTimings.WatchdogDelay);
         await using ChildGroup? child = ChildGroup.Start(launch, interrupts, context.Error, out error);
         if (child is null)
@@ -48,7 +48,7 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
         }
 
         string? loss = await SuperviseAsync(child, holding, watchdog, interrupts.Token);
-        watchdog?.Cancel();
+        watchdog?.Reset(TimeSpan.Zero);
         ProcessEnd end = await child.Exited;
         if (end.Code != 0) context.Error.WriteLine($"Error running handler: {end}");
         if (loss is not null) return ReportLoss(loss);
@@ -59,7 +59,7 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
 
     /// <summary>Returns when the command has exited or has been killed.</summary>
     /// <returns>The reason the lock was lost, or null if it was not.</returns>
-    private async Task<string?> SuperviseAsync(ChildGroup child, Holding holding, Watchdog? watchdog, CancellationToken interrupt)
+    private async Task<string?> SuperviseAsync(ChildGroup child, Holding holding, IWatchdog? watchdog, CancellationToken interrupt)
     {
         string? loss;
         while ((loss = holding.FindLoss()) is null && !child.IsInterrupted && !child.Exited.IsCompleted)

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State.Downgrade;
@@ -15,8 +16,6 @@ namespace Consul.Fast.Daemon.Cli.Snapshot;
 /// </summary>
 internal sealed class SnapshotSaveCommand : ClientCommand
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     private static readonly string[] s_facts = ["version", "dc", "node", "status"];
 
     private readonly Flag<string> _appendFilename;
@@ -147,9 +146,9 @@ internal sealed class SnapshotSaveCommand : ClientCommand
 
     private static async Task WriteAsync(string path, Func<Stream, Task> write)
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write }.WithMode(PlatformFiles.PrivateFile);
         await using var output = new FileStream(path, options);
-        File.SetUnixFileMode(output.SafeFileHandle, OwnerOnly);
+        PlatformFiles.MakePrivate(output.SafeFileHandle);
         await write(output);
         DiskSync.SyncFile(output);
     }

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
@@ -24,7 +25,8 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
 
     /// <summary>The recognized variable names.</summary>
     private readonly HashSet<string> _known = new(
-        new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable).Append(ServiceAccountFolder),
+        new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable)
+            .Append(ServiceAccountFolder).Append(CurrentPlatform.Variable),
         StringComparer.Ordinal);
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
@@ -23,11 +23,9 @@ internal sealed class InterfaceSnapshot(INetworkInterfaces source) : INetworkInt
 /// <summary>Queries the host's current interfaces on each call.</summary>
 internal sealed class HostNetworkInterfaces : INetworkInterfaces
 {
-    private const string RouteTable = "/proc/net/route";
-
     public IReadOnlyList<InterfaceAddress> List()
     {
-        string? defaultRoute = DefaultRouteInterface();
+        string? defaultRoute = CurrentPlatform.Host.FindDefaultInterface();
         var result = new List<InterfaceAddress>();
         foreach (NetworkInterface network in NetworkInterface.GetAllNetworkInterfaces())
         {
@@ -56,17 +54,5 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
             _ => InterfaceFlags.Broadcast,
         };
         return flags;
-    }
-
-    /// <summary>Returns the interface of the default route with the lowest metric, or null if there is none.</summary>
-    private static string? DefaultRouteInterface()
-    {
-        if (!File.Exists(RouteTable)) return null;
-        return File.ReadLines(RouteTable).Skip(1)
-            .Select(static line => line.Split('\t', StringSplitOptions.TrimEntries))
-            .Where(static fields => fields.Length > 7 && fields[1] == "00000000" && fields[7] == "00000000")
-            .OrderBy(static fields => int.Parse(fields[6], CultureInfo.InvariantCulture))
-            .Select(static fields => fields[0])
-            .FirstOrDefault();
     }
 }

@@ -8,7 +8,8 @@ namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
 /// The HTTP fast path: serves a connection until it sends a request that needs Kestrel. Kestrel does not see the connection before then, so
-/// it holds no state for thousands of blocking queries. Thread safe.
+/// it holds no state for thousands of blocking queries. Without <see cref="SocketPoller.SupportsStreams"/>, Kestrel serves every
+/// request. Thread safe.
 /// </summary>
 /// <param name="headMax">The maximum size of a request head that Kestrel accepts.</param>
 internal sealed class DirectServer(
@@ -27,7 +28,8 @@ internal sealed class DirectServer(
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         IConnectionListener sockets = await new HttpListenerFactory(logger).BindAsync(endpoint, cancellationToken);
-        if (_pollers.Length == 0) _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
+        if (_pollers.Length == 0 && SocketPoller.SupportsStreams)
+            _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
         return new DirectListener(sockets, this, logger);
     }
 
@@ -39,7 +41,7 @@ internal sealed class DirectServer(
         {
             if (await AdmitAsync(connection))
             {
-                bool needsKestrel = connection is HttpsConnection { IsHttp2: true };
+                bool needsKestrel = _pollers.Length == 0 || connection is HttpsConnection { IsHttp2: true };
                 if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
                 else if (session is not null) await session.StreamAsync();
@@ -85,7 +87,7 @@ internal sealed class DirectServer(
         return isAdmitted;
     }
 
-    private SocketPoller PickPoller() => _pollers[Interlocked.Increment(ref _nextPoller) % _pollers.Length];
+    private SocketPoller? PickPoller() => _pollers.Length == 0 ? null : _pollers[Interlocked.Increment(ref _nextPoller) % _pollers.Length];
 
     /// <summary>Stops accepting sessions and returns the remaining ones.</summary>
     private DirectSession[] Close()
@@ -105,7 +107,7 @@ internal sealed class DirectServer(
         lock (_sessions)
         {
             if (_isStopping) return null;
-            var session = new DirectSession(connection, connection.Poller ?? PickPoller(), application, headMax);
+            var session = new DirectSession(connection, connection.Poller ?? PickPoller()!, application, headMax);
             _sessions.Add(session);
             return session;
         }

@@ -1,28 +1,20 @@
-using System.Runtime.InteropServices;
 using System.Text.Json;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Reports file system usage.</summary>
-internal static partial class HostDisk
+internal static class HostDisk
 {
-    private const string Root = "/";
-
-    /// <summary>The size of <c>struct statvfs</c> in words on 64-bit systems, with room to spare.</summary>
-    private const int AnswerWords = 32;
-
-    // The word offsets of the inode counts in <c>struct statvfs</c>.
-    private const int Files = 5;
-    private const int FilesFree = 6;
-
     public static Action<Utf8JsonWriter> Read()
     {
-        Usage usage = Measure(Root);
-        string format = new DriveInfo(Root).DriveFormat;
+        string root = PlatformFiles.SystemRoot;
+        Usage usage = Measure(root);
+        string format = PlatformFiles.GetDrive(root).DriveFormat;
         return writer =>
         {
             writer.WriteStartObject();
-            writer.WriteString("path", Root);
+            writer.WriteString("path", root);
             writer.WriteString("fstype", format is "ext2" or "ext3" or "ext4" ? "ext2/ext3" : format);
             writer.WriteNumber("total", usage.Total);
             writer.WriteNumber("free", usage.Free);
@@ -40,17 +32,13 @@ internal static partial class HostDisk
     /// <exception cref="IOException">The file system cannot be queried.</exception>
     public static Usage Measure(string path)
     {
-        var drive = new DriveInfo(path);
-        ulong[] answer = new ulong[AnswerWords];
-        if (GetStatistics(path, answer) != 0) throw new IOException($"statvfs {path} failed");
-        return new Usage(
-            drive.TotalSize, drive.AvailableFreeSpace, drive.TotalSize - drive.TotalFreeSpace, answer[Files], answer[FilesFree]);
+        DriveInfo drive = PlatformFiles.GetDrive(path);
+        long total = drive.TotalSize;
+        (ulong inodes, ulong freeInodes) = CurrentPlatform.Host.CountInodes(path);
+        return new Usage(total, drive.AvailableFreeSpace, total - drive.TotalFreeSpace, inodes, freeInodes);
     }
 
     private static double Percent(double part, double whole) => whole == 0 ? 0 : 100 * part / whole;
-
-    [LibraryImport("libc", EntryPoint = "statvfs", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int GetStatistics(string path, [Out] ulong[] answer);
 
     /// <param name="Free">The bytes available to unprivileged processes.</param>
     internal readonly record struct Usage(long Total, long Free, long Used, ulong Inodes, ulong FreeInodes)

@@ -1,9 +1,8 @@
-using System.Globalization;
 using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Writes host information from the kernel, with the fields that Consul's tools expect. Performs file I/O.</summary>
+/// <summary>Writes host information from the operating system, with the fields that Consul's tools expect. Performs file I/O.</summary>
 internal static class HostInfoJson
 {
     public static void Write(Utf8JsonWriter writer)
@@ -41,38 +40,6 @@ internal static class HostInfoJson
         {
             errors.Add(fault.Message);
             writer.WriteNullValue();
-        }
-    }
-
-    /// <summary>Parses the <c>name : value</c> lines of a <c>/proc</c> file.</summary>
-    internal static IEnumerable<(string Name, string Value)> Lines(string path)
-    {
-        foreach (string line in File.ReadLines(path))
-        {
-            int colon = line.IndexOf(':', StringComparison.Ordinal);
-            if (colon > 0) yield return (line[..colon].Trim(), line[(colon + 1)..].Trim());
-        }
-    }
-
-    /// <summary>Parses the leading digits of a string. Returns 0 if there are none.</summary>
-    internal static long Number(string text)
-    {
-        ReadOnlySpan<char> digits = text;
-        int end = digits.IndexOfAnyExceptInRange('0', '9');
-        if (end >= 0) digits = digits[..end];
-        return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : 0;
-    }
-
-    /// <summary>Returns the trimmed contents of a small file, or null if it is missing or unreadable.</summary>
-    internal static string? Content(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path).Trim();
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            return null;
         }
     }
 }

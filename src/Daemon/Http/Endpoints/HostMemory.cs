@@ -1,12 +1,11 @@
 using System.Text.Json;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Reports the host's memory usage.</summary>
 internal static class HostMemory
 {
-    private const long Kibibyte = 1024;
-
     /// <summary>
     /// Maps JSON fields, reported in bytes, to their <c>/proc/meminfo</c> names; <c>null</c> for fields that Linux does not provide.
     /// </summary>
@@ -28,13 +27,7 @@ internal static class HostMemory
     }
 
     /// <exception cref="IOException">The kernel's statistics cannot be read.</exception>
-    public static Usage Measure()
-    {
-        var values = new Dictionary<string, long>(StringComparer.Ordinal);
-        foreach ((string name, string value) in HostInfoJson.Lines("/proc/meminfo"))
-            values[name] = HostInfoJson.Number(value) * (value.EndsWith("kB", StringComparison.Ordinal) ? Kibibyte : 1);
-        return new Usage(values);
-    }
+    public static Usage Measure() => new(CurrentPlatform.Host.ReadMemory());
 
     private static void Write(Utf8JsonWriter writer, Usage usage)
     {
@@ -48,7 +41,7 @@ internal static class HostMemory
     }
 
     /// <summary>The values of <c>/proc/meminfo</c>, in bytes.</summary>
-    internal sealed class Usage(Dictionary<string, long> values)
+    internal sealed class Usage(IReadOnlyDictionary<string, long> values)
     {
         public long Total => this["MemTotal"];
 

@@ -2,6 +2,7 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -78,6 +79,8 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     {
         if (!LogLevels.TryParse(config.Level, out LogLevel level)) throw new ConfigException(LogLevels.Invalid(config.Level));
         if (!config.Syslog) return (level, null);
+        if (CurrentPlatform.SyslogPaths.Count == 0)
+            throw new ConfigException($"Syslog setup did not succeed: {CurrentPlatform.SystemName} has no syslog; use log_file instead");
         return SyslogFacility.TryParse(config.SyslogFacility, out int facility)
             ? (level, facility)
             : throw new ConfigException($"Syslog setup did not succeed: invalid syslog facility: {config.SyslogFacility}");

@@ -2,6 +2,7 @@ using System.Buffers;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
@@ -14,9 +15,6 @@ internal sealed class FileLogOutput : ILogOutput
     private const UnixFileMode DefaultMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
     private const int WriteMax = 64 * 1024;
 
-    // The errno values ENOSPC and EDQUOT.
-    private const int NoSpace = 28;
-    private const int NoQuota = 122;
     private static readonly TimeSpan DefaultRotateDuration = KeyDefaults.Duration("log_rotate_duration");
 
     private readonly ArrayBufferWriter<byte> _joined = new();
@@ -45,7 +43,7 @@ internal sealed class FileLogOutput : ILogOutput
         {
             Open();
         }
-        catch (IOException e) when (e.HResult is NoSpace or NoQuota)
+        catch (IOException e) when (PlatformFiles.IsDiskFull(e))
         {
             // A full disk is transient. The first write retries.
         }
@@ -117,8 +115,7 @@ internal sealed class FileLogOutput : ILogOutput
             Access = FileAccess.Write,
             Share = FileShare.ReadWrite | FileShare.Delete,
             BufferSize = 0,
-            UnixCreateMode = _mode,
-        };
+        }.WithMode(_mode);
         _file = new FileStream(_names.New(_time.GetUtcNow()), options);
         _created = _time.GetTimestamp();
         _written = 0;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Platform;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -12,9 +13,6 @@ namespace Consul.Fast.Daemon.Telemetry.Logging;
 /// </summary>
 internal sealed class SyslogOutput : ILogOutput
 {
-    /// <summary>The usual socket paths of syslog daemons.</summary>
-    private static readonly string[] Paths = ["/dev/log", "/var/run/syslog", "/var/run/log"];
-
     /// <summary>The maximum line length. It is ample for any daemon, and always fits in a single send.</summary>
     private const int LineMax = 32 * 1024;
 
@@ -29,7 +27,7 @@ internal sealed class SyslogOutput : ILogOutput
     public SyslogOutput(int facility, IReadOnlyList<string>? paths = null)
     {
         _facility = facility;
-        _paths = paths ?? Paths;
+        _paths = paths ?? CurrentPlatform.SyslogPaths;
     }
 
     public string Name => "syslog";

@@ -1,9 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Globalization;
-using System.IO.Enumeration;
-using System.Runtime.InteropServices;
 using System.Text;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
@@ -11,12 +9,8 @@ namespace Consul.Fast.Daemon.Telemetry.Metrics;
 /// The standard Prometheus process metrics, and the Go runtime metrics that have a .NET equivalent. Values are read on demand. A value that
 /// cannot be read, for example because file descriptors are exhausted, is NaN.
 /// </summary>
-internal static partial class ProcessFigures
+internal static class ProcessFigures
 {
-    private const string Descriptors = "/proc/self/fd";
-    private const string Threads = "/proc/self/task";
-    private const string Limits = "/proc/self/limits";
-
     public static void Append(StringBuilder text)
     {
         GCMemoryInfo heap = GC.GetGCMemoryInfo();
@@ -31,9 +25,9 @@ internal static partial class ProcessFigures
         Gauge(text, "go_memstats_heap_inuse_bytes", "Heap bytes in use, including fragmentation", heap.HeapSizeBytes);
         Gauge(text, "go_memstats_heap_sys_bytes", "Committed heap bytes", heap.TotalCommittedBytes);
         Gauge(text, "go_memstats_sys_bytes", "Working set of the process in bytes", Environment.WorkingSet);
-        Gauge(text, "go_threads", "Number of OS threads", Count(Threads));
+        Gauge(text, "go_threads", "Number of OS threads", Read(static () => CurrentPlatform.Host.CountThreads()));
         Counter(text, "process_cpu_seconds_total", "CPU time in seconds", Environment.CpuUsage.TotalTime.TotalSeconds);
-        Gauge(text, "process_max_fds", "Maximum number of open file descriptors", Limit("Max open files"));
+        Gauge(text, "process_max_fds", "Maximum number of open file descriptors", Limit(ProcessLimit.OpenFiles));
         Gauge(text, "process_open_fds", "File descriptors in use", OpenDescriptors());
         Gauge(text, "process_resident_memory_bytes", "Bytes of memory in use", Environment.WorkingSet);
         Gauge(text, "process_start_time_seconds", "Process start time in seconds since 1970",
@@ -41,17 +35,13 @@ internal static partial class ProcessFigures
         Gauge(text, "process_virtual_memory_bytes", "Virtual memory size in bytes",
             OfProcess(static process => process.VirtualMemorySize64));
         Gauge(text, "process_virtual_memory_max_bytes", "Maximum virtual memory size in bytes; -1 if unlimited",
-            Limit("Max address space"));
+            Limit(ProcessLimit.AddressSpace));
     }
 
     /// <summary>Returns the substitute for the goroutine count: thread pool threads plus queued work items.</summary>
     public static long WorkCount() => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount;
 
-    /// <summary>
-    /// Returns the number of open file descriptors. Linux 6.2 and later report it as the size of <c>/proc/self/fd</c>. The fallback,
-    /// counting the entries, costs a call per descriptor and uses a descriptor itself.
-    /// </summary>
-    public static double OpenDescriptors() => SizeOf(Descriptors) is > 0 and var told ? told : Count(Descriptors) - 1;
+    public static double OpenDescriptors() => Read(static () => CurrentPlatform.Host.CountDescriptors());
 
     private static void Gauge(StringBuilder text, string name, string help, double value) => Append(text, name, help, "gauge", value);
 
@@ -66,30 +56,7 @@ internal static partial class ProcessFigures
     private static void AppendValue(StringBuilder text, string name, double value) =>
         text.Append(name).Append(' ').Append(PrometheusText.Number(value)).Append('\n');
 
-    /// <summary>Counts a directory's entries without allocating a string for each.</summary>
-    private static double Count(string folder) => Read(() =>
-        new FileSystemEnumerable<byte>(folder, static (ref FileSystemEntry _) => 0, new EnumerationOptions { AttributesToSkip = 0 })
-            .LongCount());
-
-    /// <summary>Returns a directory's size, or 0 if the OS does not report it.</summary>
-    private static long SizeOf(string folder)
-    {
-        const uint SizeWanted = 0x200;
-        const int SizeField = 5;
-        Span<long> status = stackalloc long[32];
-        return Status(0, folder, 0, SizeWanted, status) == 0 ? status[SizeField] : 0;
-    }
-
-    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Status(int directory, string path, int flags, uint wanted, Span<long> status);
-
-    /// <summary>Returns a soft resource limit, or -1 if it is unlimited.</summary>
-    private static double Limit(string row) => Read(() =>
-    {
-        string line = File.ReadLines(Limits).First(line => line.StartsWith(row, StringComparison.Ordinal));
-        string soft = line[row.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0];
-        return long.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out long limit) ? limit : -1;
-    });
+    private static double Limit(ProcessLimit limit) => Read(() => CurrentPlatform.Host.ReadLimit(limit) ?? double.NaN);
 
     private static double OfProcess(Func<Process, double> figure) => Read(() =>
     {

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Daemon.Telemetry.Profiles;
 
@@ -8,8 +8,6 @@ namespace Consul.Fast.Daemon.Telemetry.Profiles;
 /// </summary>
 internal static class ProcessProfiles
 {
-    private const string Threads = "/proc/self/task";
-
     private static readonly string[] s_generations =
         ["generation 0", "generation 1", "generation 2", "large objects", "pinned objects"];
 
@@ -42,7 +40,7 @@ internal static class ProcessProfiles
     {
         List<ProfileSample> samples =
         [
-            .. ReadThreads().Values.CountBy(static thread => thread.Name)
+            .. CurrentPlatform.Host.ReadThreads().Values.CountBy(static thread => thread.Name)
                 .Select(static group => new ProfileSample(group.Value, "threads", group.Key)),
         ];
         long waiting = ThreadPool.PendingWorkItemCount;
@@ -58,9 +56,9 @@ internal static class ProcessProfiles
     public static async Task<Profile> CpuAsync(TimeSpan duration, CancellationToken cancellation)
     {
         DateTimeOffset start = DateTimeOffset.UtcNow;
-        Dictionary<string, (string Name, long Time)> before = ReadThreads();
+        IReadOnlyDictionary<string, (string Name, long Time)> before = CurrentPlatform.Host.ReadThreads();
         await Task.Delay(duration, cancellation);
-        IEnumerable<ProfileSample> samples = ReadThreads()
+        IEnumerable<ProfileSample> samples = CurrentPlatform.Host.ReadThreads()
             .Select(thread => (thread.Value.Name, Time: thread.Value.Time - before.GetValueOrDefault(thread.Key).Time))
             .GroupBy(static thread => thread.Name, static thread => thread.Time)
             .Select(static group => new ProfileSample(group.Sum(), "threads", group.Key));
@@ -70,25 +68,5 @@ internal static class ProcessProfiles
             Start = start,
             Duration = duration,
         };
-    }
-
-    /// <summary>Returns each thread's name and CPU time in nanoseconds, keyed by its <c>/proc</c> directory.</summary>
-    private static Dictionary<string, (string Name, long Time)> ReadThreads()
-    {
-        Dictionary<string, (string Name, long Time)> threads = [];
-        foreach (string folder in Directory.EnumerateDirectories(Threads))
-        {
-            try
-            {
-                string time = File.ReadAllText(folder + "/schedstat").Split(' ')[0];
-                threads[folder] = (File.ReadAllText(folder + "/comm").TrimEnd('\n'), long.Parse(time, CultureInfo.InvariantCulture));
-            }
-            catch (IOException)
-            {
-                // The thread has just exited.
-            }
-        }
-
-        return threads;
     }
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Net.Platform;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
@@ -33,7 +34,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
         ServerCertificateContext = _certificate,
         ClientCertificateRequired = true,
         CertificateChainPolicy = Policy("1.3.6.1.5.5.7.3.2"),
-        EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+        EnabledSslProtocols = PlatformTls.Restrict(SslProtocols.Tls12 | SslProtocols.Tls13),
         RemoteCertificateValidationCallback = peer.Verify,
         AllowTlsResume = false,
         AllowRenegotiation = false,
@@ -45,7 +46,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
         TargetHost = "",
         ClientCertificateContext = _certificate,
         CertificateChainPolicy = Policy("1.3.6.1.5.5.7.3.1"),
-        EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+        EnabledSslProtocols = PlatformTls.Restrict(SslProtocols.Tls12 | SslProtocols.Tls13),
         RemoteCertificateValidationCallback = peer.Verify,
         AllowTlsResume = false,
     };
@@ -64,7 +65,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
         others.ImportFromPem(pem);
         others.RemoveAt(0);
         var own = X509Certificate2.CreateFromPem(pem, leaf.Text("PrivateKeyPEM"));
-        _certificate = SslStreamCertificateContext.Create(own, others, offline: true);
+        _certificate = PlatformTls.CreateContext(own, others);
         return leaf.Text("ServiceURI");
     }
 

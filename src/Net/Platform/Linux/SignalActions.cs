@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Consul.Fast.Daemon.Cli;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>Controls the OS-level disposition of signals that this process has not registered a handler for.</summary>
 internal static partial class SignalActions

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Datagrams;
 
-namespace Consul.Fast.Net.Datagrams;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>
 /// The native message headers for a batch's slots, built once in pinned memory. A receive resets only the fields that the kernel changed.

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using Consul.Fast.Daemon.Checks;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Daemon.Cli.Children;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>Makes the kernel send SIGKILL to a process group when this process dies, even by SIGKILL. Disposing disarms it.</summary>
 /// <remarks>
@@ -23,7 +22,7 @@ internal sealed partial class KillSwitch : IDisposable
     /// <returns>Null and the error if the system does not support it.</returns>
     public static KillSwitch? TryArm(int processGroup, out string error)
     {
-        if (!OwnProcess.TryOpenPipe(out SafePipeHandle reading, out SafePipeHandle writing, out error)) return null;
+        if (!LinuxProcess.TryOpenPipe(out SafePipeHandle reading, out SafePipeHandle writing, out error)) return null;
         var killSwitch = new KillSwitch([reading, writing]);
         if (Arm(reading, processGroup) && Arm(writing, processGroup)) return killSwitch;
         error = $"fcntl: {Marshal.GetLastPInvokeErrorMessage()}";

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Consul.Fast.Daemon.Cli;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>Helpers for the three standard file descriptors.</summary>
 internal static partial class StandardStreams

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using Consul.Fast.Daemon.Checks;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Daemon.Cli.Children;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>Lets a child's process group use the controlling terminal, which only the foreground group may read or configure.</summary>
 /// <remarks>
@@ -16,12 +15,12 @@ internal sealed partial class TerminalSharing : IAsyncDisposable
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly SafeFileHandle _terminal;
-    private readonly OwnProcess _child;
+    private readonly LinuxProcess _child;
     private readonly PeriodicTimer _timer = new(s_pollInterval);
     private readonly IDisposable[] _ignoredSignals;
     private readonly Task _polling;
 
-    private TerminalSharing(SafeFileHandle terminal, OwnProcess child, bool childNeedsTerminal)
+    private TerminalSharing(SafeFileHandle terminal, LinuxProcess child, bool childNeedsTerminal)
     {
         _terminal = terminal;
         _child = child;
@@ -38,7 +37,7 @@ internal sealed partial class TerminalSharing : IAsyncDisposable
     /// <param name="child">The leader of a process group.</param>
     /// <param name="readsStdin">Whether the child inherited this process's standard input.</param>
     /// <returns>Null if this process has no controlling terminal.</returns>
-    public static TerminalSharing? TryStart(OwnProcess child, bool readsStdin)
+    public static TerminalSharing? TryStart(LinuxProcess child, bool readsStdin)
     {
         int descriptor = Open("/dev/tty", ReadWriteCloseOnExec);
         if (descriptor < 0) return null;

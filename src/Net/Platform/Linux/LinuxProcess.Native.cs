@@ -4,15 +4,13 @@ using System.Text;
 using Consul.Fast.Net.Transport;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Daemon.Checks;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>The libc calls that spawn, signal and reap a process.</summary>
-internal sealed unsafe partial class OwnProcess
+internal sealed unsafe partial class LinuxProcess
 {
     private const int ErrorNoEntry = 2;
     private const int ErrorInterrupted = 4;
-    private const int ErrorInvalid = 22;
-    private const int SignalPipe = 13;
     private const int CloseOnExec = 0x80000;
     private const int WaitNoHang = 1;
     private const int WaitStopped = 2;
@@ -49,7 +47,7 @@ internal sealed unsafe partial class OwnProcess
         return WaitId(WaitForPid, Id, (byte*)information, WaitStopped | WaitNoHang) == 0 ? information[6] : 0;
     }
 
-    private static int Spawn(ProcessLaunch launch, out int pid)
+    private static int Spawn(ProcessLaunch launch, (int? Input, int Output, int Error) streams, out int pid)
     {
         byte* actions = stackalloc byte[OpaqueSize];
         byte* attributes = stackalloc byte[OpaqueSize];
@@ -59,8 +57,8 @@ internal sealed unsafe partial class OwnProcess
         byte** environment = launch.Variables.Count == 0 ? NativeEnvironment : ToNative(EnvironmentWith(launch.Variables));
         int error = FileActionsInit(actions);
         if (error == 0) error = AttributesInit(attributes);
-        if (error == 0) error = Connect(actions, launch);
-        if (error == 0) error = Prepare(attributes, signals, launch.OwnGroup);
+        if (error == 0) error = Connect(actions, streams);
+        if (error == 0) error = Prepare(attributes, signals);
         if (error == 0) error = SpawnPath(out pid, arguments[0], actions, attributes, arguments, environment);
         _ = FileActionsDestroy(actions);
         _ = AttributesDestroy(attributes);
@@ -69,25 +67,23 @@ internal sealed unsafe partial class OwnProcess
         return error;
     }
 
-    private static int Connect(byte* actions, ProcessLaunch launch)
+    private static int Connect(byte* actions, (int? Input, int Output, int Error) streams)
     {
-        int error = launch.Input is { } input
+        int error = streams.Input is { } input
             ? FileActionsDuplicate(actions, input, 0) : FileActionsOpen(actions, 0, "/dev/null", 0, 0);
-        if (error == 0) error = FileActionsDuplicate(actions, launch.Output, 1);
-        return error != 0 ? error : FileActionsDuplicate(actions, launch.Error, 2);
+        if (error == 0) error = FileActionsDuplicate(actions, streams.Output, 1);
+        return error != 0 ? error : FileActionsDuplicate(actions, streams.Error, 2);
     }
 
-    private static int Prepare(byte* attributes, byte* signals, bool ownGroup)
+    private static int Prepare(byte* attributes, byte* signals)
     {
-        int error = ownGroup ? AttributesSetGroup(attributes, 0) : 0;
+        int error = AttributesSetGroup(attributes, 0);
         _ = SignalsEmpty(signals);
         if (error == 0) error = AttributesSetMask(attributes, signals);
-        // Ignored signals are inherited by the child: SIGPIPE, which the runtime ignores, and any that the agent's parent ignored. The
-        // latter stay ignored for a child in the agent's process group.
-        _ = ownGroup ? SignalsFill(signals) : SignalsAdd(signals, SignalPipe);
+        // Ignored signals are inherited by the child: SIGPIPE, which the runtime ignores, and any that the agent's parent ignored.
+        _ = SignalsFill(signals);
         if (error == 0) error = AttributesSetDefaults(attributes, signals);
-        int flags = SpawnSetSignalDefaults | SpawnSetSignalMask | (ownGroup ? SpawnSetGroup : 0);
-        return error != 0 ? error : AttributesSetFlags(attributes, (short)flags);
+        return error != 0 ? error : AttributesSetFlags(attributes, SpawnSetSignalDefaults | SpawnSetSignalMask | SpawnSetGroup);
     }
 
     private static string[] EnvironmentWith(IReadOnlyDictionary<string, string> more) =>
@@ -138,16 +134,13 @@ internal sealed unsafe partial class OwnProcess
     private static partial int WaitPid(int pid, out int status, int options);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    private static partial int Kill(int pid, int signal);
+    internal static partial int SendSignal(int pid, int signal);
 
     [LibraryImport("libc", EntryPoint = "sigemptyset")]
     private static partial int SignalsEmpty(byte* signals);
 
     [LibraryImport("libc", EntryPoint = "sigfillset")]
     private static partial int SignalsFill(byte* signals);
-
-    [LibraryImport("libc", EntryPoint = "sigaddset")]
-    private static partial int SignalsAdd(byte* signals, int signal);
 
     [LibraryImport("libc", EntryPoint = "posix_spawnp")]
     private static partial int SpawnPath(out int pid, byte* file, byte* actions, byte* attributes, byte** arguments, byte** environment);

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Datagrams;
 
-namespace Consul.Fast.Net.Datagrams;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>
 /// The Linux control message that carries a datagram's local address, for both receiving and sending: <c>cmsghdr</c> with <c>in_pktinfo</c>

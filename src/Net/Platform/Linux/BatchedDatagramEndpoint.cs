@@ -1,8 +1,9 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Datagrams;
 using Microsoft.Extensions.Logging;
 
-namespace Consul.Fast.Net.Datagrams;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>A datagram endpoint that batches I/O with Linux's <c>recvmmsg</c> and <c>sendmmsg</c>.</summary>
 internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logger)
@@ -34,7 +35,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
 
     protected override int ReceiveNow(DatagramBatch batch)
     {
-        MessageVector vector = batch.Vector;
+        MessageVector vector = VectorOf(batch);
         vector.PrepareReceive(TellsOrigin);
         for (int retry = 0; retry < RetriesMax; retry++)
         {
@@ -57,7 +58,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
 
     protected override int SendNow(DatagramBatch batch, int first)
     {
-        MessageVector vector = batch.Vector;
+        MessageVector vector = VectorOf(batch);
         if (first == 0) vector.PrepareSend(IsV6);
         int retries = 0;
         int next = first;
@@ -86,6 +87,8 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
 
         return next;
     }
+
+    private static MessageVector VectorOf(DatagramBatch batch) => (MessageVector)(batch.NativeState ??= new MessageVector(batch));
 
     private DatagramStatus SendOne(PeerAddress to, ReadOnlySpan<byte> payload, PeerAddress from)
     {

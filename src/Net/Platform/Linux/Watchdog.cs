@@ -1,14 +1,13 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using Consul.Fast.Daemon.Cli.Children;
 
-namespace Consul.Fast.Daemon.Cli.Locking;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>
 /// A kernel timer that kills this process unless it is reset or cancelled in time. A <c>lock</c> process that is stopped or stalled
 /// cannot end its command, but its death triggers the command's <see cref="KillSwitch"/>.
 /// </summary>
-internal sealed partial class Watchdog : IDisposable
+internal sealed partial class Watchdog : IWatchdog
 {
     private const int MonotonicClock = 1;
 
@@ -17,26 +16,23 @@ internal sealed partial class Watchdog : IDisposable
     private Watchdog(nint timer) => _timer = timer;
 
     /// <returns>Null and the error if the system has no timer available.</returns>
-    public static Watchdog? TryCreate(out string error)
+    public static Watchdog? TryCreate(out string? error)
     {
         // struct sigevent: a value (8 bytes), the signal, the notification method (0 sends the signal), and padding.
         Span<int> notification = stackalloc int[16];
         notification.Clear();
         notification[2] = SignalNumber.Kill;
         bool created = CreateTimer(MonotonicClock, notification, out nint timer) == 0;
-        error = created ? "" : $"timer_create: {Marshal.GetLastPInvokeErrorMessage()}";
+        error = created ? null : $"timer_create: {Marshal.GetLastPInvokeErrorMessage()}";
         return created ? new Watchdog(timer) : null;
     }
 
-    /// <param name="timeout">Zero disarms the timer.</param>
     public void Reset(TimeSpan timeout)
     {
         (long seconds, long ticks) = Math.DivRem(timeout.Ticks, TimeSpan.TicksPerSecond);
         // struct itimerspec: the interval, then the first expiry, each in seconds and nanoseconds.
         if (SetTimer(_timer, 0, [0, 0, seconds, ticks * TimeSpan.NanosecondsPerTick], 0) != 0) throw new Win32Exception();
     }
-
-    public void Cancel() => Reset(TimeSpan.Zero);
 
     public void Dispose() => _ = DeleteTimer(_timer);
 

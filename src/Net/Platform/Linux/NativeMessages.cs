@@ -1,7 +1,8 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Consul.Fast.Net.Datagrams;
 
-namespace Consul.Fast.Net.Datagrams;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>A part of a message: <c>struct iovec</c>.</summary>
 internal unsafe struct MessagePart
@@ -58,7 +59,6 @@ internal static unsafe partial class NativeMessages
     /// <returns>The reason the calls are unavailable, or null if they work.</returns>
     public static string? WhyUnavailable(SafeSocketHandle socket)
     {
-        if (!OperatingSystem.IsLinux()) return "not Linux";
         try
         {
             bool works = Receive(socket, null, 0) == 0 && Send(socket, null, 0) == 0;

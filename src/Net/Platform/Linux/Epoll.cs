@@ -2,10 +2,10 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Net.Transport;
+namespace Consul.Fast.Net.Platform.Linux;
 
 /// <summary>An edge-triggered Linux epoll instance that reports when data arrives on its sockets.</summary>
-internal sealed partial class Epoll : IDisposable
+internal sealed partial class Epoll : ISocketEvents
 {
     private const int CloseOnExec = 0x80000;
     private const int AddOperation = 1;
@@ -37,21 +37,13 @@ internal sealed partial class Epoll : IDisposable
         Add(_alarm, 0);
     }
 
-    /// <param name="tag">A nonzero value that is returned with the socket's events.</param>
-    /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
-    public void Add(SafeHandle socket, ulong tag)
-    {
-        Span<byte> wanted = stackalloc byte[2 * sizeof(ulong)];
-        MemoryMarshal.Write(wanted, Readable | PeerClosed | EdgeTriggered);
-        MemoryMarshal.Write(wanted[TagOffset..], tag);
-        Checked(Control(_epoll, AddOperation, socket, wanted), "epoll_ctl");
-    }
+    public void Add(Socket socket, ulong tag) => Add(socket.SafeHandle, tag);
 
-    public void Remove(SafeSocketHandle socket)
+    public void Remove(Socket socket)
     {
         try
         {
-            Checked(Control(_epoll, RemoveOperation, socket, default), "epoll_ctl");
+            Checked(Control(_epoll, RemoveOperation, socket.SafeHandle, default), "epoll_ctl");
         }
         catch (ObjectDisposedException)
         {
@@ -59,28 +51,32 @@ internal sealed partial class Epoll : IDisposable
         }
     }
 
-    /// <summary>Blocks until there are events and returns their count. Only one thread may wait at a time.</summary>
-    /// <param name="timeoutMs">-1 for no timeout.</param>
     public int Wait(int timeoutMs)
     {
         int count = WaitForEvents(_epoll, _events, _events.Length / EventSize, timeoutMs);
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count, "epoll_wait");
     }
 
-    /// <summary>Returns an event from the last wait. <c>HasEnded</c> means that no more data will arrive.</summary>
     public (ulong Tag, bool HasEnded) EventAt(int index)
     {
         ReadOnlySpan<byte> one = _events.AsSpan(index * EventSize, EventSize);
         return (MemoryMarshal.Read<ulong>(one[TagOffset..]), (MemoryMarshal.Read<uint>(one) & (PeerClosed | HungUp | Failed)) != 0);
     }
 
-    /// <summary>Interrupts a wait with an event whose tag is 0.</summary>
     public void Interrupt() => Checked(WriteEvent(_alarm, 1), "eventfd_write");
 
     public void Dispose()
     {
         _alarm.Dispose();
         _epoll.Dispose();
+    }
+
+    private void Add(SafeHandle file, ulong tag)
+    {
+        Span<byte> wanted = stackalloc byte[2 * sizeof(ulong)];
+        MemoryMarshal.Write(wanted, Readable | PeerClosed | EdgeTriggered);
+        MemoryMarshal.Write(wanted[TagOffset..], tag);
+        Checked(Control(_epoll, AddOperation, file, wanted), "epoll_ctl");
     }
 
     private static int Checked(int result, string call) =>

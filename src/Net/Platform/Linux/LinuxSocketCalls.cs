@@ -1,0 +1,38 @@
+using System.Net.Sockets;
+using Consul.Fast.Net.Datagrams;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Net.Platform.Linux;
+
+internal sealed class LinuxSocketCalls : ISocketCalls
+{
+    private const int ProtocolTcp = 6;
+    private const int NotSentLowWater = 25;
+
+    public bool IsEdgeTriggered => true;
+
+    public IDescriptorTable Descriptors { get; } = new DescriptorTable();
+
+    public ISocketEvents CreateEvents(int eventsMax) => new Epoll(eventsMax);
+
+    public IDatagramEndpoint CreateEndpoint(Socket socket, DatagramOptions options, ILogger logger)
+    {
+        if (options.TellsLocalAddress) PacketOrigin.Enable(socket);
+        return options.Mode != DatagramMode.Portable && CanBatch(socket, logger)
+            ? new BatchedDatagramEndpoint(socket, logger) { TellsOrigin = options.TellsLocalAddress }
+            : new PortableDatagramEndpoint(socket, logger);
+    }
+
+    /// <summary>Linux reports twice the requested size; the other half is its own overhead.</summary>
+    public int GetReceiveBufferSize(Socket socket) => socket.ReceiveBufferSize / 2;
+
+    public void LimitUnsent(Socket socket, int bytes) =>
+        socket.SetRawSocketOption(ProtocolTcp, NotSentLowWater, BitConverter.GetBytes(bytes));
+
+    private static bool CanBatch(Socket socket, ILogger logger)
+    {
+        string? reason = NativeMessages.WhyUnavailable(socket.SafeHandle);
+        if (reason is not null) Log.DatagramBatchingUnavailable(logger, reason);
+        return reason is null;
+    }
+}

@@ -1,0 +1,56 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Consul.Fast.Net.Platform;
+
+/// <summary>
+/// The file operations of .NET that behave differently on Windows. It has no file modes: new files inherit their directory's permissions.
+/// </summary>
+public static class PlatformFiles
+{
+    public const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    public const UnixFileMode PrivateDirectory = PrivateFile | UnixFileMode.UserExecute;
+
+    /// <summary>Whether a file can be renamed over a file that is open.</summary>
+    public static bool CanReplaceOpenFiles => !OperatingSystem.IsWindows();
+
+    /// <summary>The root directory of the file system that holds the operating system.</summary>
+    public static string SystemRoot => OperatingSystem.IsWindows() ? Path.GetPathRoot(Environment.SystemDirectory)! : "/";
+
+    /// <summary>Sets the mode of the file if opening creates it.</summary>
+    public static FileStreamOptions WithMode(this FileStreamOptions options, UnixFileMode mode)
+    {
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = mode;
+        return options;
+    }
+
+    public static DirectoryInfo CreateDirectory(string path, UnixFileMode mode) =>
+        OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, mode);
+
+    public static void MakePrivate(SafeFileHandle file)
+    {
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, PrivateFile);
+    }
+
+    /// <summary>Applies a mode that the operator has configured.</summary>
+    /// <exception cref="IOException">The operating system has no file modes.</exception>
+    public static void SetMode(string path, UnixFileMode mode)
+    {
+        if (OperatingSystem.IsWindows()) throw new IOException($"chmod {path}: Windows has no file modes");
+        File.SetUnixFileMode(path, mode);
+    }
+
+    /// <summary>Returns the file system that contains a path.</summary>
+    /// <exception cref="IOException">The path is on a Windows network share.</exception>
+    public static DriveInfo GetDrive(string path)
+    {
+        string full = Path.GetFullPath(path);
+        return OperatingSystem.IsWindows() && full.StartsWith('\\') ? throw new IOException($"{path} is not on a drive") : new(full);
+    }
+
+    /// <summary>Returns whether an error means that the disk is full or a quota is exhausted.</summary>
+    public static bool IsDiskFull(IOException error)
+    {
+        const int NoSpace = 28, NoQuotaOnLinux = 122, NoQuotaOnBsd = 69, DiskFullOnWindows = unchecked((int)0x80070070);
+        return error.HResult is NoSpace or DiskFullOnWindows || error.HResult == (OperatingSystem.IsLinux() ? NoQuotaOnLinux : NoQuotaOnBsd);
+    }
+}

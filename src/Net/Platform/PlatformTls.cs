@@ -1,0 +1,49 @@
+using System.Net.Security;
+using System.Runtime.InteropServices;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Consul.Fast.Net.Platform;
+
+/// <summary>The differences between the TLS libraries of the operating systems.</summary>
+public static class PlatformTls
+{
+    /// <summary>False if the operating system selects the cipher suites.</summary>
+    public static bool CanSelectCipherSuites => !OperatingSystem.IsWindows();
+
+    /// <summary>Whether OpenSSL is required but absent. The runtime would abort the process at the first hash or certificate.</summary>
+    public static bool IsOpenSslMissing() => OperatingSystem.IsLinux() && !CanLoad("libssl.so.3") && !CanLoad("libssl.so.1.1");
+
+    /// <summary>Removes TLS 1.3 on macOS, where .NET cannot serve it, unless no other version remains.</summary>
+    public static SslProtocols Restrict(SslProtocols versions) =>
+        OperatingSystem.IsMacOS() && versions != SslProtocols.Tls13 ? versions & ~SslProtocols.Tls13 : versions;
+
+    /// <summary>Prepares a certificate with its private key for handshakes. Uses only the given issuers, and never downloads any.</summary>
+    public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers) =>
+        SslStreamCertificateContext.Create(OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate, issuers, offline: true);
+
+    /// <summary>
+    /// Windows performs handshakes in another process, which cannot use a key that exists only in memory. Importing the key stores it until
+    /// the returned certificate is finalized.
+    /// </summary>
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
+    {
+        byte[] bundle = certificate.Export(X509ContentType.Pkcs12);
+        try
+        {
+            return X509CertificateLoader.LoadPkcs12(bundle, password: null);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(bundle);
+        }
+    }
+
+    private static bool CanLoad(string library)
+    {
+        if (!NativeLibrary.TryLoad(library, out nint handle)) return false;
+        NativeLibrary.Free(handle);
+        return true;
+    }
+}

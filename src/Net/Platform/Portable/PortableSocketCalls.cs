@@ -1,0 +1,31 @@
+using System.Net.Sockets;
+using Consul.Fast.Net.Datagrams;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Net.Platform.Portable;
+
+internal sealed class PortableSocketCalls : ISocketCalls
+{
+    public bool IsEdgeTriggered => false;
+
+    public IDescriptorTable Descriptors { get; } = new UnlimitedTable();
+
+    public ISocketEvents CreateEvents(int eventsMax) => new SelectEvents();
+
+    public IDatagramEndpoint CreateEndpoint(Socket socket, DatagramOptions options, ILogger logger) =>
+        new PortableDatagramEndpoint(socket, logger);
+
+    public int GetReceiveBufferSize(Socket socket) => socket.ReceiveBufferSize;
+
+    public void LimitUnsent(Socket socket, int bytes)
+    {
+        // .NET has no such option.
+    }
+
+    private sealed class UnlimitedTable : IDescriptorTable
+    {
+        public int Limit => int.MaxValue;
+
+        public int NextFree() => 0;
+    }
+}

@@ -1,0 +1,74 @@
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+
+namespace Consul.Fast.Net.Platform;
+
+/// <summary>
+/// Queues the signals sent to this process. Their default actions are suppressed until the instance is disposed. On Windows, Ctrl-C arrives
+/// as SIGINT; Ctrl-Break, closing the console and a system shutdown arrive as SIGTERM; and other signals never arrive.
+/// </summary>
+public sealed class ProcessSignals : IDisposable
+{
+    private static readonly CancellationTokenSource s_interrupted = new();
+
+    private readonly Channel<PosixSignal> _caught = Channel.CreateUnbounded<PosixSignal>();
+    private readonly TaskCompletionSource _disposed = new();
+    private readonly IDisposable[] _registrations;
+
+    public ProcessSignals(params PosixSignal[] signals) =>
+        _registrations = [.. signals.SelectMany(Register), s_interrupted.Token.Register(() => _caught.Writer.TryWrite(PosixSignal.SIGINT))];
+
+    /// <summary>SIGUSR1, by its number. .NET accepts raw signal numbers in addition to the enum values.</summary>
+    public static PosixSignal UserOne => (PosixSignal)(OperatingSystem.IsLinux() ? 10 : 30);
+
+    public ChannelReader<PosixSignal> Caught => _caught.Reader;
+
+    /// <summary>Listens for the signals that terminate any command: SIGINT and SIGTERM.</summary>
+    public static ProcessSignals OfEnd() => new(PosixSignal.SIGINT, PosixSignal.SIGTERM);
+
+    /// <summary>
+    /// Lets SIGINT and SIGTERM terminate the process until a handler is registered. Must be called before any output, because initializing
+    /// the .NET console permanently determines how SIGINT is handled.
+    /// </summary>
+    public static void ExpectEnd()
+    {
+        CurrentPlatform.Processes.StopIgnoring(PosixSignal.SIGINT);
+        CurrentPlatform.Processes.StopIgnoring(PosixSignal.SIGTERM);
+    }
+
+    /// <summary>Delivers one SIGINT to every instance, including those that are created later.</summary>
+    public static void Interrupt() => s_interrupted.Cancel();
+
+    /// <summary>Returns the signal name used in log lines.</summary>
+    public static string Name(PosixSignal signal) => signal switch
+    {
+        PosixSignal.SIGINT => "interrupt",
+        PosixSignal.SIGTERM => "terminated",
+        PosixSignal.SIGHUP => "hangup",
+        _ => "user defined signal 1",
+    };
+
+    public void Dispose()
+    {
+        _disposed.TrySetResult();
+        foreach (IDisposable registration in _registrations) registration.Dispose();
+        _caught.Writer.TryComplete();
+    }
+
+    private IDisposable[] Register(PosixSignal signal)
+    {
+        CurrentPlatform.Processes.StopIgnoring(signal);
+        if (!OperatingSystem.IsWindows() || signal == PosixSignal.SIGINT) return [Register(signal, signal)];
+        // .NET reports Ctrl-Break as SIGQUIT, and a closed console as SIGHUP.
+        return signal == PosixSignal.SIGTERM
+            ? [Register(PosixSignal.SIGQUIT, signal), Register(PosixSignal.SIGHUP, signal), Register(signal, signal)] : [];
+    }
+
+    private PosixSignalRegistration Register(PosixSignal source, PosixSignal reported) => PosixSignalRegistration.Create(source, context =>
+    {
+        context.Cancel = true;
+        _caught.Writer.TryWrite(reported);
+        // Windows ends the process when the handler of these events returns, or else after a few seconds.
+        if (OperatingSystem.IsWindows() && source is PosixSignal.SIGHUP or PosixSignal.SIGTERM) _disposed.Task.Wait();
+    });
+}
