@@ -15,6 +15,13 @@ public sealed class BlockingCallTests
     {
         [("src/Net/Names/SystemNames.cs", Names)] = "runs on the threads of the resolver",
 
+        [("src/Net/Platform/", Files)] = "files that the kernel makes up; other callers write files or start programs on their own threads",
+        [("src/Net/Platform/Portable/SelectEvents.cs", Sockets)] = "the poller's own wait; the other calls do not block",
+        [("src/Net/Platform/Portable/PortableProcess.cs::Start", Processes)] = "runs on the launcher's threads, or in a command",
+        [("src/Net/Platform/Portable/PortableProcess.cs::TryReap", Waits)] = "checked to be complete",
+        [("src/Net/Platform/ProcessSignals.cs::Register", Waits)] = "a thread that Windows creates for the event",
+        [("src/Daemon/Host/WindowsService.cs::StopAgent", Waits)] = "the service reports that it has stopped when the call returns",
+
         [("src/Net/WorkQueue.cs", Waits)] = "the queue's own thread waits for work",
         [("src/Consensus/Node/LogWriter.cs", Waits)] = "a thread of its own, and whoever ends it",
         [("src/Consensus/Node/StoringStream.cs", Waits)] = "the reader of a state is synchronous, and runs on a work queue",
@@ -73,10 +80,6 @@ public sealed class BlockingCallTests
         [("src/Daemon/Pools/KeyringFile.cs", Files)] = "the start, and an operator who changes a key",
         [("src/Daemon/Pools/UnconfirmedKey.cs", Files)] = "the start, then a work queue",
         [("src/Daemon/Outbound/ServicePorts.cs", Files)] = "a small file of every host, read once",
-        [("src/Daemon/Telemetry/Metrics/ProcessFigures.cs", Files)] = "files that the kernel makes up",
-        [("src/Daemon/Telemetry/Profiles/ProcessProfiles.cs", Files)] = "files that the kernel makes up",
-        [("src/Daemon/Http/Endpoints/HostInfoJson.cs", Files)] = "files that the kernel makes up",
-        [("src/Daemon/Http/Endpoints/HostPlatform.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/Ui/ProviderFrame.cs", Files)] = "an operator's own scripts, read on a work queue",
         [("src/Daemon/Http/Ui/UiFolder.cs", Files)] = "an operator's own web UI, read on a work queue",
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "runs on a work queue",

@@ -7,8 +7,12 @@ namespace Consul.Fast.Architecture.Tests;
 /// <summary>The runtime's sync APIs discard fsync errors, so all code uses <c>DiskSync</c>.</summary>
 public sealed class DiskSyncTests
 {
+    /// <summary>Recovers the error that the runtime has discarded.</summary>
+    private const string PortableSync = "src/Net/Platform/Portable/PortableFileCalls.cs";
+
     [Fact]
-    public void Runtime_sync_apis_are_not_used() => Offences.None(FindUncheckedSyncs(Repository.Sources));
+    public void Runtime_sync_apis_are_not_used() =>
+        Offences.None(FindUncheckedSyncs([.. Repository.Sources.Where(static file => file.Path != PortableSync)]));
 
     [Theory]
     [InlineData("file.Flush(true);", 1)]

@@ -27,15 +27,8 @@ public sealed class TextFileTests
         ["src/Daemon/Pools/ClusterIdentity.cs"] = Stored,
         ["src/Daemon/Server/Restore/InitialSnapshot.cs"] = Raw,
 
+        ["src/Net/Platform/"] = SystemFiles,
         ["src/Daemon/Outbound/ServicePorts.cs"] = SystemFiles,
-        ["src/Daemon/Cli/Bench/ServerUse.cs"] = SystemFiles,
-        ["src/Daemon/Config/Build/OpenFileLimit.cs"] = SystemFiles,
-        ["src/Daemon/Config/Templates/INetworkInterfaces.cs"] = SystemFiles,
-        ["src/Daemon/Http/Endpoints/HostInfoJson.cs"] = SystemFiles,
-        ["src/Daemon/Http/Endpoints/HostPlatform.cs"] = SystemFiles,
-        ["src/Daemon/Files/UnixSocketFile.cs"] = SystemFiles,
-        ["src/Daemon/Telemetry/Metrics/ProcessFigures.cs"] = SystemFiles,
-        ["src/Daemon/Telemetry/Profiles/ProcessProfiles.cs"] = SystemFiles,
 
         ["src/Daemon/Cli/Execution/ExecCommand.cs"] = Raw,
         ["src/Daemon/Cli/Kv/KvData.cs"] = Raw,

@@ -30,6 +30,7 @@ public sealed class ChildGroupTests : IAsyncLifetime
 
     /// <summary>One test for three holders, because each takes 20 seconds.</summary>
     [Fact]
+    [Trait("LinuxOnly", "needs the watchdog and the kill switch")]
     public async Task Holder_that_cannot_renew_its_session_kills_its_job()
     {
         const string ignoreSigterm = "trap '' TERM;";
@@ -66,9 +67,13 @@ public sealed class ChildGroupTests : IAsyncLifetime
 
     [Theory]
     [InlineData(Signal.Kill, "lock", "job")]
-    [InlineData(Signal.Terminate, "lock", "job")]
     [InlineData(Signal.Hangup, "lock", "job")]
     [InlineData(Signal.Kill, "watch", "-type=nodes")]
+    [Trait("LinuxOnly", "needs the kill switch")]
+    public Task Fatal_signal_ends_the_whole_job(int signal, params string[] words) => Signal_ends_the_whole_job(signal, words);
+
+    [Theory]
+    [InlineData(Signal.Terminate, "lock", "job")]
     [InlineData(Signal.Terminate, "watch", "-type=nodes")]
     public async Task Signal_ends_the_whole_job(int signal, params string[] words)
     {
@@ -108,6 +113,7 @@ public sealed class ChildGroupTests : IAsyncLifetime
     [Theory]
     [InlineData("-pass-stdin=false")]
     [InlineData("-pass-stdin=true")]
+    [Trait("LinuxOnly", "needs process groups")]
     public async Task Ctrl_Z_is_ignored_and_Ctrl_C_ends_the_job_and_releases_the_lock(string flag)
     {
         string pidFile = NewPidFile();
@@ -166,7 +172,7 @@ public sealed class ChildGroupTests : IAsyncLifetime
         string[] pids = File.ReadAllText(pidFile).Split();
         int job = int.Parse(pids[0], CultureInfo.InvariantCulture);
         lock (_jobs) _jobs.Add(job);
-        await Until.True(() => IsWaitingForChild(pids[1]), "the job is supervised");
+        if (!ProgramFile.IsPortable) await Until.True(() => IsWaitingForChild(pids[1]), "the job is supervised");
         return job;
     }
 

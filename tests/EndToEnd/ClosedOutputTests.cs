@@ -6,6 +6,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class ClosedOutputTests
 {
     [Fact]
+    [Trait("LinuxOnly", "needs access to the standard descriptors")]
     public async Task Agent_with_closed_standard_streams_runs_and_writes_to_dev_null()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = ["sh", "-c", "exec \"$0\" \"$@\" <&- >&- 2>&-"] });

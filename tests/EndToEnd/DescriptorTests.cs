@@ -10,6 +10,7 @@ public sealed class DescriptorTests
     private const string Unlimited = """{"limits":{"http_max_conns_per_client":0}}""";
 
     [Fact]
+    [Trait("LinuxOnly", "needs the reserve of descriptors")]
     public async Task Connections_beyond_the_descriptor_limit_wait_while_others_are_served()
     {
         const int Files = 600;

@@ -50,6 +50,7 @@ public sealed class HostTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
+    [Trait("LinuxOnly", "needs a lock that does not rely on the runtime")]
     public async Task Files_are_read_while_another_process_holds_a_lock_on_them()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"node_meta":{"rack":"1"}}""" });

@@ -86,6 +86,7 @@ public sealed class SignalTests
     [Theory]
     [InlineData(Signal.Terminate)]
     [InlineData(Signal.Interrupt)]
+    [Trait("LinuxOnly", "needs sigaction")]
     public async Task Signal_that_the_parent_ignores_ends_the_server(int signal)
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = Ignoring });
@@ -94,6 +95,7 @@ public sealed class SignalTests
     }
 
     [Fact]
+    [Trait("LinuxOnly", "needs sigaction")]
     public async Task Hangup_that_the_parent_ignores_reloads()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = Ignoring, Config = """{"service":{"name":"one"}}""" });

@@ -7,6 +7,9 @@ internal static class ProgramFile
 {
     public const string Variable = "CONSUL_FAST_BINARY";
 
+    /// <summary>Whether the binary runs on the portable platform, as <c>tests/EndToEnd/portable.runsettings</c> selects.</summary>
+    public static bool IsPortable => Environment.GetEnvironmentVariable("CONSUL_FAST_PLATFORM") == "portable";
+
     /// <summary>True when testing a published native binary. Strict timing assertions apply only then.</summary>
     public static bool IsPublished => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 };
 

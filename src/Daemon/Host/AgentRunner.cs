@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Agent.Memory;
-using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net.Platform;

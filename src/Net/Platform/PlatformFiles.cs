@@ -51,6 +51,7 @@ public static class PlatformFiles
     public static bool IsDiskFull(IOException error)
     {
         const int NoSpace = 28, NoQuotaOnLinux = 122, NoQuotaOnBsd = 69, DiskFullOnWindows = unchecked((int)0x80070070);
-        return error.HResult is NoSpace or DiskFullOnWindows || error.HResult == (OperatingSystem.IsLinux() ? NoQuotaOnLinux : NoQuotaOnBsd);
+        return error.HResult is NoSpace or DiskFullOnWindows
+            || error.HResult == (OperatingSystem.IsLinux() ? NoQuotaOnLinux : NoQuotaOnBsd);
     }
 }

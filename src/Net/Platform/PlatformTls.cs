@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Runtime.InteropServices;
 using System.Security.Authentication;
@@ -16,8 +17,12 @@ public static class PlatformTls
     public static bool IsOpenSslMissing() => OperatingSystem.IsLinux() && !CanLoad("libssl.so.3") && !CanLoad("libssl.so.1.1");
 
     /// <summary>Removes TLS 1.3 on macOS, where .NET cannot serve it, unless no other version remains.</summary>
-    public static SslProtocols Restrict(SslProtocols versions) =>
-        OperatingSystem.IsMacOS() && versions != SslProtocols.Tls13 ? versions & ~SslProtocols.Tls13 : versions;
+    [SuppressMessage("Security", "CA5398", Justification = "Narrows the versions that the operator has configured.")]
+    public static SslProtocols Restrict(SslProtocols versions)
+    {
+        SslProtocols newest = versions & SslProtocols.Tls13;
+        return OperatingSystem.IsMacOS() && versions != newest ? versions ^ newest : versions;
+    }
 
     /// <summary>Prepares a certificate with its private key for handshakes. Uses only the given issuers, and never downloads any.</summary>
     public static SslStreamCertificateContext CreateContext(X509Certificate2 certificate, X509Certificate2Collection issuers) =>

@@ -30,8 +30,8 @@ internal sealed partial class LinuxProcess : SpawnedProcess
         if ((launch.Input is not null && !input.TryOpen(out error))
             || (launch.Output != ProcessOutputMode.Inherited && !output.TryOpen(out error))
             || (launch.Output == ProcessOutputMode.Separate && !errors.TryOpen(out error))) return null;
-        int fault = Spawn(
-            launch, (launch.InheritsInput ? 0 : input.ChildEnd, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int pid);
+        int? stdin = launch.InheritsInput ? 0 : input.ChildEnd;
+        int fault = Spawn(launch, (stdin, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int pid);
         if (fault != 0)
         {
             error = fault == ErrorNoEntry

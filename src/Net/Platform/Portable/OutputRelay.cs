@@ -51,7 +51,7 @@ internal sealed class OutputRelay
         }
     }
 
-    /// <summary>On Windows, an asynchronous read of such a pipe would block a thread pool thread for as long as the child is silent.</summary>
+    /// <summary>On Windows, an asynchronous read of such a pipe would block a thread pool thread until the child writes.</summary>
     private Task<int> ReadAsync(Stream source, byte[] buffer) => OperatingSystem.IsWindows()
         ? Task.Factory.StartNew(() => source.Read(buffer), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
             .WaitAsync(_stop.Token)

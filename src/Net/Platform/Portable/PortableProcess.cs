@@ -6,7 +6,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Platform.Portable;
 
-/// <summary>A child on .NET's <see cref="Process"/>. It has no process group, so a kill misses descendants whose parent has exited.</summary>
+/// <summary>A child on .NET's <see cref="Process"/>. Without a process group, a kill misses orphaned descendants.</summary>
 internal sealed class PortableProcess : SpawnedProcess
 {
     private readonly Lock _gate = new();
