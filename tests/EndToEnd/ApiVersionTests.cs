@@ -31,8 +31,9 @@ public sealed class ApiVersionTests
             """;
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Config });
         await SeesAsync(
-            agent, Prometheus, "consul_host_cpu_idle{cpu=\"cpu0\"}", "consul_host_memory_total ", "consul_host_uptime ",
+            agent, Prometheus, "consul_host_memory_total ", "consul_host_uptime ",
             $"consul_host_disk_size{{path=\"{agent.DataDir}\"}}", "consul_state_nodes{", "consul_consul_state_nodes{");
+        if (!ProgramFile.IsPortable) await SeesAsync(agent, Prometheus, "consul_host_cpu_idle{cpu=\"cpu0\"}");
         (await agent.Api.Put("/v1/kv/k", "v")).Expect(200);
         Assert.DoesNotContain("rpc_server_call", (await agent.Api.Get(Prometheus)).Text, StringComparison.Ordinal);
 

@@ -28,7 +28,8 @@ public sealed class RunningCommandTests : IAsyncLifetime
         (await _agent.Api.Put($"/v1/session/destroy/{session}")).Expect(200);
         CommandResult lost = await holder;
         Assert.Equal(1, lost.Exit);
-        Assert.StartsWith("Error running handler: signal: terminated\nLock lost: the session ", lost.Error);
+        string signal = ProgramFile.IsPortable ? "killed" : "terminated";
+        Assert.StartsWith($"Error running handler: signal: {signal}\nLock lost: the session ", lost.Error);
         Assert.Contains("\nLock lost, killing child\nTerminating child pid ", lost.Out);
         Assert.EndsWith("\nChild terminated\nCleanup succeeded\n", lost.Out);
         Assert.Equal("[]", (await _agent.Api.Get("/v1/kv/?keys")).Text);

@@ -24,6 +24,7 @@ public sealed class SyncFailureTests
     }
 
     [SyncFaultFact]
+    [Trait("LinuxOnly", "needs directory syncs")]
     public async Task Restore_that_failed_to_sync_its_directory_stays_rolled_back_after_a_restart()
     {
         using Agent agent = await StartAgentAsync();
@@ -41,6 +42,7 @@ public sealed class SyncFailureTests
     }
 
     [SyncFaultFact]
+    [Trait("LinuxOnly", "needs directory syncs")]
     public async Task Snapshot_save_keeps_the_previous_backup()
     {
         using Agent agent = await Agent.StartAsync();
@@ -65,6 +67,7 @@ public sealed class SyncFailureTests
     }
 
     [SyncFaultFact]
+    [Trait("LinuxOnly", "needs directory syncs")]
     public async Task Scheduled_snapshot_that_failed_to_sync_does_not_replace_older_ones()
     {
         string folder = Leftovers.NewFolder("backups");

@@ -40,8 +40,20 @@ internal sealed class PortableFileCalls : IFileCalls
 
     public void WriteBack(SafeFileHandle file) => SyncData(file);
 
-    /// <summary>On Unix the file is sparse, so a later write can still fail for lack of space.</summary>
-    public void Reserve(SafeFileHandle file, string path, long size) => RandomAccess.SetLength(file, size);
+    public void Reserve(SafeFileHandle file, string path, long size)
+    {
+        // On Unix, extending a file leaves it sparse, and .NET allocates blocks only for a file that it creates or empties.
+        if (!OperatingSystem.IsWindows() && RandomAccess.GetLength(file) == 0)
+            File.OpenHandle(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite, preallocationSize: size).Dispose();
+        try
+        {
+            RandomAccess.SetLength(file, size);
+        }
+        catch (ArgumentOutOfRangeException ex)
+        {
+            throw new IOException($"cannot reserve {size} bytes for {path}: file too large", ex);
+        }
+    }
 
     public uint? CountNames(SafeFileHandle file) => null;
 
