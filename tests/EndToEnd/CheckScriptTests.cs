@@ -9,6 +9,7 @@ public sealed class CheckScriptTests
     private static readonly string[] Ignoring = ["env", "--ignore-signal=CHLD"];
 
     [Fact]
+    [Trait("LinuxOnly", "needs sigaction")]
     public async Task Exit_codes_are_honored_when_the_parent_ignores_SIGCHLD()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions

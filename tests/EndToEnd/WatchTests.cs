@@ -52,6 +52,7 @@ public sealed class WatchTests
     }
 
     [Fact]
+    [Trait("LinuxOnly", "needs signals for child processes")]
     public async Task Command_gets_data_and_signals()
     {
         using Agent agent = await Agent.StartAsync();

@@ -25,6 +25,12 @@ internal sealed class SyncFaults
         #include <sys/syscall.h>
         #include <unistd.h>
 
+        /* The portable platform detects a failure by errno alone. */
+        static int sync_cleanly(int fd, long call) {
+            errno = 0;
+            return syscall(call, fd);
+        }
+
         static int sync_or_fail(int fd, long call) {
             char link[64], pattern[1024] = "", path[4096] = "";
             struct stat status;
@@ -32,9 +38,9 @@ internal sealed class SyncFaults
             if (readlink(getenv("SYNC_FAULT_DELAY"), delay, sizeof delay - 1) > 0) usleep(1000 * atoi(delay));
             snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
             if (readlink(getenv("SYNC_FAULT_PATTERN"), pattern, sizeof pattern - 1) < 0
-                || readlink(link, path, sizeof path - 2) < 0 || fstat(fd, &status) != 0) return syscall(call, fd);
+                || readlink(link, path, sizeof path - 2) < 0 || fstat(fd, &status) != 0) return sync_cleanly(fd, call);
             if (S_ISDIR(status.st_mode)) strcat(path, "/");
-            if (fnmatch(pattern, path, 0) != 0) return syscall(call, fd);
+            if (fnmatch(pattern, path, 0) != 0) return sync_cleanly(fd, call);
             if ((fcntl(fd, F_GETFL) & O_ACCMODE) == O_WRONLY && (ftruncate(fd, 0) != 0 || ftruncate(fd, status.st_size) != 0)) abort();
             int log = open(getenv("SYNC_FAULT_LOG"), O_WRONLY | O_APPEND | O_CLOEXEC);
             if (log >= 0) {
