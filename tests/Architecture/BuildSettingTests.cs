@@ -27,6 +27,7 @@ public sealed class BuildSettingTests
         string[] fixedSettings = ["IsAotCompatible", "Nullable", "TreatWarningsAsErrors", "PublishAot", "TrimmerSingleWarn"];
         Offences.None(
             from path in Repository.Files("*.csproj")
+            where !path.StartsWith("examples/", StringComparison.Ordinal)
             from element in XDocument.Parse(Repository.Read(path)).Descendants()
             where fixedSettings.Contains(element.Name.LocalName)
             select $"{path}: sets {element.Name.LocalName}");
@@ -47,7 +48,9 @@ public sealed class BuildSettingTests
     public void Every_project_is_in_the_solution()
     {
         string solution = Repository.Read("Consul.Fast.sln").Replace('\\', '/');
-        Offences.None(Repository.Files("*.csproj").Where(path => !solution.Contains(path, StringComparison.Ordinal)));
+        // The examples use the packages, as a user's project does.
+        Offences.None(Repository.Files("*.csproj").Where(path =>
+            !path.StartsWith("examples/", StringComparison.Ordinal) && !solution.Contains(path, StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -74,6 +74,7 @@ internal sealed class AgentCommand : ICommand
             PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, ProcessSignals.UserOne);
         ILogger logger = logging.CreateLogger("agent");
         LogRemarks(loaded, logger);
+        if (loaded.Config.Node.StopOnStdinClose) StdinWatcher.Start(logger);
         if (loaded.Config.Server.Enabled) OpenFiles.OfProcess.WarnWhenFew(logger);
         if (loaded.Config.Server.Enabled && !CurrentPlatform.IsTestedForServers)
             ProcessLog.UntestedPlatform(logger, CurrentPlatform.SystemName);

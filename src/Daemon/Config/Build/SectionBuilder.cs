@@ -28,6 +28,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             DisableHostNodeId = reader.Flag("disable_host_node_id"),
             LeaveOnTerminate = reader.Flag("leave_on_terminate"),
             SkipLeaveOnInterrupt = reader.Flag("skip_leave_on_interrupt"),
+            StopOnStdinClose = reader.Flag("stop_on_stdin_close"),
             EnableDebug = reader.Flag("enable_debug"),
             DisableRemoteExec = reader.Flag("disable_remote_exec"),
             DisableUpdateCheck = devMode || reader.Flag("disable_update_check"),

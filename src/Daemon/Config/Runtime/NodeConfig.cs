@@ -14,6 +14,8 @@ internal sealed record NodeConfig
     /// <summary>Whether the configuration is reloaded when its files change.</summary>
     public bool AutoReload { get; init; }
 
+    public bool StopOnStdinClose { get; init; }
+
     /// <summary>The configured node ID; empty if it comes from the data directory.</summary>
     public string Id { get; init; } = "";
 

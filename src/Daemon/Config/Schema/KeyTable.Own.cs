@@ -37,5 +37,7 @@ internal static partial class KeyTable
             Description: "The number of snapshots to retain. Zero retains all snapshots."),
         new("snapshot_schedule.retain_time", KeyType.Duration, Reloadable: true, Default: "0s",
             Description: "How long snapshots are retained. Zero retains them indefinitely."),
+        new("stop_on_stdin_close", KeyType.Bool, Default: false,
+            Description: "Stops the agent as on SIGINT when its standard input ends, so that it does not outlive a parent process."),
     ];
 }
