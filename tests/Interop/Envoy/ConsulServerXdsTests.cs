@@ -29,7 +29,8 @@ public sealed class ConsulServerXdsTests
         await AddInstanceAsync(server, "db", 3);
         await sidecar.FollowAsync(() => PortsOf(sidecar, "db.") is [1, 3]);
         (await server.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"deny"}""")).Expect(200);
-        await sidecar.FollowAsync(() => !sidecar[DeltaClient.Clusters].Keys.Any(static name => name.StartsWith("db.", StringComparison.Ordinal)));
+        await sidecar.FollowAsync(
+            () => !sidecar[DeltaClient.Clusters].Keys.Any(static name => name.StartsWith("db.", StringComparison.Ordinal)));
 
         async Task<DeltaClient> ConnectAsync(string kind, string name, string proxy = "{}")
         {
@@ -53,7 +54,8 @@ public sealed class ConsulServerXdsTests
                 $"-grpc-port={grpcPort}",
             ],
         });
-        await Until.True(async () => client.Output.Contains("Consul agent running!") && await client.Api.HasLeader(), "our client has a server");
+        await Until.True(
+            async () => client.Output.Contains("Consul agent running!") && await client.Api.HasLeader(), "our client has a server");
         return client;
     }
 
