@@ -111,6 +111,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         SpiffeService service when !rights.MayWrite(AccessResource.Service, service.Service) => AccessErrors.PermissionDenied,
         SpiffeService service when service.Datacenter != context.Server.Datacenter =>
             $"SPIFFE ID in CSR from a different datacenter: {service.Datacenter}, we are {context.Server.Datacenter}",
+        // Envoy's rules match only the default namespace, so a certificate for another one would avoid the intentions that deny it.
+        SpiffeService { Namespace: not SpiffeService.DefaultNamespace } service =>
+            $"SPIFFE ID in CSR has the namespace {service.Namespace}, but only {SpiffeService.DefaultNamespace} is supported",
         SpiffeService => null,
         SpiffeAgent agent => rights.MayWrite(AccessResource.Node, agent.Node) ? null : AccessErrors.PermissionDenied,
         _ => NotOfLeaf,

@@ -93,6 +93,10 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Spiffe_id_in_another_namespace_is_rejected() => Assert.Contains(
+        "has the namespace team", (await SignAsync(new SpiffeService(TrustDomain, "team", "dc1", "web"))).Error, StringComparison.Ordinal);
+
+    [Fact]
     public async Task Agents_need_not_know_the_trust_domain()
     {
         IssuedCert cert = (await SignAsync(new SpiffeAgent("unknown", "dc1", "n1"))).Value;
