@@ -11,7 +11,9 @@ internal sealed class Interrupts : IAsyncDisposable
     private readonly ProcessSignals _signals = ProcessSignals.OfEnd();
     private readonly CancellationTokenSource _ended;
     private readonly Task _taking;
-    private volatile Action<PosixSignal>? _child;
+    private readonly Lock _gate = new();
+    private Action<PosixSignal>? _child;
+    private PosixSignal? _undelivered;
 
     public Interrupts(CancellationToken cancellation)
     {
@@ -23,8 +25,18 @@ internal sealed class Interrupts : IAsyncDisposable
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Token { get; }
 
-    /// <summary>Sets a callback that receives each subsequent signal before the token is cancelled.</summary>
-    public void ForwardTo(Action<PosixSignal>? child) => _child = child;
+    /// <summary>
+    /// Sets a callback that receives each subsequent signal before the token is cancelled. It also receives a signal that arrived while
+    /// the child was starting.
+    /// </summary>
+    public void ForwardTo(Action<PosixSignal>? child)
+    {
+        lock (_gate)
+        {
+            _child = child;
+            if (_undelivered is { } signal) Forward(signal);
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -33,11 +45,17 @@ internal sealed class Interrupts : IAsyncDisposable
         _ended.Dispose();
     }
 
+    private void Forward(PosixSignal signal)
+    {
+        _undelivered = _child is null ? signal : null;
+        _child?.Invoke(signal);
+    }
+
     private async Task TakeAsync()
     {
         await foreach (PosixSignal signal in _signals.Caught.ReadAllAsync())
         {
-            _child?.Invoke(signal);
+            lock (_gate) Forward(signal);
             await _ended.CancelAsync();
         }
     }
