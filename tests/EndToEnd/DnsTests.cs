@@ -77,6 +77,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
 
     /// <summary>A client accepts a response only from the address it queried.</summary>
     [Fact]
+    [Trait("LinuxOnly", "needs IP_PKTINFO")]
     public async Task Response_is_sent_from_the_queried_address()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"addresses":{"dns":"0.0.0.0"}}""" });
