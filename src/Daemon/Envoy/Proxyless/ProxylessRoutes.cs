@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Proxyless;
@@ -21,7 +22,22 @@ internal static class ProxylessRoutes
 
         // Older clients reject the matchers that replaced the deprecated ones.
         var routes = new ChainRoutes(chain, EnvoyVersion.OldestSupported, target => ListenerName.JoinCluster(listener, target.Id));
-        return routes.Definitions.Where(CanMatch).Select(route => AdaptAction(routes.Create(AdaptDefinition(route)))).ToJsonArray();
+        return routes.Definitions.Where(route => CanMatch(route) && HasValidPatterns(snapshot, chain.ServiceName, route))
+            .Select(route => AdaptAction(routes.Create(AdaptDefinition(route)))).ToJsonArray();
+    }
+
+    /// <summary>One invalid regular expression makes a client reject all routes, or crash.</summary>
+    private static bool HasValidPatterns(IMeshSnapshot snapshot, string service, DiscoveryRoute route)
+    {
+        if (route.Definition?.Match?.Http is not { } http) return true;
+        foreach (string pattern in (http.Header ?? []).Select(static header => header.Regex).Append(http.PathRegex))
+        {
+            if (GoRegex.TryParse(pattern, out _, out string error, out bool exceedsLimit) || exceedsLimit) continue;
+            snapshot.Warn($"service {service}: proxyless gRPC clients do not get a route with an invalid regular expression: {error}");
+            return false;
+        }
+
+        return true;
     }
 
     private static bool HasIgnoredSettings(DiscoveryGraphNode node) =>
@@ -47,8 +63,13 @@ internal static class ProxylessRoutes
             RetryOn = [.. retryOn],
         };
 
-        // Clients cannot match the pseudo-header :method.
-        return route with { Definition = new ServiceRoute(new ServiceRouteMatch(http with { Methods = null }), supported) };
+        // Clients cannot match the pseudo-header :method, and some compare header names with their lowercase metadata keys.
+        http = http with
+        {
+            Methods = null,
+            Header = http.Header?.Select(static header => header with { Name = header.Name.ToLowerInvariant() }).ToArray(),
+        };
+        return route with { Definition = new ServiceRoute(new ServiceRouteMatch(http), supported) };
     }
 
     private static JsonObject AdaptAction(JsonObject route)
@@ -57,6 +78,8 @@ internal static class ProxylessRoutes
         if (action["timeout"] is { } timeout && action.Remove("timeout"))
             action["max_stream_duration"] = new JsonObject { ["max_stream_duration"] = timeout };
         action["hash_policy"]?.AsArray().RemoveAll(static policy => policy!["header"] is null);
+        foreach (JsonNode header in ListenerJson.GetItems(action, "hash_policy").Select(static policy => policy["header"]!))
+            header["header_name"] = ((string)header["header_name"]!).ToLowerInvariant();
         return route;
     }
 }

@@ -114,13 +114,13 @@ public sealed class ProxylessQueryTests : IDisposable
             Grpc,
             """
             {"Kind": "service-resolver", "Name": "db", "LoadBalancer": {"Policy": "ring_hash",
-             "HashPolicies": [{"Field": "cookie", "FieldValue": "id"}, {"Field": "header", "FieldValue": "user"}]}}
+             "HashPolicies": [{"Field": "cookie", "FieldValue": "id"}, {"Field": "header", "FieldValue": "User"}]}}
             """,
             """
             {"Kind": "service-router", "Name": "web", "Routes": [
               {"Match": {"HTTP": {"Methods": ["GET"]}}},
               {"Match": {"HTTP": {"QueryParam": [{"Name": "q", "Present": true}]}}},
-              {"Match": {"HTTP": {"PathPrefix": "/a/", "Methods": ["GET", "POST"], "Header": [{"Name": "h", "Exact": "v"}]}},
+              {"Match": {"HTTP": {"PathPrefix": "/a/", "Methods": ["GET", "POST"], "Header": [{"Name": "H", "Exact": "v"}]}},
                "Destination": {"Service": "db", "PrefixRewrite": "/", "RequestTimeout": "2s", "NumRetries": 3,
                                "RetryOnConnectFailure": true, "RetryOnStatusCodes": [503]}}]}
             """);
@@ -134,6 +134,17 @@ public sealed class ProxylessQueryTests : IDisposable
         Assert.Equal(
             ProtoDecoder.Canonicalize(ResourceType.Route.Message, expected).ToString(), Read(ResourceType.Route, "web").ToString());
         Assert.Contains("ignore PrefixRewrite", Assert.Single(_snapshot.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"PathRegex": "(?=x)("}""")]
+    [InlineData("""{"Header": [{"Name": "h", "Regex": "*"}]}""")]
+    public void A_route_with_an_invalid_regular_expression_is_omitted(string match)
+    {
+        _snapshot.Write(Grpc, $$"""{"Kind": "service-router", "Name": "web", "Routes": [{"Match": {"HTTP": {{match}} } }]}""");
+        JsonNode? route = Assert.Single(Read(ResourceType.Route, "web")["virtual_hosts"]![0]!["routes"]!.AsArray());
+        Assert.Equal("/", (string?)route!["match"]!["prefix"]);
+        Assert.Contains("invalid regular expression", Assert.Single(_snapshot.Warnings), StringComparison.Ordinal);
     }
 
     public void Dispose() => _snapshot.Dispose();
