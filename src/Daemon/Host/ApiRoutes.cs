@@ -52,7 +52,7 @@ internal static class ApiRoutes
         new UsageEndpoint(services).Map(routes);
         new EventEndpoint(services, events, context.Time, rights).Map(routes);
         new ConnectCaEndpoint(services).Map(routes);
-        new AgentConnectEndpoint(kept.Cache, kept.Leaves, context.Config.Connect.Enabled).Map(routes);
+        new AgentConnectEndpoint(kept.Cache, kept.Leaves).Map(routes);
         new SnapshotEndpoint(services.Snapshots).Map(routes);
         new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, rights, context.Time).Map(routes);
         new DnsAccessEndpoint(tokens, rights).Map(routes);

@@ -345,7 +345,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new OperatorAutopilotEndpoint(Services).Map(routes);
         new UsageEndpoint(Services).Map(routes);
         new ConnectCaEndpoint(Services).Map(routes);
-        new AgentConnectEndpoint(_cache, new LeafCertificates(_cache, Datacenter, Time), isEnabled: true).Map(routes);
+        new AgentConnectEndpoint(_cache, new LeafCertificates(_cache, Datacenter, Time)).Map(routes);
         new SnapshotEndpoint(Services.Snapshots).Map(routes);
         if (_acl is not null) AclEndpoint.Map(routes, Services, Tokens, Acl.Primary);
     }

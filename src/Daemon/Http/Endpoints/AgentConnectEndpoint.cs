@@ -3,14 +3,13 @@ using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/agent/connect/ca/</c>: the leaf certificates and CA roots for proxies on this host.</summary>
-/// <param name="isEnabled">Whether Connect is enabled on this agent.</param>
-internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates leaves, bool isEnabled)
+/// <remarks>As in Consul, only the servers' <c>connect.enabled</c> matters.</remarks>
+internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates leaves)
 {
     private readonly ReadRoute<DcSpecificRequest, IndexedCARoots> _roots =
         ConnectCaEndpoint.CreateRootsRoute(cache.Fetch(CacheTypes.ConnectCaRoots));
@@ -22,15 +21,9 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/connect/ca/roots", "GET", IfEnabled(RootsAsync));
-        routes.Add("/v1/agent/connect/ca/leaf/", "GET", IfEnabled(LeafAsync));
+        routes.Add("/v1/agent/connect/ca/roots", "GET", RootsAsync);
+        routes.Add("/v1/agent/connect/ca/leaf/", "GET", LeafAsync);
     }
-
-    private HttpHandler IfEnabled(HttpHandler handler) => isEnabled ? handler : static exchange =>
-    {
-        exchange.Error(PrimaryRouting.MeshDisabled);
-        return default;
-    };
 
     private ValueTask RootsAsync(HttpExchange exchange)
     {

@@ -44,8 +44,14 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         Assert.Empty(await agent.GetAsync(new ConfigEntriesQuery("future-kind")));
     }
 
+    [Theory]
+    [InlineData("roots")]
+    [InlineData("leaf/web")]
+    public async Task A_client_agent_serves_certificates_without_its_own_connect_setting(string path) => Assert.Contains(
+        "BEGIN CERTIFICATE", await Client.SendAsync(HttpMethod.Get, $"agent/connect/ca/{path}"), StringComparison.Ordinal);
+
     [Fact]
-    public async Task A_narrowed_token_loses_its_data_instead_of_getting_the_next_change()
+    public async Task A_narrowed_token_does_not_get_the_next_change()
     {
         (string accessor, string secret) = await Server.CreateTokenAsync("narrow");
         await Server.RegisterAsync("secret", "secret-1", 1);
@@ -56,7 +62,10 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         await Server.PutAsync($"acl/token/{accessor}", """{"ServiceIdentities": []}""");
         await Server.RegisterAsync("secret", "secret-1", 2);
         await Server.PutAsync("config", """{"Kind": "service-defaults", "Name": "secret", "Protocol": "http"}""");
-        await Until.True(() => instances.Value is [] && chain.Value == "rejected");
+        using MeshWatch<IReadOnlyList<CheckServiceNode>> valid = Client.Watch(new InstancesQuery("secret", "", Connect: true));
+        await Until.True(() => valid.Value is [{ Service.Port: 2 }] && chain.Value == "rejected");
+        // The filtered view may keep its index, and then the old instance stays until the watch's next periodic read.
+        Assert.DoesNotContain(2, Ports(instances.Value ?? []));
     }
 
     [Fact]

@@ -26,7 +26,8 @@ internal sealed class WatchedAgent : IAsyncDisposable
         AgentConfig config = new ConfigSetup().Load(
         [
             $"-node={name}", $"-node-id={Guid.NewGuid()}", $"-bind={Address}", $"-client={Address}", $"-data-dir={_data.FullName}",
-            "-dns-port=-1", "-hcl=connect { enabled = true } performance { raft_multiplier = 1 }",
+            "-dns-port=-1", "-hcl=performance { raft_multiplier = 1 }",
+            $"-hcl=connect {{ enabled = {(flags.Contains("-server") ? "true" : "false")} }}",
             """-hcl=acl { enabled = true default_policy = "deny" token_ttl = "100ms" policy_ttl = "100ms" down_policy = "extend-cache" }""",
             $$"""-hcl=acl { tokens { master = "{{Management}}" agent = "{{Management}}" } }""", .. flags,
         ]).Config;
