@@ -21,8 +21,8 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         await proxy.FollowAsync(() => PublicListener(proxy).Contains("svc/shop$", StringComparison.Ordinal));
         Assert.Equal([(Endpoints, 1), (Listeners, 1)], proxy.Updates.Skip(start).Select(static update => (update.Type, update.Resources.Count)));
         Assert.Matches(
-            """xds\.server\.streams","Value":[1-9]""",
-            (await mesh.Client.Api.Get($"/v1/agent/metrics?{ClosedCluster.Manager}")).Text);
+            """xds_server_streams\{version="v3"\} [1-9]""",
+            (await mesh.Client.Api.Get($"/v1/agent/metrics?format=prometheus&{ClosedCluster.Manager}")).Text);
 
         proxy.Reconnect();
         await mesh.AllowAsync("admin", "web");

@@ -19,6 +19,7 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
         """;
 
     [Theory]
+    [Trait("LinuxOnly", "needs exec and memfd_create")]
     [InlineData("-l debug", "--disable-hot-restart -l debug")]
     [InlineData("--restart-epoch=1", "--restart-epoch=1")]
     public async Task Envoy_replaces_the_process_and_reads_the_bootstrap_from_memory(string options, string expected)
@@ -45,12 +46,13 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
     }
 
     [Theory]
-    [InlineData("", "Couldn't find envoy binary: exec: \"envoy\": executable file not found in $PATH\n")]
-    [InlineData("/none/envoy", "Failed to exec envoy: /none/envoy: no such file or directory\n")]
+    [InlineData("", "^Couldn't find envoy binary: exec: \"envoy\": executable file not found in \\$PATH\n$")]
+    [InlineData("/none/envoy", "^Failed to exec envoy: (fork/exec )?/none/envoy: no such file or directory\n$")]
     public async Task Missing_binary_is_reported(string binary, string error)
     {
         CommandResult run = await RunAsync("/none", ["-envoy-binary", binary]);
-        Assert.Equal((1, error), (run.Exit, run.Error));
+        Assert.Equal(1, run.Exit);
+        Assert.Matches(error, run.Error);
     }
 
     private Task<CommandResult> RunAsync(string path, string[] arguments) => CommandResult.Of(

@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
 /// <summary>Tests a server that has more client agents connecting than its file descriptor limit allows.</summary>
+[Trait("LinuxOnly", "needs resource limits")]
 public sealed class DescriptorTests
 {
     private const int Limit = 400;
