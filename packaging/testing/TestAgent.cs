@@ -34,6 +34,8 @@ public sealed class TestAgent : IDisposable, IAsyncDisposable
         [
             $"ports {{ http = {ports[0]} dns = {ports[1]} grpc = {ports[2]} server = {ports[3]} serf_lan = {ports[4]} serf_wan = -1 }}",
             "stop_on_stdin_close = true",
+            // A read that arrives before the leader is ready is retried after a random part of this time, which would delay the start.
+            "performance { rpc_hold_timeout = \"200ms\" }",
             "log_level = \"INFO\"",
         ];
         if (Token is not null)
