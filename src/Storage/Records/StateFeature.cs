@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Records;
 public readonly record struct StateFeature(int Level, string Name)
 {
     /// <summary>The highest state level that this binary can apply. Level 0 is what Consul 1.10 stores.</summary>
-    public const int SupportedLevel = 2;
+    public const int SupportedLevel = 3;
 
     /// <summary>Returns the feature with the higher level, or this one if the levels are equal.</summary>
     public StateFeature Max(StateFeature other) => other.Level > Level ? other : this;

@@ -96,9 +96,10 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     [Theory]
     [InlineData("", 400, 0)]
     [InlineData("0", 400, 0)]
-    [InlineData("3", 400, 0)]
+    [InlineData("4", 400, 0)]
     [InlineData("1", 200, 1)]
     [InlineData("2", 200, 2)]
+    [InlineData("3", 200, 3)]
     public async Task Operator_raises_the_level(string level, int status, int expected) =>
         Assert.Equal((status, expected), ((await _server.PutAsync(RaiseLevel + level)).Status, _server.Levels.Level));
 
