@@ -101,7 +101,8 @@ public sealed class DoctorTests
         {
             Config = """{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"root","agent":"root"}}}""",
         });
-        await Until.True(() => SaysAsync(agent, "WARNING   dns: ACLs block DNS lookups on n1: the anonymous token"), "the anonymous token is named");
+        await Until.True(() => SaysAsync(agent, "ADVISORY  dns: ACLs block DNS lookups on n1: the anonymous token"), "the anonymous token is named");
+        Assert.Equal(0, (await agent.Run("doctor", "-token=root", "-only=dns")).Exit);
         (await agent.Api.Get("/v1/internal/dns/access")).Expect(403);
         Assert.Contains("No token was given", (await agent.Run("kv", "get", "-recurse")).Error, StringComparison.Ordinal);
         (await agent.Api.Put("/v1/agent/token/dns?token=root", """{"Token":"unknown"}""")).Expect(200);

@@ -78,6 +78,29 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
+    public async Task Cluster_that_was_shrunk_and_tolerates_a_failure_gets_an_advisory()
+    {
+        string[] names = ["s1", "s2", "s3"];
+        IEnumerable<string> members = names.Select(static name => $$$"""{"Name":"{{{name}}}","Status":1,"Tags":{"role":"consul"}}""");
+        using StubAgent agent = CreateAgent([.. names.Select(static name => Server(name, expect: 5))])
+            .Answer("GET /v1/agent/members", $"[{string.Join(',', members)}]");
+        CliRun run = await agent.Run("doctor", "-only=cluster");
+        Assert.Equal(0, run.Exit);
+        Assert.StartsWith("ADVISORY  quorum: the cluster has 3 of the 5 servers", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("connection refused", 0, "ADVISORY ")]
+    [InlineData("Member 's2' part of wrong cluster 'a' (expected 'b')", 2, "WARNING  ")]
+    public async Task Single_leader_gets_a_warning_only_if_a_peer_rejects_it(string error, int exit, string severity)
+    {
+        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(stats: $$""" "join":{"last_error":"{{error}}"} """));
+        CliRun run = await agent.Run("doctor", "-only=cluster");
+        Assert.Equal(exit, run.Exit);
+        Assert.StartsWith($"{severity} membership: s1 has not joined another agent", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Voter_in_an_outdated_configuration_does_not_count()
     {
         using StubAgent agent = CreateAgent(Server("s1"), Server("s2"), Server("back"));
@@ -195,7 +218,9 @@ public sealed class DoctorCommandTests
     }
 
     [Theory]
-    [InlineData("anonymous", "true", "none", "none", 2, "WARNING   dns: ACLs block DNS lookups on s1: the anonymous token cannot read nodes and services")]
+    [InlineData("anonymous", "true", "none", "none", 0, "ADVISORY  dns: ACLs block DNS lookups on s1: the anonymous token cannot read nodes and services")]
+    [InlineData("default", "false", "none", "none", 0, "ADVISORY  dns: DNS lookups on s1 fail, because the default token does not exist")]
+    [InlineData("dns", "true", "none", "all", 2, "WARNING   dns: ACLs block DNS lookups on s1: the dns token cannot read nodes")]
     [InlineData("dns", "false", "none", "none", 2, "WARNING   dns: DNS lookups on s1 fail, because the dns token does not exist")]
     [InlineData("default", "true", "some", "all", 0, "ADVISORY  dns: DNS on s1 omits the nodes that the default token cannot read")]
     public async Task Dns_token_without_access_is_reported(string token, string isValid, string nodes, string services, int exit, string finding)

@@ -31,15 +31,17 @@ internal sealed class DnsExamination(DoctorClient client, Diagnosis diagnosis, R
         string token = $"the {access.Token} token";
         string fix = $"Set acl.tokens.dns to a token with {Rules}";
         string remedy = remedies.FormatForAgent("acl set-agent-token", "dns TOKEN");
+        // The DNS port is open by default, so only a dedicated token shows that the cluster relies on DNS.
+        Severity severity = access.Token == "dns" ? Severity.Warning : Severity.Advisory;
         if (!access.IsValid)
         {
-            diagnosis.AddWarning(Areas.Dns, $"DNS lookups on {node} fail, because {token} does not exist. {fix}", remedy);
+            diagnosis.Add(new Finding(Areas.Dns, severity, $"DNS lookups on {node} fail, because {token} does not exist. {fix}", remedy));
         }
         else if (FindResources(access, DnsAccess.None) is { Length: > 0 } hidden)
         {
-            diagnosis.AddWarning(
-                Areas.Dns,
-                $"ACLs block DNS lookups on {node}: {token} cannot read {hidden}. {fix}, or disable DNS with ports.dns = -1", remedy);
+            diagnosis.Add(new Finding(
+                Areas.Dns, severity,
+                $"ACLs block DNS lookups on {node}: {token} cannot read {hidden}. {fix}, or disable DNS with ports.dns = -1", remedy));
         }
         else if (FindResources(access, DnsAccess.Some) is { Length: > 0 } partial)
         {

@@ -38,7 +38,14 @@ internal sealed class MembershipExamination(Diagnosis diagnosis, Remedies remedi
 
         diagnosis.MarkChecked(Areas.Membership);
         if (agent is { JoinError.Length: > 0 })
-            diagnosis.AddWarning(Areas.Membership, $"{agent.Node} has not joined another agent: {ExplainJoinError(agent.JoinError)}");
+        {
+            // A single server works while its peers are not up yet. A peer that rejects it is running, so the cluster is split.
+            bool hasLeader = leader.TryRead(static root => root.Text(), out string? address, out _) && address.Length > 0;
+            diagnosis.Add(new Finding(
+                Areas.Membership, hasLeader && !IsRejected(agent.JoinError) ? Severity.Advisory : Severity.Warning,
+                $"{agent.Node} has not joined another agent: {ExplainJoinError(agent.JoinError)}", Remedy: ""));
+        }
+
         return true;
     }
 
@@ -95,6 +102,10 @@ internal sealed class MembershipExamination(Diagnosis diagnosis, Remedies remedi
     /// <summary>A keyring file that has been used with another member takes precedence over <c>encrypt</c>.</summary>
     private static string DescribeKeyChange(string change) =>
         $"{change}, and restart the agent. If the error remains, delete serf/*.keyring in its data directory and restart it again";
+
+    private static bool IsRejected(string error) =>
+        IsWrongKey(error) || IsKeyMissing(error) || IsPeerUnencrypted(error) || IsWrongDatacenter(error)
+        || error.Contains("part of wrong cluster", StringComparison.Ordinal);
 
     private static bool IsWrongKey(string error) => error.Contains("No installed keys could decrypt", StringComparison.Ordinal);
 
