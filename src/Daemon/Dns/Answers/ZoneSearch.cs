@@ -84,14 +84,18 @@ internal sealed class ZoneSearch : IAliases
         DnsSettings settings = inquiry.Settings;
         string text = address.ToString();
         bool isV4 = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork;
-        // An IPv6 address has many textual forms, and may be a tagged address, so all nodes must be scanned.
-        var request = new DcSpecificRequest { Filter = isV4 ? $"Address == \"{text}\"" : "" };
+        RecordType family = isV4 ? RecordType.A : RecordType.Aaaa;
+        // An IPv6 address has too many spellings for a filter, so all nodes must be scanned.
+        var request = new DcSpecificRequest
+        {
+            Filter = isV4 ? $"Address == \"{text}\" or Address == \"::ffff:{text}\" or TaggedAddresses.lan_ipv4 == \"{text}\"" : "",
+        };
         RpcResult<IReadOnlyList<Node>> nodes = await _catalog.ReadAsync(CatalogMethods.ListNodes, request, inquiry);
         if (nodes.Error is not null) return Fail(nodes.Error, inquiry);
         byte[] bytes = address.GetAddressBytes();
         foreach (Node node in nodes.Value)
         {
-            bool isHere = IsAddress(node.Address) || IsAddress(AddressChoice.Of(node, RecordType.Aaaa, isWan: false));
+            bool isHere = IsAddress(node.Address) || IsAddress(AddressChoice.Of(node, family, isWan: false));
             if (isHere && settings.Zone.NameOf(node.Name, "node", settings.Datacenter) is { } name) return Pointer(name, settings.NodeTtl);
         }
 
@@ -100,7 +104,8 @@ internal sealed class ZoneSearch : IAliases
         if (services.Error is not null) return Fail(services.Error, inquiry);
         foreach (NodeService service in services.Value.Select(static instance => instance.Service))
         {
-            if (service.Address == text && settings.Zone.NameOf(service.Service, "service", settings.Datacenter) is { } name)
+            bool isHere = IsAddress(service.Address) || IsAddress(AddressChoice.Of(service, family, isWan: false));
+            if (isHere && settings.Zone.NameOf(service.Service, "service", settings.Datacenter) is { } name)
                 return Pointer(name, settings.ServiceTtl(service.Service.ToLowerInvariant()));
         }
 

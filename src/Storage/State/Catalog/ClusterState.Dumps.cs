@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -62,9 +63,10 @@ public sealed partial class ClusterState
     {
         watches?.AddTable(WatchTable.Services);
         var instances = new List<ServiceInstance>();
+        string wanted = NormalizeAddress(address);
         foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
         {
-            if (ListensOn(entry.Value, address)) instances.Add(new ServiceInstance(NodeOf(entry.Key, scopeLength: 0), entry.Value));
+            if (ListensOn(entry.Value, wanted)) instances.Add(new ServiceInstance(NodeOf(entry.Key, scopeLength: 0), entry.Value));
         }
 
         return new QueryResult<IReadOnlyList<ServiceInstance>>(0, instances);
@@ -73,7 +75,13 @@ public sealed partial class ClusterState
     private NodeInfo InfoOf(Node node) => new(node, ServicesOn(node.Name), ChecksOn(node.Name));
 
     private static bool ListensOn(NodeService service, string address) =>
-        service.Address == address || service.TaggedAddresses?.Any(tagged => tagged.Value.Address == address) == true;
+        NormalizeAddress(service.Address) == address
+        || service.TaggedAddresses?.Any(tagged => NormalizeAddress(tagged.Value.Address) == address) == true;
+
+    /// <summary>Returns the canonical spelling of an IPv6 or IPv4-mapped address, and any other text unchanged.</summary>
+    private static string NormalizeAddress(string text) =>
+        text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text, out IPAddress? address)
+            ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString() : text;
 
     /// <summary>Returns the index of a service kind, which advances when any service of that kind, its node or its checks change.</summary>
     private ulong KindIndex(string kind, WatchSet? watches)

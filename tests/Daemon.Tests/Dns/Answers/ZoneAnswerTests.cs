@@ -406,6 +406,23 @@ public sealed class ZoneAnswerTests
             ["_a.b._tcp.query.consul. 0 IN SRV 1 1 1 Alpha.node.dc1.consul."], (await lab.AskAsync("_a.b._tcp.query.consul", "SRV")).Answers);
     }
 
+    [Theory]
+    [InlineData("2001:db8::a", """ "Address":"10.9.0.1","Service":{"Service":"x","Address":"2001:DB8:0:0::000A"} """, "x.service")]
+    [InlineData("2001:db8::a", """ "Address":"10.9.0.1","Service":{"Service":"x","TaggedAddresses":{"lan_ipv6":{"Address":"2001:0db8::A"}}} """, "x.service")]
+    [InlineData("10.9.0.2", """ "Address":"10.9.0.1","Service":{"Service":"x","Address":"::ffff:10.9.0.2"} """, "x.service")]
+    [InlineData("2001:db8::a", """ "Address":"2001:DB8:0:0::000A" """, "n.node")]
+    [InlineData("10.9.0.2", """ "Address":"::ffff:10.9.0.2" """, "n.node")]
+    [InlineData("10.9.0.2", """ "Address":"2001:db8::a","TaggedAddresses":{"lan_ipv4":"10.9.0.2"} """, "n.node")]
+    public async Task Reverse_lookup_finds_other_spellings_and_tagged_addresses(string address, string fields, string expected)
+    {
+        await using DnsLab lab = await DnsLab.StartAsync();
+        await lab.RegisterAsync($$"""{"Node":"n",{{fields}}}""");
+        byte[] bytes = System.Net.IPAddress.Parse(address).GetAddressBytes();
+        string name = bytes.Length == 4
+            ? $"{string.Join('.', Enumerable.Reverse(bytes))}.in-addr.arpa" : $"{string.Join('.', Convert.ToHexStringLower(bytes).Reverse())}.ip6.arpa";
+        Assert.Equal([$"{name}. 0 IN PTR {expected}.dc1.consul."], (await lab.AskAsync(name, "PTR")).Answers);
+    }
+
     [Fact]
     public async Task Unknown_edns_version_gets_badvers()
     {
