@@ -1,3 +1,4 @@
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
@@ -37,6 +38,23 @@ public static class ConfigEntryRules
         "bound-api-gateway" or "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
         _ => null,
     };
+
+    /// <summary>
+    /// Checks the name given for a kind that has only one entry. Call before <see cref="Create"/> or <see cref="Normalize"/>, which
+    /// replace any name with that entry's name. An empty name is valid.
+    /// </summary>
+    /// <returns>The error, or null.</returns>
+    public static string? CheckSingletonName(string kind, string name)
+    {
+        string? only = kind switch
+        {
+            ConfigEntryKinds.ProxyDefaults => ConfigEntryKinds.Global,
+            ConfigEntryKinds.Mesh => ConfigEntryKinds.Mesh,
+            _ => null,
+        };
+        return only is null || name.Length == 0 || name.Equals(only, StringComparison.OrdinalIgnoreCase)
+            ? null : $"invalid name ({GoText.Quote(name)}), only \"{only}\" is supported for {kind}";
+    }
 
     /// <summary>Returns the normalized form in which the entry is stored.</summary>
     public static IConfigEntry Normalize(IConfigEntry entry) => entry switch

@@ -7,10 +7,18 @@ public sealed class ConfigEntryConversationTests
     public async Task Responses_match_Consul()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 13);
-        Assert.Equal(30, await mesh.ReplayAsync("http-config-entries"));
+        Assert.Equal(30, await mesh.ReplayAsync("http-config-entries", rewrite: WithSingletonNames));
         Assert.Equal(88, await mesh.ReplayAsync("http-config-entries-errors", rewrite: static recorded => WithoutCas(WithValidFilter(recorded))));
         Assert.Equal(35, await mesh.ReplayAsync("http-gateway-entries"));
     }
+
+    /// <summary>Consul 1.10 ignores the name when it writes or deletes the only entry of a kind.</summary>
+    private static MeshExchange WithSingletonNames(MeshExchange recorded) => recorded with
+    {
+        Target = recorded.Target.Replace("/mesh/zzz", "/mesh/mesh", StringComparison.Ordinal)
+            .Replace("/proxy-defaults/nope", "/proxy-defaults/global", StringComparison.Ordinal),
+        Body = recorded.Body?.Replace("\"proxy-defaults\",\"Name\":\"other\"", "\"proxy-defaults\",\"Name\":\"global\"", StringComparison.Ordinal),
+    };
 
     /// <summary>Consul 1.10 ignores the condition of a delete.</summary>
     private static MeshExchange WithoutCas(MeshExchange recorded) =>

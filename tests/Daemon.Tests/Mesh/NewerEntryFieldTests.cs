@@ -100,7 +100,8 @@ public sealed class NewerEntryFieldTests : IAsyncLifetime
     public async Task Invalid_fields_are_named_in_a_400(string kind, string fields, string expected)
     {
         ulong before = (await _server.GetAsync($"/v1/config/{kind}")).Index;
-        Reply reply = await _server.PutAsync("/v1/config", $$"""{"Kind":"{{kind}}","Name":"a",{{fields}}}""");
+        string name = kind == ConfigEntryKinds.ProxyDefaults ? ConfigEntryKinds.Global : "a";
+        Reply reply = await _server.PutAsync("/v1/config", $$"""{"Kind":"{{kind}}","Name":"{{name}}",{{fields}}}""");
         Assert.Contains(expected, reply.Body, StringComparison.Ordinal);
         Assert.Equal((400, before), (reply.Status, (await _server.GetAsync($"/v1/config/{kind}")).Index));
     }

@@ -19,9 +19,11 @@ internal static class BootstrapEntries
             string? fault = null;
             if (EntryDecoder.TryDecode(written[i], out IConfigEntry? entry, out string error))
             {
+                string? wrongName = ConfigEntryRules.CheckSingletonName(entry.EntryKind, entry.Name);
                 entry = ConfigEntryRules.Normalize(entry);
                 fault = ConfigEntryRules.Check(entry);
-                // Only a warning, because servers with such a file must keep starting.
+                // Only warnings, because servers with such a file must keep starting.
+                if (wrongName is not null) reader.Warnings.Add($"{Key}[{i}]: {wrongName}; using \"{entry.Name}\" instead");
                 if (SubsetFilters.Check(entry) is { } malformed) reader.Warnings.Add($"{Key}[{i}]: {malformed}");
                 entries.Add(entry);
             }

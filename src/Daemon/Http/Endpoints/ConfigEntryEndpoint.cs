@@ -50,7 +50,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             return;
         }
 
-        if (exchange.RejectsNamespace()) return;
+        if (exchange.RejectsNamespace() || RejectsName(exchange, entry.EntryKind, entry.Name)) return;
         if (ConfigEntryKinds.Newer.Contains(entry.EntryKind) && ConfigEntryRules.Check(ConfigEntryRules.Normalize(entry)) is { } invalid)
         {
             exchange.BadRequest(invalid);
@@ -116,7 +116,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             return;
         }
 
-        if (exchange.RejectsNamespace()) return;
+        if (exchange.RejectsNamespace() || RejectsName(exchange, kind, name)) return;
         string op = ConfigEntryRequest.Delete;
         if (exchange.Query.Get("cas") is { Length: > 0 } cas)
         {
@@ -134,6 +134,14 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         if (result.Error is { } error) RespondError(exchange, error);
         else if (op == ConfigEntryRequest.DeleteCas) exchange.JsonBool(result.Value);
         else exchange.Json(0, static (writer, _) => WriteNothing(writer));
+    }
+
+    /// <summary>The agent checks the name too, because older servers ignore it, and the RPC for a mesh entry has none.</summary>
+    private static bool RejectsName(HttpExchange exchange, string kind, string name)
+    {
+        if (ConfigEntryRules.CheckSingletonName(kind, name) is not { } error) return false;
+        exchange.BadRequest(error);
+        return true;
     }
 
     /// <summary>Splits the path at the first slash, because names may contain slashes.</summary>

@@ -61,6 +61,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
+        if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!server.Config.ApiVersion.StoresEmptySplitHeaders && server.Store.Current.Level == 0)
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
@@ -79,6 +80,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
+        if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
@@ -124,6 +126,9 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
 
     private ValueTask<RpcResult<ServiceConfigResponse>> ResolveAsync(ServiceConfigRequest request) =>
         queries.RunAsync<ServiceConfigRequest, ServiceConfigResponse>(request, request, ServiceConfigResolver.Resolve);
+
+    private static string? CheckName(IConfigEntry entry) =>
+        ConfigEntryRules.CheckSingletonName(entry.EntryKind, entry.Name) is { } error ? ConfigEntryMethods.InvalidPrefix + error : null;
 
     private string? CheckPermissive(IConfigEntry entry) =>
         ProxySettingsRules.CheckPermissive(entry, Stored(entry), Stored(new MeshConfigEntry()) as MeshConfigEntry);
