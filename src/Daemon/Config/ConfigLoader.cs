@@ -64,7 +64,9 @@ internal static class ConfigLoader
         // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
         List<ConfigObject> sources = [TopLevelLists(flags, wanted: true), TopLevelLists(variableValues, wanted: true)];
         if (input.Given is { } given) sources.Insert(0, SourceDecoder.Decode(given, "the settings from the servers"));
-        sources.AddRange(FileSource.Read([.. variables.ConfigFiles(), .. input.Files], format, warnings));
+        string[] paths = [.. variables.ConfigFiles(), .. input.Files];
+        List<string> skipped = [];
+        sources.AddRange(FileSource.Read(paths, format, Skip));
         sources.Add(TopLevelLists(variableValues, wanted: false));
         if (variables.Hcl() is { } fragment) sources.Add(Fragment(fragment, "environment.hcl"));
         sources.Add(TopLevelLists(flags, wanted: false));
@@ -75,6 +77,8 @@ internal static class ConfigLoader
 
         var builder = new ConfigBuilder(merged, devMode, environment);
         AgentConfig config = builder.Build(input.DefinitionsOnly);
+        if (config.ApiVersion.RejectsUnknownConfigFormat && skipped.Find(paths.Contains) is { } named)
+            throw new ConfigException($"file {named} has unknown extension; rename it to end in .hcl or .json, or set -config-format");
         warnings.AddRange(builder.Warnings);
         warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && sources.Exists(source => source[key] is ""))
             .Select(static key => $"{key} is empty and is treated as unset"));
@@ -82,6 +86,12 @@ internal static class ConfigLoader
         warnings.AddRange(enterprise.Select(Enterprise));
         IReadOnlyList<string> notYet = builder.NotYetEffective;
         return new LoadedConfig(config with { WithoutEffect = [.. notYet, .. enterprise] }, warnings, notYet, merged, environment);
+
+        void Skip(string file)
+        {
+            skipped.Add(file);
+            warnings.Add($"skipping file {file}, extension must be .hcl or .json, or config format must be set");
+        }
     }
 
     private static ConfigObject Fragment(string text, string source) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json: false, source);

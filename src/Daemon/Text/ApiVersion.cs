@@ -46,6 +46,9 @@ internal sealed class ApiVersion
     /// <summary>Whether <c>start_join</c> and <c>start_join_wan</c> are other names of the <c>retry_join</c> keys.</summary>
     public bool RetriesStartJoin => _is121;
 
+    /// <summary>Whether a configuration file that is named directly and has an unknown extension is an error, and not skipped.</summary>
+    public bool RejectsUnknownConfigFormat => _is121;
+
     /// <summary>Whether the discovery chains that a server compiles include the partition in their IDs.</summary>
     public bool HasPartitionsInChains => _is121;
 

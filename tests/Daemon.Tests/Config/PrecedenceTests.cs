@@ -26,6 +26,19 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
+    public void Named_file_with_an_unknown_extension_is_an_error_with_api_version_1_21()
+    {
+        Write("acl.conf", "acl { enabled = true }");
+        string file = Path.Combine(_folder, "acl.conf");
+        Assert.StartsWith(
+            $"file {file} has unknown extension",
+            Assert.Throws<ConfigException>(() => Load($"-config-file={file}", "-api-version=1.21")).Message, StringComparison.Ordinal);
+        Assert.True(Load($"-config-file={file}", "-api-version=1.21", "-config-format=hcl").Config.Acl.Enabled);
+        Assert.False(Load($"-config-dir={_folder}", "-api-version=1.21").Config.Acl.Enabled);
+        Assert.False(Load($"-config-file={file}").Config.Acl.Enabled);
+    }
+
+    [Fact]
     public void Flags_override_the_environment_which_overrides_files()
     {
         Write("a.hcl", "datacenter = \"file\"\ndomain = \"file\"\nlog_level = \"TRACE\"\nports { http = 1 }\nperformance { raft_multiplier = 2 }");

@@ -17,16 +17,16 @@ internal static class FileSource
     /// Reads and decodes every file in <paramref name="paths"/>, in order. Files in a directory are sorted bytewise by name.
     /// </summary>
     /// <param name="format"><c>json</c>, <c>hcl</c>, or empty to detect the format from each file's extension.</param>
-    /// <param name="warnings">Receives a warning for each skipped file.</param>
+    /// <param name="skip">Called with each file whose format is unknown.</param>
     /// <exception cref="ConfigException">A file cannot be read or is not a valid configuration.</exception>
-    public static IEnumerable<ConfigObject> Read(IEnumerable<string> paths, string format, ICollection<string> warnings)
+    public static IEnumerable<ConfigObject> Read(IEnumerable<string> paths, string format, Action<string> skip)
     {
         if (format is not ("" or "json" or "hcl")) throw new ConfigException("config: -config-format must be either 'hcl' or 'json'");
         foreach (string path in paths)
         {
             foreach (string file in FilesOf(path))
             {
-                if (Parse(file, named: file == path, format, warnings) is { } source) yield return source;
+                if (Parse(file, named: file == path, format, skip) is { } source) yield return source;
             }
         }
     }
@@ -75,14 +75,14 @@ internal static class FileSource
     }
 
     /// <param name="named">Whether the user specified the file directly, rather than its directory.</param>
-    private static ConfigObject? Parse(string file, bool named, string format, ICollection<string> warnings)
+    private static ConfigObject? Parse(string file, bool named, string format, Action<string> skip)
     {
         // A symlink has the format of its target, unless the user specified it and only the link's name has a known extension.
         string? kind = format.Length > 0 ? format : FormatOf(TargetOf(file)) ?? (named ? FormatOf(file) : null);
         if (!File.Exists(file)) throw new ConfigException($"config: Open failed on {file}. open {file}: no such file or directory");
         if (kind is null)
         {
-            warnings.Add($"skipping file {file}, extension must be .hcl or .json, or config format must be set");
+            skip(file);
             return null;
         }
 
