@@ -90,6 +90,14 @@ internal sealed class CommandContext
             NewLine = "\n",
         };
 
+    /// <summary>Writes JSON to standard output. On a terminal, the controls that JSON allows in strings are escaped too.</summary>
+    /// <param name="utf8">Must not end inside a character.</param>
+    public void WriteJson(ReadOnlySpan<byte> utf8)
+    {
+        if (IsOutputTerminal) Out.Write(Encoding.UTF8.GetString(utf8));
+        else RawOut.Write(utf8);
+    }
+
     /// <summary>Writes a line to standard error and returns the error exit code.</summary>
     public int Fail(string message)
     {

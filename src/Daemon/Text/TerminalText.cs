@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Text;
 
@@ -21,6 +22,9 @@ internal static class TerminalText
 
     /// <summary>Escapes a name, a table cell or a log line. The result is a single line.</summary>
     public static string Escape(string text) => Escape(text, s_controls);
+
+    /// <summary>Quotes a name or value that the cluster stores. <see cref="GoText"/> alone escapes only ASCII controls.</summary>
+    public static string Quote(string text) => Escape(GoText.Quote(text));
 
     /// <summary>Escapes multi-line text. LF, CRLF and tabs are preserved.</summary>
     /// <param name="c0Only">Escapes only C0 controls, which leaves JSON text unchanged.</param>

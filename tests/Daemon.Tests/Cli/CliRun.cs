@@ -15,7 +15,7 @@ internal sealed record CliRun(int Exit, string Out, string Error)
     /// <param name="commands">The available commands, or null for all of the binary's commands.</param>
     public static async Task<CliRun> Of(
         string[] args, Dictionary<string, string> environment, byte[]? input = null, IReadOnlyList<ICommand>? commands = null,
-        CancellationToken cancellation = default)
+        bool isTerminal = false, CancellationToken cancellation = default)
     {
         using var output = new MemoryStream();
         using var writer = new StreamWriter(output, new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
@@ -25,6 +25,7 @@ internal sealed record CliRun(int Exit, string Out, string Error)
         {
             Out = writer,
             RawOut = output,
+            IsOutputTerminal = isTerminal,
             Error = error,
             In = standardInput,
             Environment = environment.GetValueOrDefault,

@@ -24,7 +24,7 @@ internal sealed record ExplanationReport(
         text.Append($"Answer:      {(Explained.IsAllowed ? "allowed" : "denied")}\n\n");
         if (Explained.Rules.Count == 0) text.Append($"No token rule matches, so the default policy applies: {DefaultPolicy}\n");
         else text.Append("Decided by:\n");
-        foreach (DecidingRule rule in Explained.Rules) text.Append($"   {rule.Text}\n      in {rule.Origin}\n");
+        foreach (DecidingRule rule in Explained.Rules) text.Append($"   {TerminalText.Escape(rule.Text)}\n      in {rule.Origin}\n");
         if (Ignored.Count > 0) text.Append("\nNot applicable in this datacenter:\n");
         foreach (string ignored in Ignored) text.Append($"   {ignored}\n");
         if (Explained.IsAllowed) return text.ToString().TrimEnd('\n');

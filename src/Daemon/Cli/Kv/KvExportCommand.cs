@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 
@@ -31,14 +32,16 @@ internal sealed class KvExportCommand : KvCommand
             return context.Fail($"Error querying Consul agent: {error}");
         }
 
-        Write(pairs, context.RawOut);
+        var json = new ArrayBufferWriter<byte>();
+        Write(pairs, json);
+        context.WriteJson(json.WrittenSpan);
         context.Out.WriteLine();
         // A partial export is reported too, because it could be mistaken for a complete backup.
         if (pairs.Length == 0 || reply.IsFilteredByAcls) AclHint.Write(context, reply, "key:read");
         return ExitCode.Success;
     }
 
-    private static void Write(KvPair[] pairs, Stream output)
+    private static void Write(KvPair[] pairs, IBufferWriter<byte> output)
     {
         using var json = new Utf8JsonWriter(output, CliJson.Indented('\t', 1));
         json.WriteStartArray();

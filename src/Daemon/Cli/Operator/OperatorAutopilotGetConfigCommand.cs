@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
@@ -36,9 +36,9 @@ internal sealed class OperatorAutopilotGetConfigCommand : OperatorCommand
         $"MaxTrailingLogs = {Number(root, "MaxTrailingLogs")}",
         $"MinQuorum = {Number(root, "MinQuorum")}",
         $"ServerStabilizationTime = {root.Text("ServerStabilizationTime")}",
-        $"RedundancyZoneTag = {GoText.Quote(root.Text("RedundancyZoneTag"))}",
+        $"RedundancyZoneTag = {TerminalText.Quote(root.Text("RedundancyZoneTag"))}",
         $"DisableUpgradeMigration = {Flag(root, "DisableUpgradeMigration")}",
-        $"UpgradeVersionTag = {GoText.Quote(root.Text("UpgradeVersionTag"))}",
+        $"UpgradeVersionTag = {TerminalText.Quote(root.Text("UpgradeVersionTag"))}",
     ]);
 
     private static string Flag(JsonElement root, string name) => root.Flag(name) ? "true" : "false";

@@ -69,11 +69,11 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
             EndLine(json, NameOf((CommandType)type), lines);
             if (lines.WrittenCount < FlushBytes) continue;
             context.Cancellation.ThrowIfCancellationRequested();
-            context.RawOut.Write(lines.WrittenSpan);
+            context.WriteJson(lines.WrittenSpan);
             lines.ResetWrittenCount();
         }
 
-        context.RawOut.Write(lines.WrittenSpan);
+        context.WriteJson(lines.WrittenSpan);
     }
 
     private static void BeginLine(Utf8JsonWriter json)

@@ -43,7 +43,7 @@ internal sealed class SnapshotInspectCommand : FlagCommand
             await statistics.ReadAsync(snapshot.State, context.Cancellation);
             if (_format.Value is not ("pretty" or "json"))
                 return context.Fail($"Error outputting enhanced snapshot data: Unknown format: {_format.Value}");
-            if (_format.Value == "json") SnapshotReport.WriteJson(statistics, context.RawOut);
+            if (_format.Value == "json") context.WriteJson(SnapshotReport.ToJson(statistics));
             else context.Out.Write(SnapshotReport.Pretty(statistics));
             context.Out.WriteLine();
             return ExitCode.Success;

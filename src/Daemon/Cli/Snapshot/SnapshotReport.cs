@@ -44,7 +44,14 @@ internal static class SnapshotReport
     }
 
     /// <summary>Writes a JSON object indented by three spaces, without a trailing newline.</summary>
-    public static void WriteJson(SnapshotStatistics statistics, Stream output)
+    public static byte[] ToJson(SnapshotStatistics statistics)
+    {
+        using var output = new MemoryStream();
+        WriteJson(statistics, output);
+        return output.ToArray();
+    }
+
+    private static void WriteJson(SnapshotStatistics statistics, Stream output)
     {
         using var json = new Utf8JsonWriter(output, CliJson.Indented(' ', 3));
         json.WriteStartObject();

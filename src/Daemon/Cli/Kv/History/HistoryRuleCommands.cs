@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
@@ -32,7 +33,7 @@ internal sealed class HistoryRuleListCommand : HistoryCommand
 
     private static string[] Describe(JsonElement rule) => Array.ConvertAll(s_header, name => name switch
     {
-        "Prefix" => GoText.Quote(rule.Text(name)),
+        "Prefix" => TerminalText.Quote(rule.Text(name)),
         "MaxAge" => rule.Text(name),
         _ => Format(rule.Number(name)),
     });
