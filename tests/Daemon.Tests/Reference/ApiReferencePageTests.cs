@@ -18,6 +18,25 @@ public sealed partial class ApiReferencePageTests
     public void OpenApi_file_is_up_to_date() => ReferencePage.VerifyFile("openapi.json", new OpenApiFile(s_api).Format());
 
     [Fact]
+    public void OpenApi_file_allows_false_only_where_the_agent_reads_the_value()
+    {
+        JsonElement document = JsonElement.Parse(new OpenApiFile(s_api).Format());
+        IEnumerable<JsonElement> parameters = document.GetProperty("paths").EnumerateObject()
+            .SelectMany(static path => path.Value.EnumerateObject())
+            .SelectMany(static operation => operation.Value.GetProperty("parameters").EnumerateArray())
+            .Concat(document.GetProperty("components").GetProperty("parameters").EnumerateObject().Select(static shared => shared.Value));
+        string source = string.Concat(ReferencePage.ReadSources("src/Daemon/Http"));
+        ReferencePage.AssertNone(
+            from parameter in parameters
+            where parameter.TryGetProperty("schema", out JsonElement schema) && schema.GetProperty("type").ToString() == "boolean"
+                && !schema.TryGetProperty("enum", out _)
+            let name = parameter.GetProperty("name").GetString()
+            where !source.Contains($".Get(\"{name}\")", StringComparison.Ordinal)
+            select $"\"{name}\" may be false, but the agent does not read its value",
+            $"Give it the type \"flag\" in {ApiDescription.Location}.");
+    }
+
+    [Fact]
     public async Task Routes_and_descriptions_match()
     {
         await using ExampleAgent agent = await ExampleAgent.StartAsync();

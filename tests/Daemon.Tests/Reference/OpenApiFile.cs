@@ -12,9 +12,11 @@ internal sealed partial class OpenApiFile(ApiDescription api)
 {
     private const string Description =
         "The HTTP API of a Consul.Fast agent. The version is that of the Consul API it implements. `x-permissions` lists the ACL "
-        + "permissions of an operation, and `x-origin` marks operations that Consul 1.10 does not have. A parameter with "
-        + "`allowEmptyValue` takes effect whenever it is present, so omit it instead of sending `false`. Slashes in a `key` or `path` "
+        + "permissions of an operation, and `x-origin` marks operations that Consul 1.10 does not have. A parameter whose "
+        + "only value is `true` takes effect whenever it is present, so omit it instead of sending `false`. Slashes in a `key` or `path` "
         + "parameter need no escaping.";
+
+    private const string PresenceWarning = "Omit it to turn it off: any value, even `false`, turns it on.";
 
     private const string Head = """
         {
@@ -41,6 +43,9 @@ internal sealed partial class OpenApiFile(ApiDescription api)
           }
         }
         """;
+
+    /// <summary>The flags whose value the agent reads. For all others, only their presence counts.</summary>
+    private static readonly string[] s_flagsWithValue = ["passing", "replace-existing-checks"];
 
     private static readonly JsonSerializerOptions s_indented =
         new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -118,7 +123,11 @@ internal sealed partial class OpenApiFile(ApiDescription api)
             Shape.Primitive { Name: "duration" } => CreateSchema("string"),
             var shape => CreateSchema(shape),
         };
-        return Describe(result, field.Text);
+        if (field.Shape != "flag" || s_flagsWithValue.Contains(field.Name)) return Describe(result, field.Text);
+
+        // Some generators ignore a boolean's enum, so the description says it too.
+        result["schema"]!["enum"] = new JsonArray(true);
+        return Describe(result, $"{field.Text} {PresenceWarning}");
     }
 
     private static JsonObject CreateContent(string shape, string example)
