@@ -39,12 +39,12 @@ public sealed class StrangerTests
     {
         using var group = new ServerGroup();
         for (int n = 1; n <= 3; n++) group.Launch($"s{n}", "\"bootstrap_expect\":3");
-        Agent leader = await group.AgreesAsync(3);
-        await ServerGroup.PutAsync(leader, "whose", "ours");
-        Agent stranger = group.Follower(leader);
+        await ServerGroup.PutAsync(await group.AgreesAsync(3), "whose", "ours");
+        // The first server has no join address, so it cannot find the cluster before it bootstraps.
+        Agent stranger = group.Running[0];
         await group.KillAsync(stranger);
         // Wait for the removal; until then, a server with the same name and address would be taken for the old peer.
-        await Until.True(async () => (await ServerGroup.PeersAsync(leader)).Count == 2, "its old place in the cluster is given up");
+        Agent leader = await group.AgreesAsync(2);
         Directory.Delete(stranger.DataDir, recursive: true);
         string config = await File.ReadAllTextAsync(stranger.ConfigFile);
         await File.WriteAllTextAsync(stranger.ConfigFile, config.Replace("\"bootstrap_expect\":3", "\"bootstrap_expect\":1", StringComparison.Ordinal));

@@ -19,7 +19,8 @@ public sealed class ForeignClusterTests : IDisposable
     public async Task Server_that_bootstraps_by_mistake_leaves_a_Consul_cluster_intact_and_serves_nothing()
     {
         MixedServer[] consul = await StartClusterAsync(ours: false);
-        MixedServer stray = Launch("stray", ours: true, "-bootstrap-expect=1", $"-retry-join={consul[0].LanAddress}");
+        MixedServer stray = Launch("stray", ours: true, "-bootstrap-expect=1");
+        await Until.True(() => stray.PutAsync($"/v1/agent/join/{consul[0].LanAddress}", ""), "the stray server joins the pool");
         await Until.True(() => stray.Output.Split(Foreign).Length > consul.Length, "the stray server rejects all three");
         await Until.True(
             () => consul.Any(static server => server.Output.Contains("bootstrapped its own cluster", StringComparison.Ordinal)),

@@ -80,7 +80,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _timers = new TimerWheel(context.Time);
         _pools = new GossipPools(config, context.Time, context.Logging);
         _discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(context.Time));
-        _join = ClusterJoin.Of(_pools, config, _discovery, context.Time, context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
+        _join = CreateClusterJoin();
         _tls = AgentTls.Load(config, context.Logging.CreateLogger("agent.tlsutil"));
         _tokens = new TokenStore(_logger);
         _tokens.Load(config);
@@ -148,12 +148,12 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
-        string restoreChecksum = _server is null ? "" : await _server.PrepareRestoreAsync(cancellation);
+        string restoreChecksum = _server is null ? "" : await _server.PrepareBootstrapAsync(cancellation);
         int serverPort = _server?.Listen() ?? 0;
         _grpc.Start(_tls.Grpc);
         await _pools.StartAsync(serverPort, restoreChecksum, _server is null ? null : _grpc.Tags);
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
-        if (_server is not null) await _server.StartAsync();
+        if (_server is not null) await _server.StartAsync(_join.FirstLanAttempt);
         _client?.Start();
         if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);
         if (_context.Demo) await new DemoData(_server!.Services, _config, _context.Time).WriteAsync();
@@ -161,7 +161,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _dns.Start();
         await _http.StartAsync(cancellation);
         _watches.Start(_config, watches);
-        _join.StartRetrying();
+        _join.StartRetrying(_pools.Lan.Rejoining);
         await _join.JoinAtStartAsync(cancellation);
         _local.Start();
         _coordinates?.Start();
@@ -282,6 +282,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.LanEvents.UserEventFired += _poolMetrics.OnUserEvent;
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
     }
+
+    private ClusterJoin CreateClusterJoin() => ClusterJoin.Of(
+        _pools, _config, () => _server!.Consensus.Status.LeaderAddress.Length > 0, _discovery, _context.Time, _context.Logging,
+        () => _ended.TrySetResult(Cli.ExitCode.Error));
 
     private MeshWatcher CreateMeshWatcher() => new(
         MeshAgents.From(_config), new MeshSources(_kept.Cache, _kept.Views, _kept.Leaves, _local.Agent, _tokens), _context.Time,

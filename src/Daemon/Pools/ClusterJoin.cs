@@ -19,6 +19,7 @@ internal sealed class ClusterJoin(
     AgentConfig config,
     PoolJoiner lan,
     PoolJoiner? wan,
+    JoinGoal goal,
     IServerDiscovery discovery,
     SystemdNotifier systemd,
     TimeProvider time,
@@ -28,20 +29,37 @@ internal sealed class ClusterJoin(
     private const string ServersOnly = "Must be a server to join WAN cluster";
     private const string WanDisabled = "WAN Federation is disabled";
 
+    /// <summary>The Serf snapshot may list thousands of unreachable members, which are tried one by one.</summary>
+    private static readonly TimeSpan s_rejoinTimeout = TimeSpan.FromSeconds(30);
+
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _startJoined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _firstLanAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _hasPeer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _retrying = Task.CompletedTask;
     private int _disposed;
 
+    /// <summary>
+    /// Completes when every source of LAN addresses has been tried once: <c>retry_join</c>, <c>start_join</c> and the Serf snapshot.
+    /// </summary>
+    public Task FirstLanAttempt => _firstLanAttempt.Task;
+
+    /// <summary>Returns whether the agent has LAN addresses to try at startup. Call before the LAN pool starts.</summary>
+    public static bool JoinsAtStart(AgentConfig config) =>
+        config.Join.RetryLan.Count + config.Join.StartLan.Count > 0 || File.Exists(PoolOptions.LanSnapshotPath(config));
+
+    /// <param name="hasLeader">Returns whether this server knows a leader. Not called on a client.</param>
     public static ClusterJoin Of(
-        GossipPools pools, AgentConfig config, IServerDiscovery discovery, TimeProvider time, ILoggerFactory loggers, Action exhausted)
+        GossipPools pools, AgentConfig config, Func<bool> hasLeader, IServerDiscovery discovery, TimeProvider time, ILoggerFactory loggers,
+        Action exhausted)
     {
         ILogger logger = loggers.CreateLogger("agent");
         string parent = config.Server.Enabled ? "agent.server.memberlist" : "agent.client.memberlist";
         PoolJoiner? wan = pools.Wan is null ? null : Joiner("WAN", pools.Wan, loggers.CreateLogger($"{parent}.wan"));
         var systemd = new SystemdNotifier(Environment.GetEnvironmentVariable(SystemdNotifier.Variable) ?? "");
         var join = new ClusterJoin(
-            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, discovery, systemd, time, logger, exhausted);
+            config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan,
+            new JoinGoal(config, pools.Lan, pools.Wan, hasLeader), discovery, systemd, time, logger, exhausted);
         pools.LanEvents.MemberChanged += change =>
         {
             if (change.Kind == MemberEventKind.Join && change.Member.Name != config.Node.Name) join._hasPeer.TrySetResult();
@@ -55,17 +73,17 @@ internal sealed class ClusterJoin(
     /// <summary>
     /// Starts the retry joins in the background. If there is nothing to join, reports readiness immediately. Call only once.
     /// </summary>
-    public void StartRetrying()
+    /// <param name="rejoining">See <see cref="OwnPool.Rejoining"/>.</param>
+    public void StartRetrying(Task rejoining)
     {
         JoinConfig join = config.Join;
-        var retryLan = new RetryJoinOptions("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan);
-        var retryWan = new RetryJoinOptions("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan);
-        Task ofLan = RetryAsync(new RetryJoin(retryLan, discovery, JoinLanAsync, time, logger));
-        Task ofWan = config.Server.Enabled
-            ? RetryAsync(new RetryJoin(retryWan, discovery, JoinWanAsync, time, logger)) : Task.CompletedTask;
+        var retryLan = new RetryJoin(new("LAN", join.RetryLan, join.RetryIntervalLan, join.RetryMaxLan), discovery, time, logger);
+        var retryWan = new RetryJoin(new("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan), discovery, time, logger);
+        Task ofLan = RetryAsync(retryLan, JoinLanAsync, lan, goal.CheckLan);
+        Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, wan, goal.CheckWan) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.
         Task ready = join.StartLan.Count > 0 ? Task.CompletedTask : join.RetryLan.Count > 0 ? TellReadyWithPeerAsync() : TellReadyAsync();
-        _retrying = Task.WhenAll(ofLan, ofWan, ready);
+        _retrying = Task.WhenAll(ofLan, ofWan, ready, ReportFirstLanAttemptAsync(retryLan, rejoining));
     }
 
     /// <summary>Makes the single join attempts at startup, LAN first.</summary>
@@ -78,6 +96,7 @@ internal sealed class ClusterJoin(
             logger.JoinedAtStart(await OrThrow(JoinLanAsync(config.Join.StartLan, cancellation)).ConfigureAwait(false));
         }
 
+        _startJoined.TrySetResult();
         if (config.Join.StartWan.Count > 0)
         {
             logger.JoiningWanAtStart();
@@ -145,13 +164,31 @@ internal sealed class ClusterJoin(
         return outcome.Error is null ? outcome.Joined : throw new StartJoinException(outcome.Error);
     }
 
-    private Task RetryAsync(RetryJoin retry) =>
-        BackgroundTask.SuperviseAsync("retry join", stop => JoinOrGiveUpAsync(retry, stop), time, logger, _stop.Token);
-
-    private async Task JoinOrGiveUpAsync(RetryJoin retry, CancellationToken stop)
+    private async Task ReportFirstLanAttemptAsync(RetryJoin retry, Task rejoining)
     {
-        if (await retry.RunAsync(stop).ConfigureAwait(false) is not { } error) return;
-        logger.RetryJoinFailed(error);
-        exhausted();
+        await rejoining.WaitAsync(s_rejoinTimeout, time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task configured = Task.WhenAll(retry.FirstAttempt, _startJoined.Task);
+        await configured.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_stop.IsCancellationRequested) _firstLanAttempt.TrySetResult();
     }
+
+    /// <summary>Joins a pool, and then keeps the agent joined. Only the first part can exhaust the retries.</summary>
+    /// <param name="pool">Null if the agent has no such pool, in which case <paramref name="join"/> always fails.</param>
+    private async Task RetryAsync(RetryJoin retry, JoinAttempt join, PoolJoiner? pool, Func<string?> check)
+    {
+        string? error = null;
+        await SuperviseAsync(async stop => error = await retry.RunAsync(join, stop).ConfigureAwait(false)).ConfigureAwait(false);
+        if (error is not null)
+        {
+            logger.RetryJoinFailed(error);
+            exhausted();
+        }
+        else if (pool is not null)
+        {
+            await SuperviseAsync(stop => retry.MaintainAsync(pool.RejoinAsync, check, stop)).ConfigureAwait(false);
+        }
+    }
+
+    private Task SuperviseAsync(Func<CancellationToken, Task> loop) =>
+        BackgroundTask.SuperviseAsync("retry join", loop, time, logger, _stop.Token);
 }

@@ -37,6 +37,12 @@ internal static partial class LogJoining
     [LoggerMessage(5868, LogLevel.Warning, "Join cluster failed, will retry: cluster={Cluster} retry_interval={Interval} error={Error}")]
     public static partial void JoinWillBeRetried(this ILogger logger, string cluster, TimeSpan interval, string error);
 
+    [LoggerMessage(5858, LogLevel.Information, "Joining cluster again: cluster={Cluster} reason=\"{Reason}\"")]
+    public static partial void JoiningAgain(this ILogger logger, string cluster, string reason);
+
+    [LoggerMessage(5859, LogLevel.Information, "Cluster found, no further joins needed: cluster={Cluster}")]
+    public static partial void JoinedAgain(this ILogger logger, string cluster);
+
     [LoggerMessage(5870, LogLevel.Error, "Retry join failed: error={Error}")]
     public static partial void RetryJoinFailed(this ILogger logger, string error);
 

@@ -29,6 +29,9 @@ internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter
 
     public Keyring? Keyring => keyring;
 
+    /// <inheritdoc cref="GossipNode.Rejoining"/>
+    public Task Rejoining => Node.Rejoining;
+
     private GossipNode Node => _node ?? throw new InvalidOperationException("The gossip pool has not been started.");
 
     /// <summary>Starts the node. Returns the local member, with the ports that the OS assigned.</summary>

@@ -30,19 +30,26 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
     public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
     {
         logger.Joining(name, [.. texts.Select(Secrets.RedactJoinAddress)]);
-        JoinOutcome outcome = await TryAsync(texts, cancellation).ConfigureAwait(false);
+        JoinOutcome outcome = await TryAsync(texts, pullsFirst: false, cancellation).ConfigureAwait(false);
         if (outcome.Error is null) logger.Joined(name, outcome.Joined);
         else logger.JoinFailed(name, outcome.Joined, outcome.Error);
         return outcome;
     }
 
-    private async Task<JoinOutcome> TryAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
+    /// <summary>
+    /// Joins as an agent that may already belong to a cluster, and so must stay unknown to any other cluster at these addresses. Does not
+    /// log the attempt and its outcome.
+    /// </summary>
+    public Task<JoinOutcome> RejoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation) =>
+        TryAsync(texts, pullsFirst: true, cancellation);
+
+    private async Task<JoinOutcome> TryAsync(IReadOnlyList<string> texts, bool pullsFirst, CancellationToken cancellation)
     {
         ResolvedJoin[] resolved = await addresses.ResolveAsync(texts, cancellation).ConfigureAwait(false);
         JoinReport report;
         try
         {
-            JoinAddress[] all = [.. resolved.SelectMany(static one => one.Addresses)];
+            JoinAddress[] all = [.. resolved.SelectMany(static one => one.Addresses).Select(each => each with { PullsFirst = pullsFirst })];
             report = await pool.JoinAsync(all).WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

@@ -25,7 +25,7 @@ internal static class PoolOptions
         Serf = Serf(config.Gossip.ReconnectTimeoutLan, config.Node.DisableCoordinates),
         VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
         VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
-        SnapshotPath = FilePath(config, "local.snapshot"),
+        SnapshotPath = LanSnapshotPath(config),
         RejoinAfterLeave = config.Join.RejoinAfterLeave,
     };
 
@@ -70,4 +70,7 @@ internal static class PoolOptions
     /// <summary>Returns the path of a gossip state file, or null in dev mode, where nothing is persisted.</summary>
     public static string? FilePath(AgentConfig config, string name) =>
         config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, SnapshotFolder, name);
+
+    /// <summary>Returns the path of the LAN pool's Serf snapshot, or null if the agent stores no files.</summary>
+    public static string? LanSnapshotPath(AgentConfig config) => FilePath(config, "local.snapshot");
 }

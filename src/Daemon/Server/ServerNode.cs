@@ -64,7 +64,7 @@ internal sealed class ServerNode : IAsyncDisposable
     private readonly LastSeenFile _lastSeen;
     private readonly LeaveSequence _leave;
     private readonly Bootstrapper? _bootstrapper;
-    private RestoreBootstrapper? _restore;
+    private DeferredBootstrap? _deferred;
 
     /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
     /// <param name="masterToken">Returns the agent master token; empty if unset.</param>
@@ -176,10 +176,10 @@ internal sealed class ServerNode : IAsyncDisposable
     /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it. Call before <see cref="Listen"/>.</summary>
     /// <returns>The checksum to announce in the LAN pool; empty if there is nothing to restore.</returns>
     /// <exception cref="ConfigException">The snapshot is unreadable or cannot be restored.</exception>
-    public async Task<string> PrepareRestoreAsync(CancellationToken cancellation)
+    public async Task<string> PrepareBootstrapAsync(CancellationToken cancellation)
     {
-        _restore = await RestoreBootstrapper.CreateAsync(_server, cancellation);
-        return _restore?.Checksum ?? "";
+        _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
+        return _deferred?.Checksum ?? "";
     }
 
     /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
@@ -187,7 +187,8 @@ internal sealed class ServerNode : IAsyncDisposable
     public int Listen() => _port.Start();
 
     /// <summary>Starts participating in the cluster. Call after <see cref="Listen"/>, once the gossip pools have started.</summary>
-    public async Task StartAsync()
+    /// <param name="firstJoin">See <see cref="ClusterJoin.FirstLanAttempt"/>.</param>
+    public async Task StartAsync(Task firstJoin)
     {
         Raft.Fence.Raised += EndOpenQueries;
         Raft.Storage.LevelRaised += AnnounceLevel;
@@ -199,13 +200,13 @@ internal sealed class ServerNode : IAsyncDisposable
         _diskGauges.Start();
         _coordinates.Start();
         _leadership.ClusterId.Start();
-        if (_restore is null)
+        if (_deferred is null)
         {
             await Raft.Node.StartAsync(RaftSettings.Bootstrap(Config));
             _bootstrapper?.Start();
         }
 
-        _restore?.Start();
+        _deferred?.Start(firstJoin);
         _leadership.Guard.Start();
         _schedule.Start();
     }
@@ -296,7 +297,7 @@ internal sealed class ServerNode : IAsyncDisposable
         await _lastSeen.DisposeAsync();
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
-        if (_restore is not null) await _restore.DisposeAsync();
+        if (_deferred is not null) await _deferred.DisposeAsync();
         await _leadership.Loop.DisposeAsync();
         await _leadership.Guard.DisposeAsync();
         await _leadership.ClusterId.DisposeAsync();

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Admission;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -19,7 +20,7 @@ internal sealed record ServerRaft(
     public static ServerRaft Create(ServerDependencies agent, ServerStorage storage, ServerNetwork network)
     {
         AgentConfig config = agent.Config;
-        if (storage.IsEmpty) ResetClusterId(agent.Cluster, config);
+        if (storage.IsEmpty) ResetClusterId(agent.Cluster, config, storage);
         ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
         var store = new StateStore(
             new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"), config.Limits.KvChangeLogSize)
@@ -63,12 +64,12 @@ internal sealed record ServerRaft(
     }
 
     /// <summary>
-    /// Resets the cluster ID for an empty log. A server that bootstraps alone creates a new ID immediately, so that no peer ever sees it
-    /// without one.
+    /// Resets the cluster ID for an empty log. A server that bootstraps alone and immediately creates a new ID now, so that no peer ever
+    /// sees it without one.
     /// </summary>
-    private static void ResetClusterId(ClusterIdentity cluster, AgentConfig config)
+    private static void ResetClusterId(ClusterIdentity cluster, AgentConfig config, ServerStorage storage)
     {
         cluster.Forget();
-        if (RaftSettings.Bootstrap(config) is not null) cluster.Learn(ClusterId.Create());
+        if (RaftSettings.Bootstrap(config) is not null && !DeferredBootstrap.IsNeeded(config, storage)) cluster.Learn(ClusterId.Create());
     }
 }

@@ -122,6 +122,7 @@ internal enum StreamKind : byte
 /// <param name="Ping">The message to send on a ping stream.</param>
 /// <param name="Deadline">The deadline for a ping. Push/pulls use the stream timeout instead.</param>
 /// <param name="Command">The token of the join that the stream belongs to, or 0 for none.</param>
+/// <param name="IsPullOnly">Whether a push/pull sends an empty state instead of the local state.</param>
 internal readonly record struct StreamRequest(
     long Token,
     StreamKind Kind,
@@ -130,7 +131,8 @@ internal readonly record struct StreamRequest(
     bool IsJoin,
     Ping Ping,
     TimeSpan Deadline,
-    long Command = 0);
+    long Command = 0,
+    bool IsPullOnly = false);
 
 internal enum MemberChange : byte
 {

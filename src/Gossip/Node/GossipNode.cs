@@ -47,6 +47,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
 
     public IPEndPoint Bound => _acceptor.LocalEndPoint;
 
+    /// <summary>Completes when the attempt to rejoin the members in the snapshot has ended, with any result.</summary>
+    public Task Rejoining { get; private set; } = Task.CompletedTask;
+
     public Member Local => _loop.Members[_options.Name];
 
     public IReadOnlyList<Member> Members
@@ -90,7 +93,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
             Log.Started(logger, options.Name, acceptor.LocalEndPoint, advertised);
             var node = new GossipNode(options, loop, acceptor, advertised, logger);
             await loop.StartAsync();
-            if (snapshot is { Previous.Count: > 0 }) _ = node.RejoinAsync(snapshot.Previous);
+            if (snapshot is { Previous.Count: > 0 }) node.Rejoining = node.RejoinAsync(snapshot.Previous);
             return node;
         }
         catch
@@ -108,7 +111,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
     public async Task<JoinReport> JoinAsync(IReadOnlyList<JoinAddress> addresses, bool ignoreOld = true)
     {
         JoinTarget[] targets = [.. addresses.Select(static address => new JoinTarget(
-            AddressForms.From(address.Address), address.Node is { } node ? Encoding.UTF8.GetBytes(node) : default))];
+            AddressForms.From(address.Address), address.Node is { } node ? Encoding.UTF8.GetBytes(node) : default, address.PullsFirst))];
         (Completion done, IReadOnlyList<JoinFailure> failures) = await _loop.JoinAsync(targets, ignoreOld);
         return new JoinReport(done.Count, failures);
     }

@@ -64,7 +64,11 @@ public interface IGossipPool : IMembership
 
 /// <summary>Address to join.</summary>
 /// <param name="Node">The expected node name at the address; null for any.</param>
-public readonly record struct JoinAddress(IPEndPoint Address, string? Node = null);
+/// <param name="PullsFirst">
+/// Whether to fetch the remote state before sending the local state. A pool that this node rejects then never learns of this node. In a
+/// plain join, that pool would merge the local state regardless, and gossip would connect the two pools.
+/// </param>
+public readonly record struct JoinAddress(IPEndPoint Address, string? Node = null, bool PullsFirst = false);
 
 /// <param name="Joined">Number of addresses joined successfully.</param>
 /// <param name="Failures">The errors for the remaining addresses.</param>

@@ -110,9 +110,7 @@ internal sealed partial class NodeLoop
         {
             string path = $"tcp {connection.LocalEndPoint}->{connection.RemoteEndPoint}";
             limit.CancelAfter(stream.Timeout);
-            byte[] request = await OnLoop(() => stream.Kind == StreamKind.Ping
-                ? stream.Request
-                : _streamWriter.Write(_core.LocalState(_state, stream.IsJoin), isReply: false).ToArray());
+            byte[] request = await OnLoop(() => stream.Kind == StreamKind.Ping ? stream.Request : EncodePushPull(stream));
             using GossipCipher? cipher = NewCipher();
             using StreamMessageReader reader = new(_wire, cipher, isReply: true);
             string action = "write";
@@ -137,6 +135,12 @@ internal sealed partial class NodeLoop
             if (!text.IsEmpty) return Text(text);
             return status is StreamStatus.Nothing ? "EOF" : $"received an invalid message ({status}) from={stream.Target}";
         }
+    }
+
+    private byte[] EncodePushPull(OutgoingStream stream)
+    {
+        PushPullState state = stream.IsPullOnly ? new(stream.IsJoin, default, false, default) : _core.LocalState(_state, stream.IsJoin);
+        return _streamWriter.Write(state, isReply: false).ToArray();
     }
 
     /// <returns>An error message, or null on success.</returns>
@@ -186,5 +190,6 @@ internal sealed partial class NodeLoop
         : $"pushPullMsg ({(int)MessageType.PushPull})";
 
     private sealed record OutgoingStream(
-        long Token, long Command, StreamKind Kind, IPEndPoint Target, bool IsJoin, byte[] Request, uint SeqNo, TimeSpan Timeout);
+        long Token, long Command, StreamKind Kind, IPEndPoint Target, bool IsJoin, byte[] Request, uint SeqNo, TimeSpan Timeout,
+        bool IsPullOnly);
 }

@@ -66,7 +66,7 @@ public sealed class ServerDiscoveryTests : IDisposable
         _cloud.On(Droplets, _ => Page(hasNext: false, Droplet($"127.0.0.{_cloud.Requests.Count}")));
         List<string> tried = [];
         var options = new RetryJoinOptions("WAN", [$"{Entry} endpoint={_cloud.Url}"], TimeSpan.Zero, 0);
-        Assert.Null(await new RetryJoin(options, _fixture.Discovery, Join, TimeProvider.System, _log).RunAsync(default));
+        Assert.Null(await new RetryJoin(options, _fixture.Discovery, TimeProvider.System, _log).RunAsync(Join, default));
         Assert.Equal(["127.0.0.1", "127.0.0.2"], tried);
 
         Task<JoinOutcome> Join(IReadOnlyList<string> addresses, CancellationToken cancellation)

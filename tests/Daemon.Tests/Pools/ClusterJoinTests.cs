@@ -34,7 +34,7 @@ public sealed class ClusterJoinTests
     public async Task Exhausted_retries_stop_the_agent()
     {
         await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]", "retry_interval = \"1ms\"", "retry_max = 1");
-        join.StartRetrying();
+        join.StartRetrying(Task.CompletedTask);
         await Until.True(() => Volatile.Read(ref _exhausted) == 1, "the end of the agent");
         Assert.Contains("Error: Retry join failed: error=agent: max join LAN retry exhausted, exiting", _log.Lines);
         Assert.Equal(2, _lan.Joins.Count);
@@ -44,7 +44,7 @@ public sealed class ClusterJoinTests
     public async Task Both_pools_are_joined_in_the_background()
     {
         await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:1\"]", "retry_join_wan = [\"127.0.0.1:2\"]");
-        join.StartRetrying();
+        join.StartRetrying(Task.CompletedTask);
         await Until.True(() => _log.Lines.Count(static line => line.Contains("Join cluster completed", StringComparison.Ordinal)) == 2, "two joins");
         Assert.Equal(0, _exhausted);
     }
@@ -53,7 +53,7 @@ public sealed class ClusterJoinTests
     public async Task Disposing_stops_the_retries_immediately()
     {
         ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]", "retry_join_wan = [\"127.0.0.1:9\"]");
-        join.StartRetrying();
+        join.StartRetrying(Task.CompletedTask);
         await join.DisposeAsync();
         Assert.Equal(0, _exhausted);
     }
@@ -61,19 +61,33 @@ public sealed class ClusterJoinTests
     [Fact]
     public async Task Wan_needs_a_server_and_a_port()
     {
-        await using var client = new ClusterJoin(
-            ConfigSetup.Server("server = false").Config, Joiner("LAN", _lan), null, CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
+        await using ClusterJoin client = Join(wan: null, "server = false");
         Assert.Equal("Must be a server to join WAN cluster", await client.JoinAsync("127.0.0.1", inWan: true, default));
-        await using var server = new ClusterJoin(
-            ConfigSetup.Server("ports { serf_wan = -1 }").Config, Joiner("LAN", _lan), null, CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => { });
+        await using ClusterJoin server = Join(wan: null, "ports { serf_wan = -1 }");
         Assert.Equal("WAN Federation is disabled", await server.JoinAsync("127.0.0.1", inWan: true, default));
     }
 
-    private ClusterJoin Join(params string[] settings)
+    [Fact]
+    public async Task First_LAN_attempt_ends_after_every_source_of_addresses()
+    {
+        await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]");
+        var rejoining = new TaskCompletionSource();
+        join.StartRetrying(rejoining.Task);
+        await join.JoinAtStartAsync(default);
+        await Until.True(() => _log.Lines.Any(static line => line.Contains("will retry", StringComparison.Ordinal)), "a failed attempt");
+        Assert.False(join.FirstLanAttempt.IsCompleted);
+        rejoining.SetResult();
+        await join.FirstLanAttempt.WaitAsync(Until.Deadline);
+    }
+
+    private ClusterJoin Join(params string[] settings) => Join(_wan, settings);
+
+    private ClusterJoin Join(JoinablePool? wan, params string[] settings)
     {
         AgentConfig config = ConfigSetup.Server(settings).Config;
         return new ClusterJoin(
-            config, Joiner("LAN", _lan), Joiner("WAN", _wan), CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => Interlocked.Increment(ref _exhausted));
+            config, Joiner("LAN", _lan), wan is null ? null : Joiner("WAN", wan), new JoinGoal(config, _lan, wan, static () => true),
+            CloudFixture.Offline, new SystemdNotifier(""), TimeProvider.System, _log, () => Interlocked.Increment(ref _exhausted));
     }
 
     private PoolJoiner Joiner(string name, JoinablePool pool) => new(name, pool, new JoinAddresses(static () => 8301), _log, _log);

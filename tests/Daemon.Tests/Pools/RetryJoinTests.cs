@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Tests.AutoJoin;
+using Consul.Fast.Daemon.Tests.Server.Forwarding;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
@@ -11,7 +12,7 @@ public sealed class RetryJoinTests
     [Fact]
     public async Task Retries_until_a_join_succeeds()
     {
-        Assert.Null(await Retry(new RetryJoinOptions("LAN", ["a", "b"], TimeSpan.Zero, 0), failures: 3).RunAsync(default));
+        Assert.Null(await RunAsync(new RetryJoinOptions("LAN", ["a", "b"], TimeSpan.Zero, 0), failures: 3));
         Assert.Equal(["a b", "a b", "a b", "a b"], _asked);
         Assert.Equal(
             [
@@ -30,14 +31,14 @@ public sealed class RetryJoinTests
     public async Task Gives_up_after_one_failure_more_than_allowed(int max, int attempts)
     {
         var options = new RetryJoinOptions("WAN", ["a"], TimeSpan.FromMilliseconds(-5), max);
-        Assert.Equal("agent: max join WAN retry exhausted, exiting", await Retry(options, failures: 99).RunAsync(default));
+        Assert.Equal("agent: max join WAN retry exhausted, exiting", await RunAsync(options, failures: 99));
         Assert.Equal(attempts, _asked.Count);
     }
 
     [Fact]
     public async Task Empty_address_list_makes_no_attempt()
     {
-        Assert.Null(await Retry(new RetryJoinOptions("LAN", [], TimeSpan.Zero, 1), failures: 0).RunAsync(default));
+        Assert.Null(await RunAsync(new RetryJoinOptions("LAN", [], TimeSpan.Zero, 1), failures: 0));
         Assert.Empty(_asked);
         Assert.Empty(_log.Lines);
     }
@@ -46,7 +47,7 @@ public sealed class RetryJoinTests
     public async Task Unusable_cloud_auto_join_entry_is_logged_and_skipped()
     {
         var options = new RetryJoinOptions("LAN", ["provider=vsphere tag_key=k", "a", "provider=zz", "provider="], TimeSpan.Zero, 0);
-        Assert.Null(await Retry(options, failures: 0).RunAsync(default));
+        Assert.Null(await RunAsync(options, failures: 0));
         Assert.Equal(["a"], _asked);
         Assert.Equal(
             [
@@ -61,7 +62,7 @@ public sealed class RetryJoinTests
     public async Task Only_failed_cloud_auto_join_entries_leave_no_servers_to_join()
     {
         var options = new RetryJoinOptions("LAN", ["provider=vsphere"], TimeSpan.Zero, 1);
-        Assert.Equal("agent: max join LAN retry exhausted, exiting", await Retry(options, failures: 0).RunAsync(default));
+        Assert.Equal("agent: max join LAN retry exhausted, exiting", await RunAsync(options, failures: 0));
         Assert.Contains("Warning: Join cluster failed, will retry: cluster=LAN retry_interval=00:00:00 error=No servers to join", _log.Lines);
     }
 
@@ -69,15 +70,40 @@ public sealed class RetryJoinTests
     public async Task Shutdown_cancels_the_retry_interval()
     {
         using var cancel = new CancellationTokenSource();
-        Task<string?> run = Retry(new RetryJoinOptions("LAN", ["a"], TimeSpan.FromHours(1), 0), failures: 99).RunAsync(cancel.Token);
+        Task<string?> run = RunAsync(new RetryJoinOptions("LAN", ["a"], TimeSpan.FromHours(1), 0), failures: 99, cancel.Token);
         await Until.True(() => _log.Lines.Any(static line => line.Contains("will retry", StringComparison.Ordinal)), "a failed attempt");
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }
 
-    private RetryJoin Retry(RetryJoinOptions options, int failures)
+    [Theory]
+    [InlineData("a", new[] { 30, 30, 30, 30, 30, 30, 30 })]
+    [InlineData("provider=vsphere", new[] { 30, 30, 60, 120, 120, 30, 60 })]
+    public async Task Joins_again_while_there_is_a_reason_and_never_gives_up(string entry, int[] intervals)
     {
-        return new RetryJoin(options, CloudFixture.Offline, Join, TimeProvider.System, _log);
+        var reasons = new Queue<string?>([null, "alone", "alone", "alone", null, "alone", null]);
+        var time = new JumpingTime();
+        using var cancel = new CancellationTokenSource();
+        List<double> checks = [0];
+        int attempts = 0;
+        var retry = new RetryJoin(new("LAN", ["b", entry], TimeSpan.FromSeconds(30), MaxAttempts: 1), CloudFixture.Offline, time, _log);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => retry.MaintainAsync((_, _) => Task.FromResult(JoinOutcome.Failed($"failure {++attempts}")), Check, cancel.Token));
+        Assert.Equal(4, attempts);
+        Assert.Equal(2, _log.Lines.Count(static line => line == "Information: Joining cluster again: cluster=LAN reason=\"alone\""));
+        for (int i = 0; i < intervals.Length; i++) Assert.InRange(checks[i + 1] - checks[i], intervals[i] - 0.01, (intervals[i] * 1.25) + 0.01);
+
+        string? Check()
+        {
+            checks.Add(time.Elapsed.TotalSeconds);
+            if (reasons.Count == 1) cancel.Cancel();
+            return reasons.Dequeue();
+        }
+    }
+
+    private Task<string?> RunAsync(RetryJoinOptions options, int failures, CancellationToken stop = default)
+    {
+        return new RetryJoin(options, CloudFixture.Offline, TimeProvider.System, _log).RunAsync(Join, stop);
 
         Task<JoinOutcome> Join(IReadOnlyList<string> addresses, CancellationToken cancellation)
         {

@@ -4,7 +4,8 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 /// <summary>An address to join.</summary>
 /// <param name="Node">The name of the node at that address, or empty if unknown.</param>
-internal readonly record struct JoinTarget(GossipAddress Address, ReadOnlyMemory<byte> Node);
+/// <param name="PullsFirst">Whether the local state is sent only after the remote state has been fetched and merged.</param>
+internal readonly record struct JoinTarget(GossipAddress Address, ReadOnlyMemory<byte> Node, bool PullsFirst = false);
 
 internal sealed partial class SerfCore
 {
@@ -31,6 +32,12 @@ internal sealed partial class SerfCore
     public void OnPushPullDone(long streamToken, bool merged)
     {
         if (FindJoin(streamToken) is not { } run) return;
+        if (merged && run.IsPullOnly)
+        {
+            Open(run, isPullOnly: false);
+            return;
+        }
+
         if (merged) run.Reached++;
         run.Index++;
         Advance(run);
@@ -40,14 +47,20 @@ internal sealed partial class SerfCore
     {
         if (run.Index < run.Targets.Length)
         {
-            JoinTarget target = run.Targets[run.Index];
-            run.StreamToken = Swim.OpenPushPull(target.Address, target.Node, isJoin: true, run.Token);
+            Open(run, run.Targets[run.Index].PullsFirst);
             return;
         }
 
         _joins.Remove(run);
         if (run.Reached > 0 && State == PoolState.Alive) BroadcastJoin(_clock.Time);
         _context.Output.Completed(new Completion(CommandKind.Join, run.Token, run.Reached > 0, run.Reached));
+    }
+
+    private void Open(JoinRun run, bool isPullOnly)
+    {
+        JoinTarget target = run.Targets[run.Index];
+        run.IsPullOnly = isPullOnly;
+        run.StreamToken = Swim.OpenPushPull(target.Address, target.Node, isJoin: true, run.Token, isPullOnly);
     }
 
     private JoinRun? FindJoin(long streamToken)
@@ -73,5 +86,7 @@ internal sealed partial class SerfCore
         public int Reached { get; set; }
 
         public long StreamToken { get; set; }
+
+        public bool IsPullOnly { get; set; }
     }
 }

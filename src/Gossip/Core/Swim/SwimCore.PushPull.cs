@@ -19,11 +19,13 @@ internal sealed partial class SwimCore
     }
 
     /// <param name="command">Token of the join command that opens the stream; 0 for none.</param>
+    /// <param name="isPullOnly">Whether to send an empty state.</param>
     /// <returns>Token of the stream.</returns>
-    public long OpenPushPull(GossipAddress address, ReadOnlyMemory<byte> node, bool isJoin, long command = 0)
+    public long OpenPushPull(GossipAddress address, ReadOnlyMemory<byte> node, bool isJoin, long command = 0, bool isPullOnly = false)
     {
         long token = ++_lastToken;
-        _context.Output.OpenStream(new StreamRequest(token, StreamKind.PushPull, address, node, isJoin, default, default, command));
+        _context.Output.OpenStream(
+            new StreamRequest(token, StreamKind.PushPull, address, node, isJoin, default, default, command, isPullOnly));
         return token;
     }
 
