@@ -18,7 +18,11 @@ namespace Consul.Fast.Daemon.Http;
 internal sealed class HttpApplication(RouteTable routes, HttpOptions options, ILogger logger, RequestMeter? meter = null)
     : IHttpApplication<HttpExchange>
 {
+    /// <summary>Few clients show response headers, so warnings are also logged, at most one per this interval.</summary>
+    private const long WarningIntervalMs = 60_000;
+
     private volatile HttpOptions _options = options;
+    private long _nextWarningMs;
 
     /// <summary>The current settings. A reload replaces them for all later requests.</summary>
     public HttpOptions Options
@@ -130,13 +134,18 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return default;
         }
 
+        if (exchange.Query.Count > 0) route.Parameters?.Invoke(exchange).WarnAboutOthers(exchange);
         if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
         return routes.Audit is { } audit && HttpAudit.Covers(exchange.Method, route)
             ? audit.RunAsync(exchange, route, Dispatch) : Dispatch(exchange, route);
     }
 
-    private static ValueTask Dispatch(HttpExchange exchange, Route route) =>
-        IsAdmitted(exchange, route) && !exchange.RejectsIdempotencyKey(route) ? route.Handler(exchange) : default;
+    private static ValueTask Dispatch(HttpExchange exchange, Route route)
+    {
+        if (!IsAdmitted(exchange, route)) return default;
+        exchange.WarnIfKeyIsIgnored(route);
+        return route.Handler(exchange);
+    }
 
     /// <summary>Runs the checks between routing and the handler. Returns false if a check has set the response.</summary>
     private static bool IsAdmitted(HttpExchange exchange, Route route)
@@ -204,6 +213,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             else HttpLog.RequestError(logger, exchange.Method, url, exchange.RemoteEndPoint, error);
         }
 
+        if (exchange.Warning is { } warning) LogWarning(exchange, warning);
         if (meter is not null && exchange.Route?.IsApi == true && !exchange.TakesItsTime) meter.Record(start);
         exchange.Route?.Timings?.Record(exchange.Method, start, exchange.ErrorText is not null);
         if (exchange.Options.Overload is { IsCounting: true } overload && exchange.Route?.IsApi == true) overload.Count(exchange.Requester);
@@ -212,6 +222,14 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         if (!logger.IsEnabled(LogLevel.Debug)) return;
         string latency = GoDuration.Format(Stopwatch.GetElapsedTime(start));
         HttpLog.RequestFinished(logger, exchange.Method, LogUrl.Redact(exchange.RawTarget), exchange.RemoteEndPoint, latency);
+    }
+
+    /// <summary>Names the route instead of the URL, in which a misspelled token parameter would not be redacted.</summary>
+    private void LogWarning(HttpExchange exchange, string warning)
+    {
+        long now = Environment.TickCount64, next = Volatile.Read(ref _nextWarningMs);
+        if (now >= next && Interlocked.CompareExchange(ref _nextWarningMs, now + WarningIntervalMs, next) == next)
+            HttpLog.RequestWarning(logger, exchange.Method, exchange.Route!.Pattern, exchange.RemoteEndPoint, warning);
     }
 
     /// <summary>Responds to a request that ran out of memory. Its memory has been released, so other requests can continue.</summary>

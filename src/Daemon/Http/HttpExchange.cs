@@ -186,6 +186,7 @@ internal sealed partial class HttpExchange
         _decoded = null;
         _decodedLatin1 = null;
         _route = null;
+        Warning = null;
         _target = "";
         if (_refusals is not null) _refusals.IsAnswering = false;
         _http1?.EndRequest();

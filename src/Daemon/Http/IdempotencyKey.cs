@@ -3,30 +3,22 @@ using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Storage.Commands;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Validates the <c>Idempotency-Key</c> header, and derives a write's ID from it.</summary>
+/// <summary>Derives a write's ID from the <c>Idempotency-Key</c> header.</summary>
 internal static class IdempotencyKey
 {
     public const string Header = "Idempotency-Key";
 
-    private const int MaxLength = 255;
-
-    /// <summary>Responds 400 and returns true if a write has a key that is invalid, or that its route would ignore.</summary>
-    public static bool RejectsIdempotencyKey(this HttpExchange exchange, Route route)
+    /// <summary>
+    /// Warns if a write has a key that does not protect it. The write still runs, because some clients add a key to every write.
+    /// </summary>
+    public static void WarnIfKeyIsIgnored(this HttpExchange exchange, Route route)
     {
-        string method = exchange.Method;
-        if (HttpMethods.IsGet(method) || exchange.RequestHeaders[Header] is not { Count: > 0 } keys) return false;
-        if (HttpMethods.IsHead(method) || HttpMethods.IsOptions(method)) return false;
-        if (!IsValid(keys))
-            exchange.BadRequest($"Invalid {Header}: expected one value of 1 to {MaxLength} printable ASCII characters without spaces");
-        else if (!IsHonoredBy(route))
-            exchange.BadRequest($"{Header} is not supported by this endpoint, which cannot ensure that a retry is applied only once");
-        else return false;
-        return true;
+        if (exchange.Method is not ("PUT" or "POST" or "DELETE") || exchange.RequestHeaders[Header] is not { Count: > 0 } keys) return;
+        if (IsUnprotected(route)) exchange.Warn($"{Header} is ignored by this endpoint, so a retry is applied again");
+        else if (IsEmpty(keys.ToString())) exchange.Warn($"{Header} is ignored because it is empty");
     }
 
     /// <summary>
@@ -36,8 +28,11 @@ internal static class IdempotencyKey
     /// <param name="credential">Takes the place of the token; null for the request's token.</param>
     public static WriteId? IdentifyWrite(this HttpExchange exchange, ReadOnlySpan<byte> body, string? credential = null)
     {
-        if (exchange.RequestHeaders[Header] is not [{ } key]) return null;
-        exchange.Headers[Header] = key;
+        string key = exchange.RequestHeaders[Header].ToString();
+        if (IsEmpty(key)) return null;
+        exchange.SetHeader(Header, key);
+        // Quotes remain part of the key, so that agents of all releases derive the same ID. A space separates the hashed fields.
+        key = key.Replace(' ', '\n');
         string scope = $"{key} {(exchange.Options.Acl.Enabled ? credential ?? exchange.Token() : "")}";
         Span<byte> id = stackalloc byte[SHA256.HashSizeInBytes], fingerprint = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(Encoding.UTF8.GetBytes(scope), id);
@@ -57,15 +52,13 @@ internal static class IdempotencyKey
     /// <summary>Returns the ID for a write whose handler has decoded the body already, or reads none.</summary>
     public static WriteId? IdentifyWrite(this HttpExchange exchange) => exchange.IdentifyWrite(exchange.DecodedBody.Span);
 
-    private static bool IsValid(StringValues keys) =>
-        keys is [{ Length: > 0 and <= MaxLength } key] && !key.AsSpan().ContainsAnyExceptInRange('!', '~');
+    private static bool IsEmpty(string key) => key is "" or "\"\"";
 
-    /// <summary>Returns whether all writes of the route call <c>IdentifyWrite</c>.</summary>
-    private static bool IsHonoredBy(Route route) => route.Pattern
-        is "/v1/kv/" or "/v1/txn" or "/v1/session/create" or "/v1/session/destroy/" or "/v1/catalog/register" or "/v1/catalog/deregister"
-        or "/v1/kv-rollback/" or "/v1/config" or "/v1/config/" or "/v1/query" or "/v1/query/"
-        or "/v1/connect/intentions" or "/v1/connect/intentions/" or "/v1/connect/intentions/exact"
-        or "/v1/acl/token" or "/v1/acl/token/" or "/v1/acl/policy" or "/v1/acl/policy/" or "/v1/acl/role" or "/v1/acl/role/"
-        or "/v1/acl/auth-method" or "/v1/acl/auth-method/" or "/v1/acl/binding-rule" or "/v1/acl/binding-rule/"
-        or "/v1/acl/login" or "/v1/acl/logout";
+    /// <summary>
+    /// Returns whether a second attempt of the route's writes can have another effect than the first. All other writes either call
+    /// <c>IdentifyWrite</c>, or set a state and are safe to repeat.
+    /// </summary>
+    private static bool IsUnprotected(Route route) => route.Pattern
+        is "/v1/event/fire/" or "/v1/snapshot" or "/v1/acl/bootstrap" or "/v1/acl/create" or "/v1/acl/clone/"
+        or "/v1/connect/ca/configuration" or "/v1/operator/raft/transfer-leader";
 }

@@ -12,6 +12,9 @@ internal static partial class HttpLog
     [LoggerMessage(5201, LogLevel.Error, "Request error: method={Method} url={Url} from={From} error={Error}")]
     public static partial void RequestError(ILogger logger, string method, string url, string from, string error);
 
+    [LoggerMessage(5219, LogLevel.Warning, "Request warning: method={Method} route={Route} from={From} warning={Warning}")]
+    public static partial void RequestWarning(ILogger logger, string method, string route, string from, string warning);
+
     [LoggerMessage(5209, LogLevel.Information, "Request cancelled: method={Method} url={Url} from={From} error={Error}")]
     public static partial void RequestCancelled(ILogger logger, string method, string url, string from, string error);
 

@@ -72,6 +72,19 @@ internal sealed class QueryParameters
         return values ?? (IReadOnlyList<string>)[];
     }
 
+    public string NameAt(int index) => _pairs[index].Name ??= _text.Substring(_pairs[index].Start, _pairs[index].NameLength);
+
+    /// <summary>Returns whether the pair at an index has one of the names. Does not allocate.</summary>
+    public bool IsAnyOf(int index, ReadOnlySpan<string> names)
+    {
+        foreach (string name in names)
+        {
+            if (IsNamed(index, name)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Encodes the query in canonical form: pairs sorted by name, with all but unreserved characters escaped.</summary>
     public string Encode()
     {
@@ -103,8 +116,6 @@ internal sealed class QueryParameters
         ref Pair pair = ref _pairs[index];
         return pair.Name is { } decoded ? decoded == name : _text.AsSpan(pair.Start, pair.NameLength).SequenceEqual(name);
     }
-
-    private string NameAt(int index) => _pairs[index].Name ??= _text.Substring(_pairs[index].Start, _pairs[index].NameLength);
 
     private string ValueAt(int index)
     {

@@ -68,7 +68,8 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     public RpcDecoder<RpcResult<TReply>> ReadReply { get; private init; } = readReply;
 
     /// <summary>The client stub.</summary>
-    public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; private init; } = new(name, writeRequest, readReply);
+    public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; private init; } =
+        new(name, writeRequest, readReply) { AddNotices = static (reply, notices) => reply.With(notices) };
 
     /// <summary>Enables conditional reads, whose replies omit the rows that a client agent holds. Null for other methods.</summary>
     public ConditionalRead<TReply>? Conditional

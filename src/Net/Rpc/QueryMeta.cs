@@ -7,13 +7,22 @@ namespace Consul.Fast.Net.Rpc;
 /// <param name="NotModified">True if the data was omitted because it has not changed since the caller's index.</param>
 public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool KnownLeader, bool NotModified = false)
 {
+    private const int FilteredBit = 0x80;
+
+    /// <summary><see cref="FilteredByAcls"/> and <see cref="Notices"/> share a byte, which keeps this struct at 32 bytes.</summary>
+    private readonly byte _flags;
+
     public QueryMeta(ulong index, TimeSpan lastContact, bool knownLeader)
         : this(index, lastContact.Ticks * TimeSpan.NanosecondsPerTick, knownLeader)
     {
     }
 
     /// <summary>True if results that the caller's token may not read were filtered out.</summary>
-    public bool FilteredByAcls { get; init; }
+    public bool FilteredByAcls
+    {
+        get => (_flags & FilteredBit) != 0;
+        init => _flags = (byte)(value ? _flags | FilteredBit : _flags & ~FilteredBit);
+    }
 
     /// <summary>Where this process got the result. Never sent over the wire.</summary>
     public ResultOrigin Origin { get; init; }
@@ -23,6 +32,13 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
 
     /// <summary>Set in the reply to a conditional read, whose value then contains only the rows that the caller does not hold.</summary>
     public RowPatch? Patch { get; init; }
+
+    /// <summary>The only metadata of a write.</summary>
+    public WriteNotices Notices
+    {
+        get => WriteNotices.Unpack(_flags);
+        init => _flags = (byte)((_flags & FilteredBit) | value.Pack());
+    }
 
     public bool IsCached => Origin is ResultOrigin.CacheHit or ResultOrigin.CacheMiss;
 

@@ -68,11 +68,12 @@ public sealed class RpcCall
     public Task WhenReplyRoomAsync() => _replies.WhenRoomAsync(Cancellation);
 
     /// <summary>Writes a success header. The method must write exactly one msgpack value to the returned writer.</summary>
-    public IBufferWriter<byte> Succeed()
+    public IBufferWriter<byte> Succeed(WriteNotices notices = default)
     {
         BeginAnswer();
         _hasSucceeded = true;
-        RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span);
+        if (notices == default) RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span);
+        else RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span, notices);
         return _output;
     }
 

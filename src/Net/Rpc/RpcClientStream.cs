@@ -23,6 +23,7 @@ internal sealed class RpcClientStream
     private ThreadPoolHop? _hop;
     private RpcPendingCall? _call;
     private string? _error;
+    private WriteNotices _notices;
     private int _users = 1;
     private bool _hasHeader;
     private bool _closing;
@@ -170,7 +171,7 @@ internal sealed class RpcClientStream
                 if (failure is not null) break;
                 if (!_hasHeader)
                 {
-                    _hasHeader = RpcHeaders.TryReadResponse(message.Span, out _, out _error);
+                    _hasHeader = RpcHeaders.TryReadResponse(message.Span, out _, out _error, out _notices);
                     _reader.Release();
                     if (_hasHeader) continue;
                     failure = RpcErrors.UndecodableReply;
@@ -225,7 +226,7 @@ internal sealed class RpcClientStream
     {
         try
         {
-            return call.TryTakeReply(body);
+            return call.TryTakeReply(body, _notices);
         }
         catch (Exception exception)
         {

@@ -18,6 +18,9 @@ internal static class RpcHeaders
     /// <summary>Field positions in the array encoding. Extra elements are skipped.</summary>
     private const int MethodElement = 0, SeqElement = 1, ErrorElement = 2, UnknownElement = 3;
 
+    /// <summary>Exists only in the map encoding.</summary>
+    private const int NoticesElement = -1;
+
     /// <summary>Map of 2, key <c>Seq</c>.</summary>
     private static ReadOnlySpan<byte> RequestStart => [0x82, 0xa3, (byte)'S', (byte)'e', (byte)'q'];
 
@@ -30,6 +33,19 @@ internal static class RpcHeaders
 
     public static void WriteSuccess(IBufferWriter<byte> output, ulong seq, ReadOnlySpan<byte> encodedName) =>
         Write(output, SuccessStart, seq, encodedName);
+
+    public static void WriteSuccess(IBufferWriter<byte> output, ulong seq, ReadOnlySpan<byte> encodedName, WriteNotices notices)
+    {
+        var writer = new MsgPackWriter(output);
+        writer.WriteMapHeader(4);
+        writer.WriteKey("Error"u8);
+        writer.WriteString("");
+        writer.WriteKey("Notices"u8);
+        writer.WriteUInt64(notices.Pack());
+        writer.WriteKey("Seq"u8);
+        writer.WriteUInt64(seq);
+        writer.WriteRaw(encodedName);
+    }
 
     /// <summary>Writes an error response header followed by an empty body.</summary>
     public static void WriteFailure(IBufferWriter<byte> output, ulong seq, ReadOnlySpan<byte> encodedName, string error)
@@ -47,13 +63,17 @@ internal static class RpcHeaders
     /// <summary>Decodes a request header. Returns false if it is malformed.</summary>
     /// <param name="name">The method name, as a slice of the input.</param>
     public static bool TryReadRequest(ReadOnlySpan<byte> value, out ulong seq, out ReadOnlySpan<byte> name) =>
-        TryRead(value, out seq, out name, out _);
+        TryRead(value, out seq, out name, out _, out _);
 
     /// <summary>Decodes a response header. Returns false if it is malformed.</summary>
     /// <param name="error">Null if the RPC succeeded.</param>
-    public static bool TryReadResponse(ReadOnlySpan<byte> value, out ulong seq, out string? error)
+    public static bool TryReadResponse(ReadOnlySpan<byte> value, out ulong seq, out string? error) =>
+        TryReadResponse(value, out seq, out error, out _);
+
+    /// <inheritdoc cref="TryReadResponse(ReadOnlySpan{byte}, out ulong, out string?)"/>
+    public static bool TryReadResponse(ReadOnlySpan<byte> value, out ulong seq, out string? error, out WriteNotices notices)
     {
-        bool read = TryRead(value, out seq, out _, out ReadOnlySpan<byte> text);
+        bool read = TryRead(value, out seq, out _, out ReadOnlySpan<byte> text, out notices);
         error = text.IsEmpty ? null : Encoding.UTF8.GetString(text);
         return read;
     }
@@ -65,11 +85,13 @@ internal static class RpcHeaders
         output.Write(encodedName);
     }
 
-    private static bool TryRead(ReadOnlySpan<byte> value, out ulong seq, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> error)
+    private static bool TryRead(
+        ReadOnlySpan<byte> value, out ulong seq, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> error, out WriteNotices notices)
     {
         seq = 0;
         name = default;
         error = default;
+        notices = default;
         var reader = new MsgPackReader(value);
         bool isMap = reader.Peek() == MsgPackKind.Map;
         if (!isMap && reader.Peek() != MsgPackKind.Array) return reader.TryReadNil();
@@ -87,6 +109,9 @@ internal static class RpcHeaders
                 case ErrorElement:
                     error = reader.ReadKey();
                     break;
+                case NoticesElement:
+                    notices = WriteNotices.Unpack((byte)reader.ReadUInt64());
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -100,6 +125,7 @@ internal static class RpcHeaders
     {
         if (key.SequenceEqual("Seq"u8)) return SeqElement;
         if (key.SequenceEqual("ServiceMethod"u8)) return MethodElement;
-        return key.SequenceEqual("Error"u8) ? ErrorElement : UnknownElement;
+        if (key.SequenceEqual("Error"u8)) return ErrorElement;
+        return key.SequenceEqual("Notices"u8) ? NoticesElement : UnknownElement;
     }
 }

@@ -29,6 +29,9 @@ public sealed class RpcMethodCall<TRequest, TReply>
 
     public RpcDecoder<TReply> Decode { get; }
 
+    /// <summary>Attaches the notices of a response header to the reply; null to discard them.</summary>
+    public Func<TReply, WriteNotices, TReply>? AddNotices { get; init; }
+
     internal RpcName Encoded { get; }
 
     internal RpcPendingCall<TRequest, TReply> Rent(TRequest request)

@@ -81,7 +81,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     private void Answer(RpcCall call, TRequest request, RpcResult<TReply> result)
     {
         if (call.IsAbandoned) call.Abandon();
-        else if (result.Error is null) _encode(new MsgPackWriter(call.Succeed()), result);
+        else if (result.Error is null) _encode(new MsgPackWriter(call.Succeed(result.Meta.Notices)), result);
         else call.Fail(result.Error);
         if (Admission is { } admission && call.ReplyBytes is > 0 and long bytes) admission.OnReplied(request, bytes);
     }

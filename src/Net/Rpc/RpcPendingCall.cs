@@ -24,7 +24,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     public abstract void WriteRequest(IBufferWriter<byte> output);
 
     /// <summary>Decodes and stores the reply. Returns false if it is malformed.</summary>
-    public abstract bool TryTakeReply(ReadOnlySpan<byte> body);
+    public abstract bool TryTakeReply(ReadOnlySpan<byte> body, WriteNotices notices);
 
     /// <summary>Assigns the RPC to a stream. Afterwards, <see cref="Sent"/> must be called and exactly one result must be set.</summary>
     public void BeginSending(RpcClientStream stream)

@@ -21,11 +21,12 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
 
     public override void WriteRequest(IBufferWriter<byte> output) => method.Encode(new MsgPackWriter(output), _request);
 
-    public override bool TryTakeReply(ReadOnlySpan<byte> body)
+    public override bool TryTakeReply(ReadOnlySpan<byte> body, WriteNotices notices)
     {
         var reader = new MsgPackReader(body);
         _reply = method.Decode(ref reader);
         if (reader.Failed) _reply = default!;
+        else if (notices != default && method.AddNotices is { } add) _reply = add(_reply, notices);
         return !reader.Failed;
     }
 

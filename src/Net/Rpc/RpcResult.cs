@@ -16,7 +16,7 @@ public readonly struct RpcResult<T>
     /// <summary>The value; valid only if there is no error.</summary>
     public T Value { get; }
 
-    /// <summary>The query metadata of a read; the default value for writes.</summary>
+    /// <summary>The query metadata of a read, or the notices of a write.</summary>
     public QueryMeta Meta { get; }
 
     /// <summary>Null on success; otherwise the error, which reaches the caller unchanged.</summary>
@@ -27,4 +27,6 @@ public readonly struct RpcResult<T>
     public static RpcResult<T> Ok(T value, QueryMeta meta = default) => new(value, meta, null);
 
     public static RpcResult<T> Fail(string error, QueryMeta meta = default) => new(default!, meta, error);
+
+    public RpcResult<T> With(WriteNotices notices) => new(Value, Meta with { Notices = notices }, Error);
 }

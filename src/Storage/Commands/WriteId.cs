@@ -10,6 +10,9 @@ public sealed record WriteId
 
     public const int Level = 2;
 
+    /// <summary>The state level from which each token has a fair share of the retained results.</summary>
+    public const int OwnerLevel = 3;
+
     public static readonly StateFeature Feature = new(Level, FeatureName);
 
     /// <summary>The upper half of the ID.</summary>
@@ -29,6 +32,10 @@ public sealed record WriteId
     /// <summary>Whether the outcome of an earlier attempt is unknown to the agent that retries the write.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool MayBeApplied { get; init; }
+
+    /// <summary>A hash of the token's accessor ID, set by the leader. Zero without ACLs, and below <see cref="OwnerLevel"/>.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ulong Owner { get; init; }
 
     /// <summary>Whether the ID is derived from a client's idempotency key.</summary>
     public bool HasKey => Fingerprint != 0;

@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Http;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Tests.Server;
@@ -33,8 +34,9 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     public async Task Retry_returns_the_first_response_and_changes_nothing(string method, string target, string body, int status)
     {
         await _server.PutAsync("/v1/kv/old", "1");
+        await _server.PutAsync(RaiseLevel + "2");
         Reply first = await SendAsync(target, body, "key-1", method);
-        Assert.Equal((status, "key-1", 2), (first.Status, first.Header(Header), _server.Levels.Level));
+        Assert.Equal((status, "key-1", null), (first.Status, first.Header(Header), first.Header(WriteRequests.ReplayedHeader)));
 
         await _server.DeleteAsync("/v1/kv/?recurse");
         if (method == "DELETE") await _server.PutAsync("/v1/kv/old", "2");
@@ -43,6 +45,7 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
         KeyValuePair<string, ulong>[] indexes = [.. _server.Store.Current.IndexRows()];
         Reply retry = await SendAsync(target, body, "key-1", method);
         Assert.Equal((first.Status, first.Body), (retry.Status, retry.Body));
+        Assert.Equal("true", retry.Header(WriteRequests.ReplayedHeader));
         Assert.Equal(indexes, _server.Store.Current.IndexRows());
     }
 
@@ -55,7 +58,8 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
         (target, body) = (target.Replace("$S", session, StringComparison.Ordinal), body.Replace("$S", session, StringComparison.Ordinal));
         Reply first = await SendAsync(target, body, "key-1");
         await _server.PutAsync($"/v1/session/destroy/{session}");
-        Assert.Equal(first.Body, (await SendAsync(target, body, "key-1")).Body);
+        Reply retry = await SendAsync(target, body, "key-1");
+        Assert.Equal((first.Body, "true"), (retry.Body, retry.Header(WriteRequests.ReplayedHeader)));
         Assert.NotEqual(first.Body, (await SendAsync(target, body, "key-2")).Body);
     }
 
@@ -71,26 +75,57 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/v1/kv/k", "", 1, "Invalid Idempotency-Key")]
-    [InlineData("/v1/kv/k", "a b", 1, "Invalid Idempotency-Key")]
-    [InlineData("/v1/kv/k", "a", 256, "Invalid Idempotency-Key")]
-    [InlineData("/v1/connect/ca/configuration", "a", 1, "not supported by this endpoint")]
-    [InlineData("/v1/operator/autopilot/configuration", "a", 255, "not supported by this endpoint")]
-    public async Task Unusable_key_is_a_bad_request(string target, string text, int repeats, string expected)
+    [InlineData("\"8e03978e-40d5\"", 1)]
+    [InlineData("\"order 17\"", 1)]
+    [InlineData("order 17", 1)]
+    [InlineData("a", 256)]
+    public async Task Key_of_any_form_is_honored(string text, int repeats)
     {
-        int proposals = _server.Raft.Proposals;
-        Reply reply = await SendAsync(target, "{}", string.Concat(Enumerable.Repeat(text, repeats)));
-        Assert.Equal((400, proposals), (reply.Status, _server.Raft.Proposals));
-        Assert.Contains(expected, reply.Body, StringComparison.Ordinal);
+        string key = string.Concat(Enumerable.Repeat(text, repeats));
+        await SendAsync("/v1/kv/k?cas=0", "v", key);
+        Reply retry = await SendAsync("/v1/kv/k?cas=0", "v", key);
+        Assert.Equal(("true", key), (retry.Body.Trim(), retry.Header(Header)));
+    }
+
+    [Theory]
+    [InlineData("/v1/session/renew/$S", "key-1", null)]
+    [InlineData("/v1/operator/kv-history/app/", "key-1", null)]
+    [InlineData("/v1/kv/k", "", "Idempotency-Key is ignored because it is empty")]
+    [InlineData("/v1/kv/k", "\"\"", "Idempotency-Key is ignored because it is empty")]
+    public async Task Write_that_does_not_use_its_key_succeeds(string target, string key, string? warning)
+    {
+        await _server.PutAsync(RaiseLevel + "2");
+        string session = await _server.CreateSessionAsync("""{"Node":"a","Checks":[]}""");
+        Reply reply = await SendAsync(target.Replace("$S", session, StringComparison.Ordinal), "{}", key);
+        Assert.Equal((200, null, warning), (reply.Status, reply.Header(Header), reply.Header(HttpExchange.WarningHeader)));
     }
 
     [Fact]
-    public async Task Old_server_prevents_keys_and_the_raise()
+    public async Task Only_the_attempt_that_was_applied_is_not_marked_as_replayed()
+    {
+        Reply[] racing = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => SendAsync("/v1/kv/k?cas=0", "v", "key-1")));
+        Assert.All(racing, static reply => Assert.Equal("true", reply.Body.Trim()));
+        Assert.Single(racing, static reply => reply.Header(WriteRequests.ReplayedHeader) is null);
+    }
+
+    [Fact]
+    public async Task Old_server_prevents_the_raise_and_the_write_is_applied_without_its_key()
     {
         _server.FindLevelTags = static _ => null;
-        foreach (Reply reply in (Reply[])[await SendAsync("/v1/kv/k", "v", "key-1"), await _server.PutAsync(RaiseLevel + "2")])
-            Assert.Equal((400, true), (reply.Status, RpcErrors.IsStateLevel(reply.Body)));
-        Assert.Equal((404, 0), ((await _server.GetAsync("/v1/kv/k")).Status, _server.Levels.Level));
+        Reply raise = await _server.PutAsync(RaiseLevel + "2");
+        Assert.Equal((400, true), (raise.Status, RpcErrors.IsStateLevel(raise.Body)));
+        Reply write = await SendAsync("/v1/kv/k", "v", "key-1");
+        Assert.Equal((200, null), (write.Status, write.Header(Header)));
+        Assert.Contains("below state level 2", write.Header(HttpExchange.WarningHeader), StringComparison.Ordinal);
+        Assert.Equal((200, 0), ((await _server.GetAsync("/v1/kv/k")).Status, _server.Levels.Level));
+    }
+
+    [Fact]
+    public async Task Write_that_raises_the_level_says_so()
+    {
+        Reply first = await _server.PutAsync("/v1/kv/k?ttl=1h", "v");
+        Assert.Equal(WriteRequests.LevelRaised + _server.Levels.Level, first.Header(HttpExchange.WarningHeader));
+        Assert.Null((await _server.PutAsync("/v1/kv/k?ttl=1h", "v")).Header(HttpExchange.WarningHeader));
     }
 
     [Theory]

@@ -97,11 +97,12 @@ public sealed class ValidatedWriteTests : IAsyncLifetime
     public async Task Retry_with_a_key_returns_the_first_response_also_from_a_snapshot(string method, string target, string body)
     {
         Reply first = await ExpectAsync(method, target, body, "key-1");
-        Assert.Equal("key-1", first.Header(IdempotencyKey.Header));
+        Assert.Equal(("key-1", null), (first.Header(IdempotencyKey.Header), first.Header(WriteRequests.ReplayedHeader)));
         _server.Store.Restore(new MemoryStream(Capture()));
         KeyValuePair<string, ulong>[] indexes = [.. _server.Store.Current.IndexRows()];
 
-        Assert.Equal(first.Body, (await ExpectAsync(method, target, body, "key-1")).Body);
+        Reply retry = await ExpectAsync(method, target, body, "key-1");
+        Assert.Equal((first.Body, "true"), (retry.Body, retry.Header(WriteRequests.ReplayedHeader)));
         Reply other = await SendAsync(method, target + (target.Contains('?', StringComparison.Ordinal) ? "&x" : "?x"), body, "key-1");
         Assert.Equal((422, RpcErrors.KeyReused), (other.Status, other.Body));
         Assert.Equal(indexes, _server.Store.Current.IndexRows());
@@ -193,13 +194,13 @@ public sealed class ValidatedWriteTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("acl/bootstrap")]
-    [InlineData("acl/create")]
-    [InlineData("operator/kv-history/other/")]
-    public async Task Other_writes_reject_a_key(string target)
+    [InlineData("acl/bootstrap", 403)]
+    [InlineData("acl/create", 200)]
+    public async Task Unprotected_write_warns_about_its_key(string target, int status)
     {
         Reply reply = await SendAsync("PUT", target, "{}", "key-1");
-        Assert.Equal((400, true), (reply.Status, reply.Body.Contains("not supported by this endpoint", StringComparison.Ordinal)));
+        Assert.Equal((status, null), (reply.Status, reply.Header(IdempotencyKey.Header)));
+        Assert.Contains("ignored by this endpoint", reply.Header(HttpExchange.WarningHeader), StringComparison.Ordinal);
     }
 
     private static string Text(Reply reply, string property) => reply.Json.GetProperty(property).GetString()!;

@@ -48,7 +48,7 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RpcResult<AclPolicy> result = await Services.CallAsync(AclPolicyMethods.Set, request);
+        RpcResult<AclPolicy> result = await Services.WriteAsync(exchange, AclPolicyMethods.Set, request);
         if (result.Error is null) await RulesWarnings.AddAsync(exchange, policy.Rules, policy.Syntax);
         exchange.Respond(result, RecordJson.Write);
     }
@@ -63,6 +63,6 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RespondDeleted(exchange, await Services.CallAsync(AclPolicyMethods.Delete, request));
+        RespondDeleted(exchange, await Services.WriteAsync(exchange, AclPolicyMethods.Delete, request));
     }
 }

@@ -42,7 +42,7 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.Respond(await Services.CallAsync(AclRoleMethods.Set, request), RecordJson.Write);
+        exchange.Respond(await Services.WriteAsync(exchange, AclRoleMethods.Set, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
@@ -55,6 +55,6 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RespondDeleted(exchange, await Services.CallAsync(AclRoleMethods.Delete, request));
+        RespondDeleted(exchange, await Services.WriteAsync(exchange, AclRoleMethods.Delete, request));
     }
 }

@@ -132,7 +132,8 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         }
 
         if (id is not null) token = token with { AccessorId = id };
-        exchange.Respond(await Services.CallAsync(AclTokenMethods.Set, Request(exchange, token, create: id is null)), RecordJson.Write);
+        TokenSetRequest request = Request(exchange, token, create: id is null);
+        exchange.Respond(await Services.WriteAsync(exchange, AclTokenMethods.Set, request), RecordJson.Write);
     }
 
     private async ValueTask CloneAsync(HttpExchange exchange, string accessor)
@@ -141,7 +142,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
         if (!isRead) return;
         TokenSetRequest request = Request(exchange, token with { AccessorId = accessor }, create: false);
-        exchange.Respond(await Services.CallAsync(AclTokenMethods.Clone, request), RecordJson.Write);
+        exchange.Respond(await Services.WriteAsync(exchange, AclTokenMethods.Clone, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
@@ -154,7 +155,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RespondDeleted(exchange, await Services.CallAsync(AclTokenMethods.Delete, request));
+        RespondDeleted(exchange, await Services.WriteAsync(exchange, AclTokenMethods.Delete, request));
     }
 
     private static TokenSetRequest Request(HttpExchange exchange, AclToken token, bool create) => new()

@@ -17,8 +17,11 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
     private const int SecondsMax = 60;
     private const int RowsMax = 100;
 
-    public void Map(RouteTable routes) =>
+    public void Map(RouteTable routes)
+    {
         routes.Add("/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)));
+        routes.DeclareParameters("/v1/agent/top", KnownParameters.Local.With("seconds"));
+    }
 
     private async ValueTask TopAsync(HttpExchange exchange, RouteTable routes)
     {

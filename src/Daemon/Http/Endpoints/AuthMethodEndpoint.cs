@@ -37,7 +37,7 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.Respond(await Services.CallAsync(LoginCalls.SetMethod, request), RecordJson.Write);
+        exchange.Respond(await Services.WriteAsync(exchange, LoginCalls.SetMethod, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
@@ -50,6 +50,6 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteMethod, request));
+        RespondDeleted(exchange, await Services.WriteAsync(exchange, LoginCalls.DeleteMethod, request));
     }
 }

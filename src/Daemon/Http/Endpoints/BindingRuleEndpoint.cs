@@ -36,7 +36,7 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.Respond(await Services.CallAsync(LoginCalls.SetRule, request), RecordJson.Write);
+        exchange.Respond(await Services.WriteAsync(exchange, LoginCalls.SetRule, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
@@ -49,6 +49,6 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        RespondDeleted(exchange, await Services.CallAsync(LoginCalls.DeleteRule, request));
+        RespondDeleted(exchange, await Services.WriteAsync(exchange, LoginCalls.DeleteRule, request));
     }
 }

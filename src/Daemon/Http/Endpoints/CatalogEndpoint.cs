@@ -95,7 +95,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             return;
         }
 
-        exchange.RespondTrue(await services.CallAsync(CatalogMethods.Register, request with
+        exchange.RespondTrue(await services.WriteAsync(exchange, CatalogMethods.Register, request with
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
@@ -113,7 +113,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             return;
         }
 
-        exchange.RespondTrue(await services.CallAsync(CatalogMethods.Deregister, request with
+        exchange.RespondTrue(await services.WriteAsync(exchange, CatalogMethods.Deregister, request with
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
@@ -138,7 +138,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             Datacenter = request.Datacenter.Length == 0 ? exchange.TargetDatacenter() : request.Datacenter,
             Token = exchange.Token(),
         };
-        exchange.Respond(await services.CallAsync(InternalMethods.AssignManualServiceVips, request), RecordJson.Write);
+        exchange.Respond(await services.WriteAsync(exchange, InternalMethods.AssignManualServiceVips, request), RecordJson.Write);
     }
 
     /// <summary>

@@ -134,7 +134,8 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         else exchange.RespondTrue(result);
     }
 
-    private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.CallAsync(
+    private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.WriteAsync(
+        exchange,
         IntentionMethods.Apply,
         new IntentionRequest
         {

@@ -12,6 +12,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// </summary>
 internal sealed class KvChangesEndpoint
 {
+    public static readonly KnownParameters Parameters = KnownParameters.BlockingRead.With("changes", "recurse", "view");
+
     private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess);
     private static readonly string[] s_conflicts = ["keys", "raw", "separator", "cached", "at"];
 

@@ -32,6 +32,13 @@ internal sealed class KvEndpoint
     /// <summary>The handler rejects a namespace itself, because it also does so for writes.</summary>
     private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess);
 
+    private static readonly KnownParameters s_readParameters = KnownParameters.BlockingRead
+        .With("raw", "recurse", "keys", "separator", "seperator")
+        .WithHint("at", "read an earlier version from /v1/kv-history/").WithHint("view", "it needs ?changes");
+
+    private static readonly KnownParameters s_putParameters = KnownParameters.Forwarded.With("flags", "cas", "acquire", "release", "ttl");
+    private static readonly KnownParameters s_deleteParameters = KnownParameters.Forwarded.With("recurse", "cas");
+
     private readonly RpcServices _services;
     private readonly JsonListCache<DirEntry> _lists;
     private readonly JsonListCache<KeyNames> _keyLists;
@@ -59,7 +66,17 @@ internal sealed class KvEndpoint
     /// <summary>Serves <c>?changes</c>; null to ignore the parameter.</summary>
     public KvChangesEndpoint? Changes { get; init; }
 
-    public void Map(RouteTable routes) => routes.Add("/v1/kv/", "GET,PUT,DELETE", HandleAsync);
+    public void Map(RouteTable routes)
+    {
+        routes.Add("/v1/kv/", "GET,PUT,DELETE", HandleAsync);
+        routes.DeclareParameters("/v1/kv/", SelectParameters);
+    }
+
+    private static KnownParameters SelectParameters(HttpExchange exchange)
+    {
+        if (HttpMethods.IsGet(exchange.Method)) return exchange.Query.Has("changes") ? KvChangesEndpoint.Parameters : s_readParameters;
+        return HttpMethods.IsPut(exchange.Method) ? s_putParameters : s_deleteParameters;
+    }
 
     private ValueTask HandleAsync(HttpExchange exchange)
     {
@@ -207,7 +224,7 @@ internal sealed class KvEndpoint
             WriteId = exchange.IdentifyWrite(entry.Value),
         };
         if (exchange.MustQueue(write) && !await exchange.TryEnterQueueAsync(write)) return;
-        RpcResult<bool> result = await _services.CallAsync(KvsMethods.Apply, write);
+        RpcResult<bool> result = await _services.WriteAsync(exchange, KvsMethods.Apply, write);
         if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
         else if (KvsService.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);
         else exchange.Error(error);

@@ -27,6 +27,10 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<KvVersion>> s_writeVersions =
         JsonLists.Writer<KvVersion>(RecordJson.Write);
 
+    private static readonly KnownParameters s_versionParameters = KnownParameters.BlockingRead.With("recurse", "at", "limit", "keys");
+    private static readonly KnownParameters s_entryParameters = KnownParameters.BlockingRead.With("recurse", "at");
+    private static readonly KnownParameters s_rollbackParameters = KnownParameters.Forwarded.With("recurse", "at", "cas", "dry-run");
+
     private static readonly ReadStyle s_style = new(NamespaceCheck.AfterOptions, MetaHeaders.OnSuccess)
     {
         RenderError = static (response, error) =>
@@ -48,6 +52,10 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
             "/v1/operator/kv-history", services.Fetch(KvHistoryMethods.ListRules), s_style,
             render: static (response, _, rules) => response.JsonListAsync(rules, s_writeRules));
         routes.Add("/v1/operator/kv-history/", "PUT,DELETE", ApplyRuleAsync);
+        routes.DeclareParameters("/v1/kv-history/", static exchange => exchange.Query.Has("at") ? s_entryParameters : s_versionParameters);
+        routes.DeclareParameters("/v1/kv-rollback/", s_rollbackParameters);
+        routes.DeclareParameters("/v1/operator/kv-history", KnownParameters.BlockingRead);
+        routes.DeclareParameters("/v1/operator/kv-history/", KnownParameters.Forwarded);
     }
 
     private static bool ParseQuery(HttpExchange exchange, KvHistoryQuery request)
@@ -62,6 +70,8 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
 
     private async ValueTask RollBackAsync(HttpExchange exchange)
     {
+        // Ignoring a misspelled dry-run or cas would overwrite keys that the client meant to protect.
+        if (s_rollbackParameters.RejectsMisspelling(exchange)) return;
         bool recurse = exchange.Query.Has("recurse");
         if (exchange.RejectsNamespace() || (!recurse && !exchange.RequireArgument(MissingKey))) return;
         if (!TryParseNumber(exchange, "at", out ulong at) || !TryParseNumber(exchange, "cas", out ulong cas)) return;
@@ -80,7 +90,7 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
             DryRun = isDryRun,
             WriteId = isDryRun ? null : exchange.IdentifyWrite(),
         };
-        RpcResult<KvRollbackResult> result = await services.CallAsync(KvHistoryMethods.Rollback, request);
+        RpcResult<KvRollbackResult> result = await services.WriteAsync(exchange, KvHistoryMethods.Rollback, request);
         if (result.Error is { } error) Fail(exchange, error);
         else exchange.Json(result.Value, RecordJson.Write);
     }
@@ -95,7 +105,7 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
             request = request with { Op = KvHistoryRequest.SetRule, Rule = limits };
         }
 
-        RpcResult<bool> result = await services.CallAsync(KvHistoryMethods.ApplyRule, request);
+        RpcResult<bool> result = await services.WriteAsync(exchange, KvHistoryMethods.ApplyRule, request);
         if (result.Error is { } error) Fail(exchange, error);
         else exchange.JsonBool(result.Value);
     }

@@ -13,7 +13,11 @@ internal sealed class KvReplicationEndpoint(RpcServices services)
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<KvReplicationStatus>> s_write =
         JsonLists.Writer<KvReplicationStatus>(RecordJson.Write);
 
-    public void Map(RouteTable routes) => routes.Add("/v1/operator/kv-replication", "GET", StatusAsync);
+    public void Map(RouteTable routes)
+    {
+        routes.Add("/v1/operator/kv-replication", "GET", StatusAsync);
+        routes.DeclareParameters("/v1/operator/kv-replication", KnownParameters.Read);
+    }
 
     private async ValueTask StatusAsync(HttpExchange exchange)
     {

@@ -28,7 +28,7 @@ internal sealed class LoginEndpoint(RpcServices services)
             Auth = login,
             WriteId = exchange.IdentifyWrite(exchange.DecodedBody.Span, login.BearerToken),
         };
-        exchange.Respond(await services.CallAsync(LoginCalls.Login, request), RecordJson.Write);
+        exchange.Respond(await services.WriteAsync(exchange, LoginCalls.Login, request), RecordJson.Write);
     }
 
     private async ValueTask LogoutAsync(HttpExchange exchange)
@@ -39,6 +39,6 @@ internal sealed class LoginEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.RespondTrue(await services.CallAsync(LoginCalls.Logout, request));
+        exchange.RespondTrue(await services.WriteAsync(exchange, LoginCalls.Logout, request));
     }
 }

@@ -23,6 +23,9 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
         routes.Add("/v1/operator/raft/state-level", "PUT", RaiseLevelAsync);
         routes.Add("/v1/operator/raft/transfer-leader", "POST", TransferLeaderAsync);
         routes.Add("/v1/operator/servers", "GET", ServersAsync);
+        routes.DeclareParameters("/v1/operator/raft/recover", KnownParameters.Forwarded.With("give-up"));
+        routes.DeclareParameters("/v1/operator/raft/state-level", KnownParameters.Forwarded.With("level"));
+        routes.DeclareParameters("/v1/operator/servers", KnownParameters.Read);
     }
 
     /// <summary>Lists all servers with their self-reported status. Works without a leader.</summary>

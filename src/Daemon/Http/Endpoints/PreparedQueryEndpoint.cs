@@ -78,7 +78,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     {
         if (!TryRead(exchange, await exchange.ReadBodyAsync(), out PreparedQuery query)) return;
         PreparedQueryRequest request = Request(exchange, PreparedQueryRequest.Create, query);
-        RpcResult<string> result = await services.CallAsync(PreparedQueryMethods.Apply, request);
+        RpcResult<string> result = await services.WriteAsync(exchange, PreparedQueryMethods.Apply, request);
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(result.Value, JsonParts.WriteId);
     }
@@ -93,7 +93,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
 
     private async ValueTask ApplyAsync(HttpExchange exchange, string operation, PreparedQuery query)
     {
-        RpcResult<string> result = await services.CallAsync(PreparedQueryMethods.Apply, Request(exchange, operation, query));
+        RpcResult<string> result = await services.WriteAsync(exchange, PreparedQueryMethods.Apply, Request(exchange, operation, query));
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Empty();
     }

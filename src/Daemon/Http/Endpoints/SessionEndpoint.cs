@@ -52,14 +52,15 @@ internal sealed class SessionEndpoint(RpcServices services)
         }
 
         SessionRequest request = Request(exchange, SessionRequest.Create, session, body.Span);
-        exchange.Respond(await services.CallAsync(SessionMethods.Apply, request), JsonParts.WriteId);
+        exchange.Respond(await services.WriteAsync(exchange, SessionMethods.Apply, request), JsonParts.WriteId);
     }
 
     private async ValueTask DestroyAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace() || !exchange.RequireArgument(MissingSession)) return;
         var session = new Session { Id = exchange.Argument };
-        exchange.RespondTrue(await services.CallAsync(SessionMethods.Apply, Request(exchange, SessionRequest.Destroy, session)));
+        SessionRequest request = Request(exchange, SessionRequest.Destroy, session);
+        exchange.RespondTrue(await services.WriteAsync(exchange, SessionMethods.Apply, request));
     }
 
     private async ValueTask RenewAsync(HttpExchange exchange)

@@ -43,6 +43,13 @@ internal sealed class RouteTable(RequestWatch? watch = null)
         _byLength[pattern.Length] = [.. _byLength[pattern.Length] ?? [], route];
     }
 
+    /// <summary>Declares the query parameters of a registered pattern, so that all others get a warning.</summary>
+    public void DeclareParameters(string pattern, KnownParameters parameters) => DeclareParameters(pattern, _ => parameters);
+
+    /// <summary>Declares the query parameters of a registered pattern that serves several kinds of request.</summary>
+    public void DeclareParameters(string pattern, Func<HttpExchange, KnownParameters> select) =>
+        (Find(pattern) ?? throw new ArgumentException($"pattern {pattern} is not registered", nameof(pattern))).Parameters = select;
+
     /// <summary>Returns the route with the longest matching pattern, or null.</summary>
     /// <param name="path">The decoded path, one character per byte.</param>
     public Route? Match(ReadOnlySpan<char> path)
@@ -123,6 +130,9 @@ internal sealed class Route
 
     /// <summary>Null if bodies are decoded before any permission is checked.</summary>
     public BodyGate? BodyGate { get; set; }
+
+    /// <summary>Returns the parameters that a request uses. Null if the route ignores unknown parameters silently.</summary>
+    public Func<HttpExchange, KnownParameters>? Parameters { get; set; }
 
     public bool Allows(string method)
     {

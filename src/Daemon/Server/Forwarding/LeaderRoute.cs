@@ -19,6 +19,8 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     private volatile Found? _found;
     private long _loggedAt = long.MinValue;
 
+    public LeaderWrites Writes { get; } = new(server);
+
     public TimerWheel Timers => server.Store.Watches.Timers;
 
     /// <inheritdoc cref="Config.Runtime.ServerConfig.LimitQueryTime"/>

@@ -14,7 +14,8 @@ internal sealed class RoutedMethods(
     : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        new Routed<TRequest, TReply>(method, local.Bind(method), leader, others, acl, limiter, requests).CallAsync;
+        new Routed<TRequest, TReply>(
+            method, leader.Route.Writes.Wrap(method, local.Bind(method)), leader, others, acl, limiter, requests).CallAsync;
 
     /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
     private sealed class Routed<TRequest, TReply>(

@@ -1,0 +1,35 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Storage.Commands;
+
+namespace Consul.Fast.Daemon.Http;
+
+/// <summary>Makes the RPC of an HTTP write, and reports the leader's <see cref="WriteNotices"/> in the response headers.</summary>
+internal static class WriteRequests
+{
+    public const string ReplayedHeader = "Idempotent-Replayed";
+
+    /// <summary>Starts the warning for a write during which the state level rose; the level follows.</summary>
+    public const string LevelRaised = "the cluster's state level was raised to ";
+
+    private const string KeyIgnored =
+        $"{IdempotencyKey.Header} is ignored because the cluster is below state level 2; see \"consul-fast operator raft raise-level\"";
+
+    /// <summary>The error for a key that an old server prevents, in a datacenter that has never recorded one.</summary>
+    private const string KeyUnsupported = WriteId.FeatureName + RpcErrors.NeedNewerServers;
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public static async ValueTask<RpcResult<TReply>> WriteAsync<TRequest, TReply>(
+        this RpcServices services, HttpExchange exchange, ServiceMethod<TRequest, TReply> method, TRequest request)
+    {
+        RpcResult<TReply> result = await services.CallAsync(method, request);
+        bool isUnsupported = result.Error?.Contains(KeyUnsupported, StringComparison.Ordinal) == true;
+        if (isUnsupported && request is IIdentifiedWrite { WriteId.HasKey: true } keyed)
+            result = await services.CallAsync(method, (TRequest)keyed.WithWriteId(null));
+        WriteNotices notices = result.Meta.Notices;
+        if (notices.IsReplayed) exchange.Headers[ReplayedHeader] = "true";
+        if (notices.RaisedLevel > 0) exchange.Warn(FormattableString.Invariant($"{LevelRaised}{notices.RaisedLevel}"));
+        if ((isUnsupported || notices.IsKeyIgnored) && exchange.Headers.Remove(IdempotencyKey.Header)) exchange.Warn(KeyIgnored);
+        return result;
+    }
+}

@@ -1,0 +1,77 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Storage.Commands;
+
+namespace Consul.Fast.Daemon.Server.Forwarding;
+
+/// <summary>
+/// Runs the writes that this server handles as the leader. Assigns each write ID to its token, and adds the <see cref="WriteNotices"/> to
+/// the reply. Thread safe.
+/// </summary>
+internal sealed class LeaderWrites(IServerContext server)
+{
+    private readonly Lock _gate = new();
+
+    /// <summary>For each idempotency key in flight, the completion of its latest attempt.</summary>
+    private readonly Dictionary<UInt128, Task> _attempts = [];
+
+    public Func<TRequest, ValueTask<RpcResult<TReply>>> Wrap<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write) =>
+        method.Route != MethodRoute.Write ? write
+        : request => request is IIdentifiedWrite { WriteId: { HasKey: true } id }
+            ? RunInTurnAsync(request, id, write) : RunAsync(request, write);
+
+    /// <summary>Returns the 64-bit FNV-1a hash of an accessor ID, which is never zero.</summary>
+    private static ulong HashAccessor(string accessor)
+    {
+        ulong hash = 14695981039346656037;
+        foreach (char each in accessor) hash = (hash ^ each) * 1099511628211;
+        return hash | 1;
+    }
+
+    /// <summary>Runs the attempts with one key one after another, so that each can tell whether it is the first.</summary>
+    private async ValueTask<RpcResult<TReply>> RunInTurnAsync<TRequest, TReply>(
+        TRequest request, WriteId id, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+    {
+        var key = new UInt128(id.High, id.Low);
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task? earlier;
+        lock (_gate) (earlier, _attempts[key]) = (_attempts.GetValueOrDefault(key), done.Task);
+        try
+        {
+            if (earlier is not null) await earlier;
+            bool isReplayed = server.Store.WriteResults.Contains(id);
+            RpcResult<TReply> result = await RunAsync(request, write);
+            bool isKeyIgnored = server.Store.Current.Level < WriteId.Level;
+            WriteNotices notices = result.Meta.Notices with { IsReplayed = isReplayed, IsKeyIgnored = isKeyIgnored };
+            return result.Error is null ? result.With(notices) : result;
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (_attempts[key] == done.Task) _attempts.Remove(key);
+            }
+
+            done.SetResult();
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResult<TReply>> RunAsync<TRequest, TReply>(
+        TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> write)
+    {
+        int before = server.Store.Current.Level;
+        if (request is IIdentifiedWrite { WriteId: { } id } identified)
+        {
+            bool hasOwner = before >= WriteId.OwnerLevel && server.Tokens.IsEnabled;
+            ulong owner = hasOwner ? HashAccessor(await server.Tokens.AccessorOfAsync(identified.Token)) : 0;
+            if (owner != id.Owner) request = (TRequest)identified.WithWriteId(id with { Owner = owner });
+        }
+
+        RpcResult<TReply> result = await write(request);
+        int after = server.Store.Current.Level;
+        return after > before ? result.With(result.Meta.Notices with { RaisedLevel = after }) : result;
+    }
+}
