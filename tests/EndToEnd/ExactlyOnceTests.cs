@@ -9,6 +9,8 @@ public sealed class ExactlyOnceTests
 {
     private const string Manager = ClosedCluster.Manager;
 
+    private const string Replayed = "Idempotent-Replayed";
+
     /// <summary>Elections are quick, and agents retry for long enough on a loaded machine.</summary>
     private const string FailoverFlag = """-hcl=performance { raft_multiplier = 1 rpc_hold_timeout = "20s" }""";
 
@@ -35,6 +37,7 @@ public sealed class ExactlyOnceTests
         Answer[] racing = await Task.WhenAll(
             Enumerable.Range(0, 8).Select(n => PutAsync(n % 2 == 0 ? client : server, $"/v1/session/create?{app}", Session, "key-1")));
         string session = Assert.Single(racing.Select(static answer => Text(answer, "ID")).Distinct());
+        Assert.Single(racing, static answer => !answer.Headers.ContainsKey(Replayed));
         Assert.NotEqual(session, Text(await PutAsync(client, $"/v1/session/create?{Manager}", Session, "key-1"), "ID"));
 
         // Without permission on the node, the retry names a service that no longer exists.
@@ -75,6 +78,10 @@ public sealed class ExactlyOnceTests
         await Until.True(
             async () => (await one.Api.Delete($"/v1/connect/intentions/exact?source=a&destination=b&{Manager}")).Status == 200,
             "intentions to become writable");
+        Agent[] agents = [client, one, two, three];
+        for (int i = 0; i < agents.Length; i++)
+            Assert.Equal(i > 0, (await PutAsync(agents[i], $"/v1/kv/a?{Manager}", "1", "a")).Expect(200).Headers.ContainsKey(Replayed));
+        Assert.Equal("true", (await PutAsync(client, $"/v1/kv/a?{Manager}", "1", "a")).Headers[Replayed]);
         string address = (await one.Api.Get("/v1/status/leader")).Json.GetString()!;
         Agent leader = new[] { one, two, three }.Single(server => address == $"127.0.0.1:{server.ServerPort}");
 
@@ -103,6 +110,42 @@ public sealed class ExactlyOnceTests
 
         async Task PostAsync(string path, string body) =>
             (await client.Api.Send(HttpMethod.Post, $"{path}?{Manager}", Encoding.UTF8.GetBytes(body))).Expect(200);
+    }
+
+    [Fact]
+    public async Task Key_is_accepted_on_writes_that_do_not_record_it()
+    {
+        const string Warning = "X-Consul-Warning";
+        using Agent agent = await Agent.StartAsync();
+        await Cluster.Health(agent, agent.Name, "passing");
+        string session = Text(await agent.Api.Put("/v1/session/create", """{"TTL":"1m"}"""), "ID");
+        foreach (string path in (string[])[$"session/renew/{session}", "agent/service/register", "agent/check/pass/service:web"])
+        {
+            Answer answer = await PutAsync(agent, $"/v1/{path}", """{"Name":"web","Check":{"TTL":"1m"}}""", "\"key-1\"");
+            Assert.DoesNotContain(Warning, answer.Expect(200).Headers.Keys);
+        }
+
+        Answer fired = await PutAsync(agent, "/v1/event/fire/deploy", "", "key-1");
+        Assert.Contains("a retry is applied again", fired.Expect(200).Headers[Warning], StringComparison.Ordinal);
+        await Until.True(() => agent.Output.Text.Contains("route=/v1/event/fire/", StringComparison.Ordinal), "the logged warning");
+    }
+
+    [Fact]
+    public async Task Large_results_of_another_token_do_not_evict_a_key()
+    {
+        using var cluster = new ClosedCluster();
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
+        await ClosedCluster.WritesAsync(server.Api, server.Output);
+        (await server.Api.Put($"/v1/operator/raft/state-level?level=3&{Manager}")).Expect(200);
+        const string Token = """{"Policies":[{"Name":"global-management"}]}""";
+        string other = "token=" + Text(await server.Api.Put($"/v1/acl/token?{Manager}", Token), "SecretID");
+        (await server.Api.Put($"/v1/kv/large?{Manager}", new string('x', 500_000))).Expect(200);
+        const string Txn = """[{"KV":{"Verb":"get","Key":"large"}},{"KV":{"Verb":"get","Key":"large"}},{"KV":{"Verb":"set","Key":"a"}}]""";
+
+        (await PutAsync(server, $"/v1/txn?{Manager}", Txn, "0")).Expect(200);
+        for (int n = 0; n < 35; n++) (await PutAsync(server, $"/v1/txn?{other}", Txn, $"{n}")).Expect(200);
+        Assert.Equal("true", (await PutAsync(server, $"/v1/txn?{Manager}", Txn, "0")).Expect(200).Headers[Replayed]);
+        Assert.Contains("already processed", (await PutAsync(server, $"/v1/txn?{other}", Txn, "0")).Text, StringComparison.Ordinal);
     }
 
     [Fact]

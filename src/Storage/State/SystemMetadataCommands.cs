@@ -13,6 +13,8 @@ internal static class SystemMetadataCommands
     /// <summary>By key.</summary>
     public static readonly GenericTable<SystemMetadataEntry> Table = new();
 
+    private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
+
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
     {
         result = null;
@@ -57,7 +59,9 @@ internal static class SystemMetadataCommands
         tables.Rare.Of(Table).Get(RowKey.OfName(SystemMetadataEntry.LastRestore)) is { ModifyIndex: 1 } entry
         && ulong.TryParse(entry.Value, CultureInfo.InvariantCulture, out ulong snapshotIndex) ? snapshotIndex : null;
 
-    public static int LevelOf(StateEdit edit) => ParseLevel(ValueOf(edit, SystemMetadataEntry.StateLevel));
+    public static int LevelOf(StateEdit edit) => ParseLevel(edit.Get(Table, s_levelKey)?.Value);
+
+    public static int LevelOf(StateTables tables) => ParseLevel(tables.Rare.Of(Table).Get(s_levelKey)?.Value);
 
     public static int ParseLevel(string? value) => int.TryParse(value, CultureInfo.InvariantCulture, out int level) ? level : 0;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.State.Downgrade;
 
@@ -120,6 +121,92 @@ public sealed class WriteResultTests : IDisposable
         Assert.Equal((false, true), (IsRetained(Id(3)), IsRetained(Id(4))));
     }
 
+    [Theory]
+    [InlineData(2, 7)]
+    [InlineData(3, 7)]
+    [InlineData(3, 0)]
+    public void Large_results_evict_only_their_owners_values_from_level_3_on(int level, ulong fingerprint)
+    {
+        SetLevel(level);
+        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateTestBed.Entry("k")) }] });
+        _bed.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
+        for (ulong n = 1; n <= 40; n++) _bed.ApplyRaw(Wrap(Id(n, fingerprint) with { Owner = n == 1 ? 1UL : 2 }, 0, read));
+
+        _bed.Store.WriteResults.TryGet(Id(1, fingerprint), out object? modest);
+        _bed.Store.WriteResults.TryGet(Id(2, fingerprint), out object? greedy);
+        Assert.Equal(level == 3, modest is TxnResponse);
+        Assert.Equal(level == 3 ? new ApplyError(RpcErrors.ResultNotRetained) : null, greedy);
+    }
+
+    [Fact]
+    public void Many_results_evict_only_their_owners_rows_from_level_3_on()
+    {
+        SetLevel(2);
+        Write(Id(1, 7), 0);
+        SetLevel(3);
+        Write(Id(2, 7) with { Owner = 1 }, 0);
+        int count = WriteResults.KeyedLimits.Count;
+        byte[] command = Kv(KvsOp.Delete, "");
+        LogEntry[] batch =
+        [
+            .. Enumerable.Range(3, count).Select(n =>
+                new LogEntry(_bed.Index + (ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7) with { Owner = 2 }, Minute, command))),
+        ];
+        _bed.Store.Apply(batch, new object?[batch.Length]);
+        _bed.Index = batch[^1].Index;
+        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        Assert.Equal([true, true, false, false, true], Enumerable.Range(1, 5).Select(n => IsRetained(Id((ulong)n, 7))));
+
+        // Only the owner whose rows were evicted cannot tell whether its retry was applied.
+        Assert.Equal(new ApplyError(RpcErrors.RetryTooOld), Write(Id(3, 7) with { Owner = 2, Age = 1 }, Minute));
+        Assert.Null(Write(Id(999_999, 7) with { Owner = 1, Age = 1 }, Minute));
+    }
+
+    [Fact]
+    public void Server_that_restored_a_snapshot_evicts_the_same_results()
+    {
+        SetLevel(3);
+        using var other = new StateTestBed();
+        var random = new Random(1);
+        for (ulong n = 1; n <= 300; n++)
+        {
+            if (n % 60 == 1) other.Store.Restore(new MemoryStream(_bed.Snapshot()));
+            var origin = new CommandOrigin
+            {
+                WriteId = Id(n) with { Owner = (ulong)random.Next(4) },
+                Clock = (long)n * 300,
+                Reply = new byte[random.Next(4) * 250_000],
+            };
+            var command = new ArrayBufferWriter<byte>();
+            CommandEnvelope.WriteHeader(origin, command);
+            CommandCodec.EncodeNoOp(command);
+            other.Index = _bed.Index;
+            foreach (StateTestBed bed in (StateTestBed[])[_bed, other]) bed.ApplyRaw(command.WrittenSpan.ToArray());
+        }
+
+        Assert.True(_bed.Snapshot().AsSpan().SequenceEqual(other.Snapshot()));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Owners_do_not_reach_a_state_below_level_3(int conversion)
+    {
+        SetLevel(3);
+        Write(Id(1, 7) with { Owner = 1 }, 0);
+        using var converted = new MemoryStream();
+        using (var state = new DowngradedState(new MemoryStream(_bed.Snapshot()), conversion)) state.CopyTo(converted);
+        Assert.Equal(conversion == 3, HasOwner(converted.ToArray()));
+
+        // A converted snapshot has no level of its own.
+        _bed.Store.Restore(new MemoryStream(converted.ToArray()));
+        SetLevel(2);
+        Write(Id(2, 7) with { Owner = 1 }, 0);
+        Assert.Equal((true, false), (IsRetained(Id(1, 7)), HasOwner(_bed.Snapshot())));
+
+        static bool HasOwner(byte[] snapshot) => snapshot.AsSpan().IndexOf("Owner"u8) >= 0;
+    }
+
     [Fact]
     public void Failed_batch_retains_no_result()
     {
@@ -180,6 +267,14 @@ public sealed class WriteResultTests : IDisposable
     }
 
     private object? Write(WriteId id, long clock) => _bed.ApplyRaw(Wrap(id, clock, Kv(KvsOp.Set, "v")));
+
+    private void SetLevel(int level)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        var entry = new SystemMetadataEntry(SystemMetadataEntry.StateLevel, $"{level}");
+        CommandCodec.Encode(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = entry }, output);
+        _bed.ApplyRaw(output.WrittenSpan.ToArray());
+    }
 
     private bool IsRetained(WriteId id) => _bed.Store.WriteResults.TryGet(id, out _);
 }

@@ -129,7 +129,8 @@ internal sealed class RecordDowngrade(int level)
         }
 
         Level = Level.Add(WriteId.Feature, required: default, isReplicated: false);
-        return record;
+        return level < WriteId.OwnerLevel && row.HasOwnerFields
+            ? Encode(_scratch, row.WithoutOwnerFields(), WriteResultCodec.Write) : record;
     }
 
     private ReadOnlySpan<byte> ConvertPolicy(ReadOnlySpan<byte> record)

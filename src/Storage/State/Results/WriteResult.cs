@@ -26,10 +26,23 @@ internal sealed record WriteResult
     [Field(OmitEmptyInMsgPack = true)]
     public bool IsRetried { get; init; }
 
+    /// <summary>See <see cref="WriteId.Owner"/>.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public ulong Owner { get; init; }
+
+    /// <summary>Whether the owner's preceding row was evicted while older rows of other owners stayed.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool FollowsGap { get; init; }
+
     /// <summary>The value of <see cref="WriteResults.Clock"/> when the write was applied.</summary>
     public long Clock { get; init; }
 
     /// <summary>See <see cref="WriteResultValue"/>.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public byte[]? Value { get; init; }
+
+    /// <summary>Whether the row has fields that exist only from <see cref="WriteId.OwnerLevel"/> on.</summary>
+    public bool HasOwnerFields => Owner != 0 || FollowsGap;
+
+    public WriteResult WithoutOwnerFields() => this with { Owner = 0, FollowsGap = false };
 }

@@ -9,8 +9,9 @@ namespace Consul.Fast.Storage.State;
 internal sealed record WriteResultLimits(int Count, long Bytes, TimeSpan Age);
 
 /// <summary>
-/// The retained results of one kind of write ID, oldest first. The rows are stored in a table by sequence number, so that writes touch only
-/// its two ends. The index by ID is derived from the table. Not thread safe.
+/// The retained results of one kind of write ID. The rows are stored in a table by sequence number, and all indexes are derived from that
+/// table. Below <see cref="WriteId.OwnerLevel"/>, a full queue evicts its oldest rows. From that level on, the owner with the largest share
+/// of the exceeded limit gives way, and the limit on bytes evicts only values, so that their writes are still recognized. Not thread safe.
 /// </summary>
 internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteResultLimits limits)
 {
@@ -23,17 +24,20 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
     /// <summary>A smaller index is not shrunk.</summary>
     private const int RetainedCapacity = 4096;
 
-    private readonly Dictionary<UInt128, WriteResult> _byId = [];
+    private readonly Dictionary<UInt128, LinkedListNode<WriteResult>> _byId = [];
 
-    /// <summary>The rows after <see cref="_oldest"/>.</summary>
-    private readonly Queue<WriteResult> _rows = new();
-    private WriteResult? _oldest;
+    /// <summary>Oldest first.</summary>
+    private readonly LinkedList<WriteResult> _rows = new();
+    private readonly OwnerShares _rowShares = new(static _ => 1);
+
+    /// <summary>Covers the values that are longer than the marker that would replace them.</summary>
+    private readonly OwnerShares _byteShares = new(static row => (row.Value?.Length ?? 0) - WriteResultValue.Evicted.Length);
     private long _bytes;
 
-    public int Count => _byId.Count;
+    public int Count => _rows.Count;
 
     /// <summary>Null if the queue is empty. The newest row is never evicted.</summary>
-    public WriteResult? Newest { get; private set; }
+    public WriteResult? Newest => _rows.Last?.Value;
 
     public static byte[] KeyOf(WriteResult row)
     {
@@ -42,64 +46,84 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
         return key;
     }
 
-    public WriteResult? Find(WriteId id) => _byId.GetValueOrDefault(new UInt128(id.High, id.Low));
+    public WriteResult? Find(WriteId id) => _byId.GetValueOrDefault(new UInt128(id.High, id.Low))?.Value;
 
-    /// <summary>Returns whether the result of an earlier attempt of the write may have been evicted.</summary>
-    public bool MayHaveEvicted(WriteId id, long clock) =>
-        id.Age > 0 && _oldest is { Sequence: > 1 } oldest && clock - oldest.Clock - TransitAllowance <= id.Age;
+    /// <summary>Returns whether the row of an earlier attempt of the write may have been evicted.</summary>
+    public bool MayHaveEvicted(WriteId id, long clock)
+    {
+        if (id.Age <= 0 || _rows.First?.Value is not { } oldest) return false;
+        long firstAttempt = clock - id.Age - TransitAllowance;
+        // An attempt from before the level was raised had no owner.
+        return (oldest.Sequence > 1 && oldest.Clock >= firstAttempt) || HasGap(id.Owner) || HasGap(owner: 0);
+
+        bool HasGap(ulong owner) => _rowShares.FindOldest(owner)?.Value is { FollowsGap: true } row && row.Clock >= firstAttempt;
+    }
 
     public void Load(StateTables tables)
     {
         _byId.Clear();
         _rows.Clear();
-        _oldest = Newest = null;
+        _rowShares.Clear();
+        _byteShares.Clear();
         _bytes = 0;
         foreach (ByteMapEntry<WriteResult> entry in tables.Rare.Of(table).All()) Track(entry.Value);
     }
 
     /// <remarks>Nothing watches these rows, so they are written without recording a change.</remarks>
-    public void Add(StateEdit edit, WriteId id, ulong caller, long clock, byte[]? value)
+    public void Add(StateEdit edit, WriteResult row)
     {
-        var row = new WriteResult
-        {
-            Sequence = (Newest?.Sequence ?? 0) + 1,
-            High = id.High,
-            Low = id.Low,
-            Fingerprint = id.Fingerprint,
-            Caller = caller,
-            IsRetried = table == WriteResults.RetriedTable,
-            Clock = clock,
-            Value = value,
-        };
         edit.Rows(table).Set(KeyOf(row), row);
         Track(row);
     }
 
-    /// <summary>Evicts the rows beyond the limits. The last expired row stays, to show how far back the queue is complete.</summary>
-    public void Trim(StateEdit edit, long clock)
+    /// <summary>Evicts what exceeds the limits. The last expired row stays, to show how far back the queue is complete.</summary>
+    /// <param name="isFair">Whether the state has <see cref="WriteId.OwnerLevel"/>.</param>
+    public void Trim(StateEdit edit, long clock, bool isFair)
     {
         long expired = clock - (long)limits.Age.TotalMilliseconds;
-        for (int evicted = 0; _rows.TryPeek(out WriteResult? next); evicted++)
+        for (int evicted = 0; _rows.First is { Next.Value: { } next } oldest; evicted++)
         {
-            bool isFull = _rows.Count >= limits.Count || _bytes > limits.Bytes;
-            if (!isFull && (evicted >= ExpiriesPerCommand || next.Clock > expired)) break;
-            WriteResult oldest = _oldest!;
-            edit.Rows(table).Remove(KeyOf(oldest));
-            _byId.Remove(new UInt128(oldest.High, oldest.Low));
-            _bytes -= oldest.Value?.Length ?? 0;
-            _oldest = _rows.Dequeue();
+            bool mustYield = !isFair && (_rows.Count > limits.Count || _bytes > limits.Bytes);
+            if (!mustYield && (evicted >= ExpiriesPerCommand || next.Clock > expired)) break;
+            Evict(edit, oldest);
         }
 
-        if (_byId.Capacity <= Math.Max(RetainedCapacity, 8 * _byId.Count)) return;
-        _byId.TrimExcess();
-        _rows.TrimExcess();
+        while (isFair && _rows.Count > limits.Count) Evict(edit, _rowShares.OldestOfLargest);
+        while (isFair && _bytes > limits.Bytes) EvictValue(edit, _byteShares.OldestOfLargest);
+        if (_byId.Capacity > Math.Max(RetainedCapacity, 8 * _byId.Count)) _byId.TrimExcess();
     }
+
+    /// <summary>Removes a row that is the oldest of its owner.</summary>
+    private void Evict(StateEdit edit, LinkedListNode<WriteResult> node)
+    {
+        WriteResult row = node.Value;
+        bool leavesGap = node != _rows.First;
+        edit.Rows(table).Remove(KeyOf(row));
+        _byId.Remove(new UInt128(row.High, row.Low));
+        _rows.Remove(node);
+        _rowShares.Remove(row);
+        _byteShares.Remove(row);
+        _bytes -= row.Value?.Length ?? 0;
+        // An owner's only row is evicted only if it is the oldest of all.
+        if (leavesGap && _rowShares.FindOldest(row.Owner) is { } next) Replace(edit, next, next.Value with { FollowsGap = true });
+    }
+
+    private void EvictValue(StateEdit edit, LinkedListNode<WriteResult> node)
+    {
+        _byteShares.Remove(node.Value);
+        _bytes -= node.Value.Value!.Length - WriteResultValue.Evicted.Length;
+        Replace(edit, node, node.Value with { Value = WriteResultValue.Evicted });
+    }
+
+    private void Replace(StateEdit edit, LinkedListNode<WriteResult> node, WriteResult row) =>
+        edit.Rows(table).Set(KeyOf(row), node.Value = row);
 
     private void Track(WriteResult row)
     {
-        if (_oldest is null) _oldest = row;
-        else _rows.Enqueue(row);
-        _byId[new UInt128(row.High, row.Low)] = Newest = row;
+        LinkedListNode<WriteResult> node = _rows.AddLast(row);
+        _byId[new UInt128(row.High, row.Low)] = node;
+        _rowShares.Add(node);
+        _byteShares.Add(node);
         _bytes += row.Value?.Length ?? 0;
     }
 }

@@ -21,6 +21,9 @@ public static class WriteResultValue
 
     private static readonly byte[] s_false = [False], s_true = [True], s_notRetained = [NotRetained];
 
+    /// <summary>Takes the place of a value that was evicted. A retry gets the same error as for a result above the limit.</summary>
+    internal static byte[] Evicted => s_notRetained;
+
     /// <remarks>A transaction or rollback can return far more than the limit, which must not be encoded on the apply loop.</remarks>
     public static byte[]? Encode(object? result) => result switch
     {

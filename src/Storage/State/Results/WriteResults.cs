@@ -62,6 +62,22 @@ public sealed class WriteResults
     internal static void Restore(StateEdit edit, WriteResult row) =>
         edit.Rows(row.Fingerprint != 0 ? KeyedTable : row.IsRetried ? RetriedTable : AutomaticTable).Set(WriteResultQueue.KeyOf(row), row);
 
+    /// <summary>
+    /// Completes a restore. Below <see cref="WriteId.OwnerLevel"/>, this drops the fields that a server of that level does not know, so
+    /// that all servers hold the same rows when the level rises.
+    /// </summary>
+    internal static void FinishRestore(StateEdit edit)
+    {
+        if (SystemMetadataCommands.LevelOf(edit) >= WriteId.OwnerLevel) return;
+        foreach (GenericTable<WriteResult> table in (ReadOnlySpan<GenericTable<WriteResult>>)[KeyedTable, AutomaticTable, RetriedTable])
+        {
+            foreach (ByteMapEntry<WriteResult> row in edit.Rows(table).Freeze().All())
+            {
+                if (row.Value.HasOwnerFields) Restore(edit, row.Value.WithoutOwnerFields());
+            }
+        }
+    }
+
     /// <summary>Returns true, with the result, if the write must not be applied because it was or may have been applied before.</summary>
     internal bool TryAnswer(StateEdit edit, CommandOrigin origin, out object? result)
     {
@@ -125,10 +141,25 @@ public sealed class WriteResults
     private void Retain(StateEdit edit, CommandOrigin origin, ulong caller, byte[]? value)
     {
         long clock = Math.Max(_clock, origin.Clock);
+        bool isFair = SystemMetadataCommands.LevelOf(edit) >= WriteId.OwnerLevel;
+        WriteId id = origin.WriteId!;
+        WriteResultQueue target = QueueOf(id);
+        var row = new WriteResult
+        {
+            Sequence = (target.Newest?.Sequence ?? 0) + 1,
+            High = id.High,
+            Low = id.Low,
+            Fingerprint = id.Fingerprint,
+            Caller = caller,
+            IsRetried = target == _retried,
+            Owner = isFair ? id.Owner : 0,
+            Clock = clock,
+            Value = value,
+        };
         lock (_gate)
         {
-            QueueOf(origin.WriteId!).Add(edit, origin.WriteId!, caller, clock, value);
-            foreach (WriteResultQueue queue in _queues) queue.Trim(edit, clock);
+            target.Add(edit, row);
+            foreach (WriteResultQueue queue in _queues) queue.Trim(edit, clock, isFair);
         }
 
         Volatile.Write(ref _clock, clock);

@@ -38,6 +38,7 @@ internal sealed class SnapshotReader
                 throw new InvalidDataException($"{fault} (record at byte {position} of the state stream)");
         }
 
+        WriteResults.FinishRestore(reader._edit);
         return new RestoredState(reader._edit.Freeze(), reader._chunks, reader._newer.Skipped);
     }
 
