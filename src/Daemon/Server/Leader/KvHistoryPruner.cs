@@ -17,7 +17,7 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        _task.Start([RunAsync], leadership);
+        _task.StartOnThreadPool(RunAsync, leadership);
         return default;
     }
 
@@ -27,7 +27,8 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
     private async Task RunAsync(CancellationToken leadership)
     {
         using var timer = new PeriodicTimer(Interval, time);
-        while (await timer.WaitForNextTickAsync(leadership))
+        // The first check does not wait, because this server may be the leader for less than one interval.
+        do
         {
             var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(time.GetUtcNow().UtcDateTime) };
             while (!leadership.IsCancellationRequested && store.Current.HasExpiredKvVersions(command.Now))
@@ -37,6 +38,7 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
                 break;
             }
         }
+        while (await timer.WaitForNextTickAsync(leadership));
     }
 
     [LoggerMessage(7800, LogLevel.Warning, "failed to prune KV history: error={Error}")]

@@ -10,6 +10,9 @@ internal static class KvHistoryTables
     /// <summary>The index row of the last change to a rule's settings.</summary>
     public const string RulesIndex = "kv-history-rules";
 
+    /// <summary>The state level from which TTL renewals neither use up a key's versions nor conflict with a rollback.</summary>
+    public const int RenewalLevel = 3;
+
     /// <summary>By prefix.</summary>
     public static readonly GenericTable<KvHistoryRule> Rules = new();
 
@@ -47,6 +50,14 @@ internal static class KvHistoryTables
 
         return null;
     }
+
+    /// <summary>Returns whether a change only restarted the key's TTL.</summary>
+    /// <param name="written">The entry after the change; null if the key was deleted.</param>
+    public static bool IsRenewal(KvHistoryRecord record, DirEntry? written) =>
+        record.Previous is { Expiry: { } expiry } previous && written?.Expiry?.TtlNs == expiry.TtlNs
+        && (previous.CreateIndex, previous.Flags, previous.LockIndex, previous.Session)
+            == (written.CreateIndex, written.Flags, written.LockIndex, written.Session)
+        && previous.Value.AsSpan().SequenceEqual(written.Value);
 
     public static bool IsExpired(KvHistoryRule rule, KvHistoryRecord record, GoTime now) =>
         now.NanosecondsSince(record.Time) >= rule.MaxAgeNs;

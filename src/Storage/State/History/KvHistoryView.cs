@@ -85,8 +85,15 @@ public sealed class KvHistoryView
     private string? CheckUnchanged(ulong cas)
     {
         if (IsDiscarded(cas)) return KvHistoryErrors.Conflict($"a snapshot was restored after index {cas}");
-        return _changed.Find(records => records[^1].Index > cas) is [.., var last]
-            ? KvHistoryErrors.Conflict($"{GoText.Quote(last.Key)} changed at index {last.Index}, after index {cas}") : null;
+        bool skipsRenewals = SystemMetadataCommands.LevelOf(_tables) >= KvHistoryTables.RenewalLevel;
+        foreach (KvHistoryRecord[] records in _changed)
+        {
+            KvHistoryRecord last = records[^1];
+            ulong changed = skipsRenewals && KvHistoryTables.IsRenewal(last, _tables.Kv.Get(last.Key)) ? last.PreviousIndex : last.Index;
+            if (changed > cas) return KvHistoryErrors.Conflict($"{GoText.Quote(last.Key)} changed at index {changed}, after index {cas}");
+        }
+
+        return null;
     }
 
     /// <summary>Finds each key's first change after an index, which holds the key's version at that index.</summary>

@@ -8,6 +8,8 @@ namespace Consul.Fast.Storage.State;
 /// Reads can tell what is missing, because records are removed in only two ways. Pruning by age or size removes the rule's oldest record
 /// and raises <see cref="KvHistoryRule.OldestIndex"/>. Pruning by count removes a key's oldest record but never its last one, and the next
 /// record still names the removed change in <see cref="KvHistoryRecord.PreviousIndex"/>.
+/// From <see cref="KvHistoryTables.RenewalLevel"/> on, the record of a TTL renewal is merged into the key's next record, which loses no
+/// value.
 /// </remarks>
 internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRule rule)
 {
@@ -93,10 +95,26 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
                 ? GoTime.Of(DateTimeOffset.FromUnixTimeMilliseconds(origin.UnixMilliseconds).UtcDateTime) : rule.ModifyTime,
             Accessor = edit.Origin?.Accessor ?? "",
         };
+        bool mergesRenewals = change.Before?.Expiry is not null && SystemMetadataCommands.LevelOf(edit) >= KvHistoryTables.RenewalLevel;
+        if (mergesRenewals && records is [.., var last] && KvHistoryTables.IsRenewal(last, change.Before))
+        {
+            record = record with { Previous = last.Previous, PreviousIndex = last.PreviousIndex };
+            records = records[..^1];
+            Forget(last);
+        }
+
         edit.Set(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(rule, record), record);
         _addedVersions++;
         _addedBytes += record.MeasureBytes();
-        Retain([.. records, record], rule.MaxVersions);
+        bool isRenewal = mergesRenewals && KvHistoryTables.IsRenewal(record, edit.Kv.Get(change.Key));
+        Retain([.. records, record], rule.MaxVersions + (isRenewal ? 1 : 0));
+    }
+
+    private void Forget(KvHistoryRecord record)
+    {
+        edit.Remove(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(rule, record));
+        _addedVersions--;
+        _addedBytes -= record.MeasureBytes();
     }
 
     private KvHistoryRecord? FindOldest()
@@ -116,13 +134,7 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
     private void Retain(KvHistoryRecord[] records, int count)
     {
         int excess = Math.Max(records.Length - count, 0);
-        foreach (KvHistoryRecord record in records.AsSpan(0, excess))
-        {
-            edit.Remove(KvHistoryTables.ByIndex, KvHistoryTables.CreateRowKey(rule, record));
-            _addedVersions--;
-            _addedBytes -= record.MeasureBytes();
-        }
-
+        foreach (KvHistoryRecord record in records.AsSpan(0, excess)) Forget(record);
         if (count == 0) edit.Remove(KvHistoryTables.ByKey, records[0].Key);
         else edit.Set(KvHistoryTables.ByKey, records[0].Key, excess == 0 ? records : records[excess..]);
     }

@@ -119,7 +119,7 @@ public sealed class HistoryApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_prunes_by_age_in_several_commands()
+    public async Task New_leader_prunes_by_age_immediately_and_in_several_commands()
     {
         await PutAsync(Rule, """{"MaxAge":"1h"}""");
         await FillAsync(2500);
@@ -128,10 +128,50 @@ public sealed class HistoryApiTests : IAsyncLifetime
         ulong recent = LastIndex;
         var pruner = new KvHistoryPruner(_server.Store, _server.Commands, _time, NullLogger.Instance);
         await pruner.StartAsync(default);
-        _time.Advance(KvHistoryPruner.Interval);
         await Until.True(() => StoredRule.Versions == 1, "the old versions to be pruned");
         await pruner.StopAsync();
         Assert.Equal((recent - 1, recent + 2), (StoredRule.OldestIndex, LastIndex));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Renewals_use_up_versions_and_conflict_with_a_rollback_only_below_level_3(int level)
+    {
+        await PutAsync($"/v1/operator/raft/state-level?level={level}");
+        await PutAsync(Rule, """{"MaxVersions":2}""");
+        await PutAsync("/v1/kv/app/alive?ttl=1m", "up");
+        await PutAsync("/v1/kv/app/config", "good");
+        ulong good = LastIndex;
+        await PutAsync("/v1/kv/app/config", "bad");
+        ulong bad = LastIndex;
+        for (int i = 0; i < 5; i++) await PutAsync("/v1/kv/app/alive?ttl=1m", "up");
+
+        Assert.Equal(level == 3 ? 200 : 410, (await _server.GetAsync($"/v1/kv-history/app/?recurse&at={good}")).Status);
+        Assert.Equal(level == 3 ? 200 : 409, (await _server.PutAsync($"/v1/kv-rollback/app/?recurse&at={good}&cas={bad}")).Status);
+        Assert.Equal(level == 3 ? "good" : "bad", (await _server.GetAsync("/v1/kv/app/config?raw")).Body);
+    }
+
+    [Fact]
+    public async Task Merged_renewals_lose_no_value_also_in_a_snapshot_for_level_2()
+    {
+        await PutAsync("/v1/operator/raft/state-level?level=3");
+        await PutAsync(Rule, """{"MaxVersions":2}""");
+        var written = new Dictionary<ulong, string>();
+        foreach (char value in "aaabbbccc")
+        {
+            await PutAsync("/v1/kv/app/a?ttl=1m", $"{value}");
+            written[LastIndex] = Convert.ToBase64String([(byte)value]);
+        }
+
+        using var snapshot = new MemoryStream();
+        _server.Store.Capture().WriteTo(snapshot, CancellationToken.None);
+        snapshot.Position = 0;
+        using var lowered = new DowngradedState(snapshot, level: 2);
+        _server.Store.Restore(lowered);
+        Assert.Equal((3, 0), (StoredRule.Versions, lowered.Warnings.Count));
+        foreach ((ulong index, string value) in written)
+            Assert.Equal(value, (await _server.GetAsync($"/v1/kv-history/app/a?at={index}")).Json[0].GetProperty("Value").GetString());
     }
 
     [Fact]
