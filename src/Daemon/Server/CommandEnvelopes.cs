@@ -25,6 +25,9 @@ internal sealed class CommandEnvelopes(IServerContext server)
     /// <summary>Whether the key history needs the time and token of each <see cref="IKeyWrite"/>.</summary>
     public bool RecordsHistory => server.Store.Current.HasKvHistory;
 
+    /// <summary>Returns the time on the clock that ages results. The first call in a term resumes the clock.</summary>
+    public long ReadClock() => _clock.Read(server.Store.Current);
+
     /// <summary>Returns whether this server has applied a write with the ID.</summary>
     public bool IsApplied(WriteId id) => server.Store.WriteResults.Contains(id);
 
@@ -49,7 +52,7 @@ internal sealed class CommandEnvelopes(IServerContext server)
             Accessor = token is { Length: > 0 } && RecordsHistory ? await server.Tokens.AccessorOfAsync(token) : "",
             UnixMilliseconds = server.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             WriteId = attempt.Id,
-            Clock = attempt.Id is null ? 0 : _clock.Read(server.Store.Current),
+            Clock = attempt.Id is null ? 0 : ReadClock(),
             Caller = attempt.Caller,
             Reply = WriteResultValue.Encode(attempt.Reply),
         };

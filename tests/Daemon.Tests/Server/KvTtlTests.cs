@@ -1,7 +1,11 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Tests.Pools;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -16,6 +20,7 @@ public sealed class KvTtlTests : IAsyncLifetime
     private const long Second = 1_000_000_000;
 
     private readonly FakeTimeProvider _clock = new();
+    private readonly PollTimers _timers = new();
     private SkewedTime _time = null!;
     private TestServer _server = null!;
     private KeyExpirer _expirer = null!;
@@ -24,7 +29,7 @@ public sealed class KvTtlTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _time = new SkewedTime(_clock) { Timers = TimeProvider.System };
+        _time = new SkewedTime(_clock) { Timers = _timers };
         _server = await TestServer.StartAsync(time: _time);
         _expirer = new KeyExpirer(_server, _server.Commands, NullLogger.Instance);
     }
@@ -195,6 +200,67 @@ public sealed class KvTtlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Key_expires_although_each_leader_lasts_one_second()
+    {
+        await PutAsync("a?ttl=4s");
+        for (int seconds = 1; seconds <= 4; seconds++)
+        {
+            Assert.True(Has("a"));
+            await LeadAsync(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.False(Has("a"));
+    }
+
+    [Fact]
+    public async Task Grace_period_spares_a_key_for_a_limited_time_across_leaders()
+    {
+        _expirer = new KeyExpirer(_server, _server.Commands, NullLogger.Instance, static _ => new TaskCompletionSource().Task);
+        await PutAsync("live?ttl=1s");
+        await PutAsync("dead?ttl=1s");
+        await LeadAsync(ExpiryGrace.Duration / 2);
+        Assert.Equal((true, true), (Has("live"), Has("dead")));
+
+        await PutAsync("live?ttl=1h");
+        await LeadAsync((ExpiryGrace.Duration / 2) + TimeSpan.FromSeconds(1));
+        Assert.Equal((true, false), (Has("live"), Has("dead")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_a_server_that_hangs_causes_a_grace_period(bool hangs)
+    {
+        var clock = new FakeTimeProvider();
+        await using TestServer server = await TestServer.StartAsync(time: clock);
+        Assert.True(ServerTags.TryRead(TestMembers.ServerMember("other"), out ServerTags other));
+        Task grace = new ExpiryGrace(server, () => [other], ProbeAsync).WaitAsync(default);
+        long start = clock.GetTimestamp();
+        await Until.True(() =>
+        {
+            if (!grace.IsCompleted) clock.Advance(TimeSpan.FromSeconds(1));
+            return grace.IsCompleted;
+        });
+        Assert.Equal(hangs, clock.GetElapsedTime(start) >= ExpiryGrace.Duration);
+
+        async ValueTask<RpcResult<RaftStats>> ProbeAsync(ServerTags _, CancellationToken cancellation)
+        {
+            if (hangs) await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return RpcResult<RaftStats>.Fail("no reply");
+        }
+    }
+
+    [Fact]
+    public async Task Write_results_age_from_the_start_of_a_leadership()
+    {
+        await _server.PutAsync("/v1/operator/raft/state-level?level=2");
+        await new ResultClockStarter(_server.Commands.Envelopes).StartAsync(default);
+        _clock.Advance(TimeSpan.FromSeconds(3));
+        await PutAsync("a");
+        Assert.Equal(3000, _server.Store.WriteResults.Clock);
+    }
+
+    [Fact]
     public async Task Many_keys_expire_and_are_reaped_in_bounded_commands()
     {
         const int Batches = 5;
@@ -219,6 +285,18 @@ public sealed class KvTtlTests : IAsyncLifetime
         Assert.Empty(State.TombstoneIndexes(ulong.MaxValue));
     }
 
+    /// <summary>Runs the expirer as one leader, and waits until the TTL clock has been advanced by the given time.</summary>
+    private async Task LeadAsync(TimeSpan duration)
+    {
+        long end = State.KvTtlClock + GoDuration.ToNanoseconds(duration);
+        int timers = _timers.Created;
+        await _expirer.StartAsync(default);
+        await Until.True(() => _timers.Created > timers, "the expirer's first round");
+        _clock.Advance(duration);
+        await Until.True(() => State.KvTtlClock == end || State.KvTtlCount == 0, "a checkpoint");
+        await _expirer.StopAsync();
+    }
+
     private bool Has(string key) => State.KvGet(Encoding.UTF8.GetBytes(key), null) is not null;
 
     private async Task PutAsync(string target) => Assert.Equal("true", (await _server.PutAsync($"/v1/kv/{target}", "1")).Body);
@@ -234,4 +312,18 @@ public sealed class KvTtlTests : IAsyncLifetime
     private KvExpiryRequest Tick(long now) => new() { From = State.KvTtlClock, Now = now, WriteIndex = State.KvTableIndex, Limit = 10 };
 
     private async Task TickAsync(long now) => Assert.Null((await _server.Commands.ProposeAsync(Tick(now), KvExpiryRequest.Encode)).Error);
+
+    /// <summary>Creates real timers, and counts those that end a round of the expirer.</summary>
+    private sealed class PollTimers : TimeProvider
+    {
+        private int _created;
+
+        public int Created => Volatile.Read(ref _created);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == KeyExpirer.PollInterval && period == Timeout.InfiniteTimeSpan) Interlocked.Increment(ref _created);
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

@@ -12,6 +12,16 @@ public sealed partial class ClusterState
     /// <summary>The TTL clock, in nanoseconds.</summary>
     public long KvTtlClock => Tables.Rare.Of(KvDeadlines.Clock).Get([]);
 
+    /// <summary>The earliest deadline among the keys whose TTL has been started; null if there is no such key.</summary>
+    public long? KvFirstStartedDeadline
+    {
+        get
+        {
+            ByteMapRange<byte[]> started = KvDeadlines.FindStarted(Tables.Rare.Of(KvDeadlines.Queue).Root);
+            return started.MoveNext() ? KvDeadlines.DeadlineOf(started.Current.Key) : null;
+        }
+    }
+
     /// <summary>Returns the earliest deadline: 0 if a key's TTL has yet to be started, and null if no key has a TTL.</summary>
     /// <param name="watches">Is notified of each write with a TTL.</param>
     public long? KvNextDeadline(WatchSet? watches)

@@ -58,6 +58,9 @@ internal static class KvDeadlines
 
     public static long DeadlineOf(ReadOnlySpan<byte> queueKey) => BinaryPrimitives.ReadInt64BigEndian(queueKey);
 
+    /// <summary>Returns the rows of <see cref="Queue"/> that have a deadline.</summary>
+    public static ByteMapRange<byte[]> FindStarted(ByteMapNode? queue) => new(queue, [], QueueKey(Unstarted + 1, []));
+
     private static int StartTtls(StateEdit edit, KvExpiryRequest request)
     {
         var written = new List<DirEntry>();
@@ -75,7 +78,7 @@ internal static class KvDeadlines
     private static int Expire(StateEdit edit, ulong index, KvExpiryRequest request)
     {
         var due = new List<byte[]>();
-        foreach (ByteMapEntry<byte[]> row in new ByteMapRange<byte[]>(edit.Rows(Queue).Root, [], QueueKey(Unstarted + 1, [])))
+        foreach (ByteMapEntry<byte[]> row in FindStarted(edit.Rows(Queue).Root))
         {
             if (due.Count >= request.Limit || DeadlineOf(row.Key) > request.Now) break;
             due.Add(row.Value);
