@@ -4,13 +4,14 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Finds the config entries with settings that have no effect, among the entries that the token can read.</summary>
+/// <summary>Finds the config entries with ineffective settings or values that Envoy rejects, among those that the token can read.</summary>
 internal sealed class MeshExamination(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
 {
     public async Task RunAsync()
@@ -32,22 +33,24 @@ internal sealed class MeshExamination(DoctorClient client, Diagnosis diagnosis, 
         }
     }
 
-    private Finding[] Examine(string kind, IEnumerable<JsonElement> entries) =>
-        [.. entries.Select(entry => Examine(kind, entry)).OfType<Finding>()];
+    private Finding[] Examine(string kind, IEnumerable<JsonElement> entries) => [.. entries.SelectMany(entry => Examine(kind, entry))];
 
-    private Finding? Examine(string kind, JsonElement entry)
+    private IEnumerable<Finding> Examine(string kind, JsonElement entry)
     {
         string name = kind == ConfigEntryKinds.Mesh ? kind : entry.Text("Name");
-        if ((ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name) : Describe(entry)) is not { } message)
-            return null;
-        return new Finding(
-            Areas.Settings, Severity.Advisory, message,
-            remedies.FormatForDatacenter("config read", ShellText.Command($"-kind={kind} -name={name}")));
+        string remedy = remedies.FormatForDatacenter("config read", ShellText.Command($"-kind={kind} -name={name}"));
+        IConfigEntry? decoded = Decode(entry);
+        string? inactive = ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name)
+            : decoded is null ? null : InactiveSettings.Describe(decoded);
+        if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
+        if (EnvoyEntryRules.FindProblems(decoded).FirstOrDefault() is not { } problem) yield break;
+        string effect = kind == ConfigEntryKinds.ServiceIntentions ? "so the source is denied" : "so proxies omit or adjust it";
+        string message = $"{kind} {name} has a value that Envoy rejects, {effect}: {problem}";
+        yield return new Finding(Areas.Settings, Severity.Warning, message, remedy);
     }
 
     /// <summary>Returns null for an entry that cannot be decoded, which happens only if another Consul version stores it.</summary>
-    private static string? Describe(JsonElement entry) =>
+    private static IConfigEntry? Decode(JsonElement entry) =>
         FileSource.TryParseRaw(Encoding.UTF8.GetBytes(entry.GetRawText()), out ConfigObject? written, out _)
-        && EntryDecoder.TryDecode(written, out IConfigEntry? decoded, out _)
-            ? InactiveSettings.Describe(decoded) : null;
+        && EntryDecoder.TryDecode(written, out IConfigEntry? decoded, out _) ? decoded : null;
 }

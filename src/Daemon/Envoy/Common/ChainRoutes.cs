@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Common;
@@ -13,7 +14,9 @@ internal sealed class ChainRoutes(CompiledDiscoveryChain chain, EnvoyVersion ver
     /// <summary>The router's routes, or one route for all requests if the chain has no router.</summary>
     public IReadOnlyList<DiscoveryRoute> Definitions => chain.GetNode(chain.StartNode).Routes ?? [new(null, chain.StartNode)];
 
-    public JsonArray CreateAll() => Definitions.Select(Create).ToJsonArray();
+    /// <summary>Omits a route with a match that Envoy rejects, so that the other routes work.</summary>
+    public JsonArray CreateAll() =>
+        Definitions.Where(static route => !EnvoyValues.FindProblems(route.Definition?.Match?.Http).Any()).Select(Create).ToJsonArray();
 
     public JsonObject Create(DiscoveryRoute definition)
     {

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
@@ -91,17 +92,19 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     {
         if (asked.Id.Length > 0) return Refuse("ID must not be specified");
         if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
+        IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, asked.DestinationName, watches: null).Value;
         if (asked.Meta is { Count: > 0 } meta)
         {
             // Meta belongs to the whole config entry. A client that read it with an intention may send it back unchanged.
-            IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, asked.DestinationName, watches: null).Value;
             if (entry is null) return Refuse("Meta must not be specified");
             if (!SortedMap<string>.Same(entry.Meta, meta))
                 return Refuse("Meta must not be specified, or should be unchanged during an update.");
             asked = asked with { Meta = null };
         }
 
-        return new IntentionChange(Named(asked, IntentionList.SourceOf(asked, isLegacy: false)));
+        SourceIntention source = IntentionList.SourceOf(asked, isLegacy: false);
+        return EnvoyEntryRules.Check(new ServiceIntentionsConfigEntry { Sources = [source] }, entry) is { } invalid
+            ? Refuse(invalid) : new IntentionChange(Named(asked, source));
     }
 
     private static IntentionChange Delete(ClusterState state, Authorizer rights, Intention asked)

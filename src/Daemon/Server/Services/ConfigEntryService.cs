@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -69,6 +70,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Doubtful(logger, warning);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
+        if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
