@@ -13,6 +13,7 @@ internal sealed class MeshSources(AgentCache cache, ServiceViews? views, LeafCer
     : IMeshSources
 {
     private readonly LocalSources _local = new(agent, tokens);
+    private readonly PermissionMonitor _permissions = new(cache.Authorizer, cache.Time);
 
     public Task FollowAsync(MeshQuery query, string token, ISourceSink sink, CancellationToken stop) => query switch
     {
@@ -20,6 +21,8 @@ internal sealed class MeshSources(AgentCache cache, ServiceViews? views, LeafCer
         ProxyTokenQuery proxy => _local.FollowProxyTokenAsync(proxy.ProxyId, sink, stop),
         DefaultTokenQuery => _local.FollowDefaultTokenAsync(sink, stop),
         ExposedChecksQuery checks => _local.FollowExposedChecksAsync(checks.ServiceId, sink, stop),
-        _ => new ServerSource(cache, views, leaves, token, sink, stop).FollowAsync(query),
+        PermissionsQuery => _permissions.FollowAsync(token, sink, stop),
+        _ => _permissions.RestartOnChangeAsync(
+            token, restart => new ServerSource(cache, views, leaves, token, sink, restart).FollowAsync(query), stop),
     };
 }

@@ -51,8 +51,9 @@ internal sealed class MeshWatcher : IMeshGraphHost, IDisposable
     /// <summary>
     /// Watches a query with the token of a proxy's registration, as Consul does. The caller must authorize its client for the proxy.
     /// </summary>
-    public MeshWatch<T> WatchProxy<T>(string proxyId, MeshQuery<T> query, Action changed)
-        where T : class => Watch(new ProxyScope<T>(proxyId, query), "", changed);
+    /// <param name="clientToken">Replaces the token of the registration if that token is deleted or loses its permission.</param>
+    public MeshWatch<T> WatchProxy<T>(string proxyId, MeshQuery<T> query, Action changed, string clientToken = "")
+        where T : class => Watch(new ProxyScope<T>(proxyId, query), clientToken, changed);
 
     /// <summary>Stops all sources. The watches keep their last results.</summary>
     public void Dispose()

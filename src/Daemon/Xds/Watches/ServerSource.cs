@@ -76,11 +76,18 @@ internal sealed class ServerSource(
     /// <summary>Follows a type of the agent cache.</summary>
     /// <param name="select">Returns the source's value for a reply; null if that is the reply itself.</param>
     /// <param name="fallback">See <see cref="SourceLoop.Fallback"/>.</param>
+    /// <param name="deniedValue">See <see cref="SourceLoop.DeniedValue"/>.</param>
     private Task FollowAsync<TRequest, TReply>(
-        CacheType<TRequest, TReply> type, TRequest request, Func<TReply, object?>? select = null, Func<string, object?>? fallback = null)
+        CacheType<TRequest, TReply> type, TRequest request, Func<TReply, object?>? select = null, Func<string, object?>? fallback = null,
+        object? deniedValue = null)
         where TRequest : QueryRequest
     {
-        var loop = new SourceLoop(sink, cache.Time, stop) { PollInterval = type.Rules.Blocks ? null : s_pollInterval, Fallback = fallback };
+        var loop = new SourceLoop(sink, cache.Time, stop)
+        {
+            PollInterval = type.Rules.Blocks ? null : s_pollInterval,
+            Fallback = fallback,
+            DeniedValue = deniedValue,
+        };
         return loop.RunAsync(
             index => ReadAsync(type, request, index), select ?? (static reply => reply),
             (left, right) => HaveSameEncoding(type.Method.WriteReply, left, right));
@@ -119,12 +126,14 @@ internal sealed class ServerSource(
         }
     }
 
+    /// <summary>Unreadable intentions deny every source. Without a value, a running proxy would keep its last intentions.</summary>
     private Task FollowIntentionsAsync(string service)
     {
         var match = new IntentionQueryMatch(IntentionQueryMatch.Destination, [new(Intention.DefaultNamespace, service)]);
+        Intention[] denyAll = [new() { SourceName = ConfigEntryKinds.Wildcard, DestinationName = service, Action = SourceIntention.Deny }];
         return FollowAsync(
             CacheTypes.IntentionMatch, new IntentionQueryRequest { Match = match, KnowsNewerConditions = true },
-            static found => found.Matches is [{ } intentions, ..] ? intentions : []);
+            static found => found.Matches is [{ } intentions, ..] ? intentions : [], deniedValue: denyAll);
     }
 
     private Task FollowEntriesAsync(ConfigEntriesQuery query)

@@ -22,6 +22,9 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
     /// <summary>Returns the value that an error stands for, or null if the error is a failure.</summary>
     public Func<string, object?>? Fallback { get; init; }
 
+    /// <summary>The value for a token that lacks the permission; null if the source is then rejected.</summary>
+    public object? DeniedValue { get; init; }
+
     /// <param name="read">Returns a result with a higher index than its argument, or the current result after <see cref="Wait"/>.</param>
     /// <param name="select">Returns the source's value for a reply.</param>
     /// <param name="same">Returns whether two replies have the same content.</param>
@@ -67,9 +70,10 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
             return true;
         }
 
-        // A deleted token keeps its values: its sources fail one by one, and dropping each would dismantle a running proxy.
-        bool isRejected = RpcErrors.IsPermissionDenied(error) || (!hasValue && RejectsQuery(error));
-        if (isRejected) sink.Reject();
+        // A deleted token keeps its values until the proxy switches to another token: dropping each would dismantle a running proxy.
+        bool isDenied = RpcErrors.IsPermissionDenied(error), isRejected = isDenied || (!hasValue && RejectsQuery(error));
+        if (isDenied && DeniedValue is not null) sink.Set(DeniedValue);
+        else if (isRejected) sink.Reject();
         sink.ReportFailure(error);
         return isRejected;
     }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Xds.Watches;
@@ -126,6 +127,26 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
         await Client.PutAsync("agent/token/default", $$"""{"Token": "{{(await Server.CreateTokenAsync("file")).Secret}}"}""");
         await Until.True(() => chain.Value == "tcp");
         Assert.Null(proxy.Error);
+    }
+
+    [Fact]
+    public async Task Sources_follow_a_policy_change_without_a_change_of_their_data()
+    {
+        const string Service = """service \"db\" { policy = \"read\" intentions = \"deny\" }""";
+        using var policy = JsonDocument.Parse(await Server.PutAsync("acl/policy", $$"""{"Name": "edited", "Rules": "{{Service}}"}"""));
+        using var token = JsonDocument.Parse(await Server.PutAsync("acl/token", """{"Policies": [{"Name": "edited"}]}"""));
+        string secret = token.RootElement.GetProperty("SecretID").GetString()!;
+        using MeshWatch<IReadOnlyList<CheckServiceNode>> instances = Client.Watch(new InstancesQuery("db", "dc1", Connect: true), secret);
+        using MeshWatch<IReadOnlyList<Intention>> intentions = Client.Watch(new IntentionsQuery("db"), secret);
+        await Until.True(() => instances.Value is [] && intentions.Value is [{ SourceName: "*", Action: "deny" }]);
+
+        await EditAsync("""service \"db\" { policy = \"read\" } node_prefix \"\" { policy = \"read\" }""");
+        await Until.True(() => instances.Value is [_, _] && intentions.Value is [{ SourceName: "web" }]);
+        await EditAsync(Service);
+        await Until.True(() => instances.Value is [] && intentions.Value is [{ SourceName: "*", Action: "deny" }]);
+
+        Task EditAsync(string rules) =>
+            Server.PutAsync($"acl/policy/{policy.RootElement.GetProperty("ID")}", $$"""{"Name": "edited", "Rules": "{{rules}}"}""");
     }
 
     private static IEnumerable<long> Ports(IReadOnlyList<CheckServiceNode> instances) => instances.Select(static one => one.Service.Port);

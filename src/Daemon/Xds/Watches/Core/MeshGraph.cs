@@ -71,7 +71,8 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
     }
 
     /// <summary>Returns whether the query's value is the same for every token.</summary>
-    private static bool IsPublic(MeshQuery query) => query is RootsQuery or DatacentersQuery or LocalProxyQuery or ExposedChecksQuery;
+    private static bool IsPublic(MeshQuery query) =>
+        query is RootsQuery or DatacentersQuery or LocalProxyQuery or ExposedChecksQuery or ProxyTokenQuery or DefaultTokenQuery;
 
     /// <returns>Whether the result has changed. If not, the node retains its old value, which readers may share.</returns>
     private static bool Store(MeshNode node, object? value, string? error)
