@@ -38,14 +38,35 @@ public sealed class IntentionEnforcerTests : IDisposable
             JsonNode rules = (isHttp ? config["http_filters"]![0]!["typed_config"]! : config)["rules"]!;
             foreach (string source in s_sources.SelectMany(static source => Enumerable.Repeat(source, 4)))
             {
-                var headers = new Dictionary<string, string> { [":method"] = Pick(random, s_methods) };
-                if (random.Next(5) > 0) headers["h"] = Pick(random, s_values);
-                var request = new RbacModel(new SpiffeService("td.consul", "dc2", source).ToString(), Pick(random, s_paths), headers);
+                RbacModel request = CreateRequest(new SpiffeService("td.consul", "dc2", source).ToString(), random);
                 bool expected = Decide(IntentionDecision.Find(intentions, source, "web"), isHttp ? request : null) ?? defaultAllow;
                 if (expected != request.IsAllowedBy(rules)) Assert.Fail($"{request} should be allowed: {expected}\n{rules}");
             }
         },
         rounds: 500);
+
+    [Fact]
+    public void Loss_of_access_is_always_detected_and_for_connections_never_invented() => Gen.Int.Holds(
+        seed =>
+        {
+            var random = new Random(seed);
+            List<Intention> old = [.. Enumerable.Range(0, random.Next(6)).Select(_ => CreateIntention(random))];
+            (bool defaultAllow, bool isHttp) = (random.Next(2) == 0, random.Next(2) == 0);
+            (JsonNode before, AccessSummary summary) = Translate(old, defaultAllow, isHttp);
+            bool nextDefault = defaultAllow ^ (random.Next(10) == 0);
+            (JsonNode after, AccessSummary next) = Translate(Edit(old, random), nextDefault, isHttp);
+
+            // The agent's certificate matches no source, so the default action applies to it.
+            IEnumerable<string> principals = s_sources.Append("unnamed")
+                .Select(static source => new SpiffeService("td.consul", "dc1", source).ToString()).Append("spiffe://td.consul/agent/client");
+            RbacModel? loser = principals
+                .SelectMany(principal => Enumerable.Range(0, isHttp ? 8 : 1).Select(_ => CreateRequest(principal, random)))
+                .FirstOrDefault(request => request.IsAllowedBy(before) && !request.IsAllowedBy(after));
+            if (loser is not null && !summary.MayLoseAccess(next)) Assert.Fail($"{loser} has lost access:\n{before}\n{after}");
+            if (!isHttp && nextDefault == defaultAllow) Assert.Equal(loser is not null, summary.MayLoseAccess(next));
+            Assert.False(summary.MayLoseAccess(summary) || AccessSummary.DenyAll.MayLoseAccess(next));
+        },
+        rounds: 300);
 
     [Fact]
     public void Jwt_requirement_is_reported()
@@ -76,6 +97,38 @@ public sealed class IntentionEnforcerTests : IDisposable
         Assert.True((bool)manager["merge_slashes"]!);
         Assert.Equal("UNESCAPE_AND_FORWARD", (string?)manager["path_with_escaped_slashes_action"]);
         Assert.Equal("DROP_HEADER", (string?)manager["common_http_protocol_options"]!["headers_with_underscores_action"]);
+    }
+
+    private (JsonNode Rules, AccessSummary Summary) Translate(IEnumerable<Intention> intentions, bool defaultAllow, bool isHttp)
+    {
+        _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
+        IReadOnlyList<Intention> sorted =
+            IntentionList.Sorted(intentions.DistinctBy(static i => (i.SourcePeer, i.SourceName, i.DestinationName)));
+        var enforcer = new IntentionEnforcer(_snapshot, sorted, null, EnvoyVersion.Latest);
+        return (ProtoDecoder.Canonicalize("envoy.config.rbac.v3.RBAC", enforcer.BuildRules(isHttp)), enforcer.Summarize(isHttp));
+    }
+
+    /// <summary>Adds, removes or changes one intention, or one of its permissions.</summary>
+    private static List<Intention> Edit(List<Intention> intentions, Random random)
+    {
+        if (intentions.Count == 0 || random.Next(3) == 0) return [CreateIntention(random), .. intentions];
+        Intention chosen = intentions[random.Next(intentions.Count)];
+        Intention? edited = (chosen.Permissions, random.Next(4)) switch
+        {
+            (_, 0) => null,
+            (null, _) => chosen with { Action = chosen.Action == "allow" ? "deny" : "allow" },
+            ({ } permissions, 1) => chosen with { Permissions = [CreatePermission(random), .. permissions] },
+            ({ } permissions, 2) => chosen with { Permissions = [.. permissions, CreatePermission(random)] },
+            ({ } permissions, _) => chosen with { Permissions = [.. permissions.Take(Math.Max(1, permissions.Count - 1))] },
+        };
+        return [.. intentions.Select(intention => ReferenceEquals(intention, chosen) ? edited : intention).OfType<Intention>()];
+    }
+
+    private static RbacModel CreateRequest(string principal, Random random)
+    {
+        var headers = new Dictionary<string, string> { [":method"] = Pick(random, s_methods) };
+        if (random.Next(5) > 0) headers["h"] = Pick(random, s_values);
+        return new RbacModel(principal, Pick(random, s_paths), headers);
     }
 
     private static JsonObject Protect(IntentionEnforcer enforcer, bool isHttp)

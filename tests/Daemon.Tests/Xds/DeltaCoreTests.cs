@@ -5,7 +5,10 @@ using Consul.Fast.Daemon.Xds.Delta.Core;
 
 namespace Consul.Fast.Daemon.Tests.Xds;
 
-/// <summary>A resource is written as its name and a version digit. A response is written as its type, its resources and removals.</summary>
+/// <summary>
+/// A resource is written as its name and a version digit. A response is written as its type, its resources and removals. The listener
+/// <c>p</c> enforces intentions.
+/// </summary>
 public sealed class DeltaCoreTests
 {
     private static readonly ResourceType C = ResourceType.Cluster, E = ResourceType.Endpoints, L = ResourceType.Listener;
@@ -43,6 +46,50 @@ public sealed class DeltaCoreTests
         Assert.Equal("L l2", Update("a1", "a3", "l2"));
         Assert.Equal("", Update("a1", "a4", "l2"));
         Assert.Equal("E a4", Ack(E));
+    }
+
+    [Fact]
+    public void Listener_with_intentions_does_not_wait_for_a_cluster()
+    {
+        Start("a1", "a1", "l1 p1");
+        Assert.Equal("C b1 | L p2", Update("a1 b1", "a1", "l2 p2"));
+        Assert.Equal("", Ack(L));
+        Assert.Equal("L l2", Ack(C));
+    }
+
+    [Fact]
+    public void Target_that_failed_to_load_gets_an_empty_assignment_until_it_has_a_real_one()
+    {
+        const string Empty = "E \n\u0001b";
+        Start("a1", "a1", "l1");
+        Assert.Equal("C b1", Update("a1 b1", "a1", "l1"));
+        Assert.Equal(Empty, Request(E, "b", "unknown"));
+        Assert.Equal(("", ""), (Ack(E), Ack(C)));
+        Assert.Equal($"C b2 | {Empty}", Update("a1 b2", "a1", "l1"));
+        Assert.Equal(("", ""), (Ack(E), Ack(C)));
+        Assert.Equal("E b1", Update("a1 b2", "a1 b1", "l1"));
+        Assert.Equal("", Ack(E));
+        Assert.Equal("C b3", Update("a1 b3", "a1", "l1"));
+    }
+
+    [Fact]
+    public void Partial_snapshot_removes_nothing()
+    {
+        Start("a1", "a1", "l1 m1");
+        _core.Update(new ProxyResources(ResourceSet.Empty, ResourceSet.Empty, Parse("l2"), ResourceSet.Empty) { IsPartial = true });
+        Assert.Equal(("L l2", ""), (Drain(), Ack(L)));
+        Assert.Equal("L -m", Update("", "", "l2"));
+    }
+
+    [Fact]
+    public void Rejected_resources_are_counted_until_they_are_accepted_or_removed()
+    {
+        Start("a1", "a1", "l1");
+        Update("a1", "a1", "l2 m1");
+        Ack(L, "bad");
+        Assert.Equal(2, _core.RejectedCount);
+        Assert.Equal(("L l3 -m", 1), (Update("a1", "a1", "l3"), _core.RejectedCount));
+        Assert.Equal(("", 0), (Ack(L), _core.RejectedCount));
     }
 
     [Fact]
@@ -115,7 +162,10 @@ public sealed class DeltaCoreTests
 
     private static ResourceSet Parse(string resources, bool hasChildren = false) => new(
         resources.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select(text => new XdsResource(text[..1], Encoding.UTF8.GetBytes(text), hasChildren ? [text[..1]] : [])));
+            .Select(text => new XdsResource(text[..1], Encoding.UTF8.GetBytes(text), hasChildren ? [text[..1]] : [])
+            {
+                IsProtected = text[0] == 'p',
+            }));
 
     private void Start(string clusters, string endpoints, string listeners)
     {

@@ -35,6 +35,7 @@ internal static class Examinations
 
         if (agent is null) return;
         await new AgentExamination(client, diagnosis, remedies).RunAsync(agent);
+        await new ProxyExamination(client, diagnosis).RunAsync(agent);
         new SecurityExamination(diagnosis, remedies).Run(agent);
     }
 }

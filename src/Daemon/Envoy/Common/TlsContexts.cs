@@ -16,15 +16,32 @@ internal static class TlsContexts
     /// <param name="identities">The SPIFFE IDs that the peer may have. If there are none, any certificate of the mesh is accepted.</param>
     public static JsonObject MeshUpstream(ProxyContext proxy, IssuedCert leaf, string sni, IEnumerable<string> identities)
     {
-        JsonObject common = FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Outgoing);
-        MatchNames(proxy, common, "URI", identities.Distinct().Order(StringComparer.Ordinal));
+        IEnumerable<string> names = identities.Distinct().Order(StringComparer.Ordinal);
+        if (!DynamicUpdates.IsEnabled(proxy))
+        {
+            JsonObject inline = FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Outgoing);
+            MatchNames(proxy, inline, "URI", names);
+            return Upstream(inline, sni);
+        }
+
+        JsonObject common = FromLeafSecret(proxy, proxy.Mesh.Tls?.Outgoing);
+        common["combined_validation_context"] = new JsonObject
+        {
+            ["default_validation_context"] = RestrictNames(proxy, validation: [], "URI", names),
+            ["validation_context_sds_secret_config"] = DynamicUpdates.ReferToSecret(DynamicUpdates.RootsSecret),
+        };
         return Upstream(common, sni);
     }
 
     /// <summary>Builds the transport socket for connections from other proxies, which must present a certificate.</summary>
     /// <param name="protocol">The protocol to offer with ALPN, or empty.</param>
-    public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, string protocol = "") =>
-        Downstream(FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming), protocol, requireClientCertificate: true);
+    public static JsonObject MeshDownstream(ProxyContext proxy, IssuedCert leaf, string protocol = "")
+    {
+        bool isDynamic = DynamicUpdates.IsEnabled(proxy);
+        JsonObject common = isDynamic ? FromLeafSecret(proxy, proxy.Mesh.Tls?.Incoming) : FromLeaf(proxy, leaf, proxy.Mesh.Tls?.Incoming);
+        if (isDynamic) common["validation_context_sds_secret_config"] = DynamicUpdates.ReferToSecret(DynamicUpdates.RootsSecret);
+        return Downstream(common, protocol, requireClientCertificate: true);
+    }
 
     public static JsonObject Upstream(JsonObject common, string sni) =>
         Socket("UpstreamTlsContext", new JsonObject { ["common_tls_context"] = common, ["sni"] = sni });
@@ -43,26 +60,22 @@ internal static class TlsContexts
     public static JsonObject FromLeaf(ProxyContext proxy, IssuedCert leaf, MeshDirectionalTlsConfig? settings) => new()
     {
         ["tls_params"] = Parameters(proxy, settings),
-        ["tls_certificates"] = new JsonArray(
-            new JsonObject { ["certificate_chain"] = Inline([leaf.CertPem]), ["private_key"] = Inline([leaf.PrivateKeyPem]) }),
-        ["validation_context"] = new JsonObject { ["trusted_ca"] = Inline(proxy.Roots.Roots.Select(static root => root.RootCert)) },
+        ["tls_certificates"] = new JsonArray(Present(leaf)),
+        ["validation_context"] = Trust(proxy.Roots),
     };
+
+    /// <summary>Builds a <c>TlsCertificate</c>.</summary>
+    public static JsonObject Present(IssuedCert leaf) =>
+        new() { ["certificate_chain"] = Inline([leaf.CertPem]), ["private_key"] = Inline([leaf.PrivateKeyPem]) };
+
+    /// <summary>Builds a validation context. It always has <c>trusted_ca</c>, without which Envoy accepts any certificate.</summary>
+    public static JsonObject Trust(IndexedCARoots roots) =>
+        new() { ["trusted_ca"] = Inline(roots.Roots.Select(static root => root.RootCert)) };
 
     /// <summary>Restricts the validation context of a <c>CommonTlsContext</c> to certificates with one of these names.</summary>
     /// <param name="type"><c>URI</c> or <c>DNS</c>.</param>
-    public static void MatchNames(ProxyContext proxy, JsonObject common, string type, IEnumerable<string> names)
-    {
-        IEnumerable<JsonObject> matchers = names.Select(static name => new JsonObject { ["exact"] = name });
-        JsonNode validation = common["validation_context"]!;
-        if (proxy.Version.NeedsLegacyMatchers)
-        {
-            validation["match_subject_alt_names"] = matchers.ToJsonArray();
-            return;
-        }
-
-        validation["match_typed_subject_alt_names"] =
-            matchers.Select(matcher => new JsonObject { ["san_type"] = type, ["matcher"] = matcher }).ToJsonArray();
-    }
+    public static void MatchNames(ProxyContext proxy, JsonObject common, string type, IEnumerable<string> names) =>
+        RestrictNames(proxy, common["validation_context"]!.AsObject(), type, names);
 
     /// <summary>Builds <c>tls_params</c>.</summary>
     /// <exception cref="ResourceException">Envoy supports none of the cipher suites.</exception>
@@ -77,6 +90,27 @@ internal static class TlsContexts
             ["tls_maximum_protocol_version"] = maximum.Length > 0 ? maximum : null,
             ["cipher_suites"] = settings.CipherSuites is { } suites ? CipherSuites(proxy, suites) : null,
         };
+    }
+
+    /// <summary>Builds a <c>CommonTlsContext</c> that loads the leaf certificate by SDS. The caller adds the validation context.</summary>
+    private static JsonObject FromLeafSecret(ProxyContext proxy, MeshDirectionalTlsConfig? settings) => new()
+    {
+        ["tls_params"] = Parameters(proxy, settings),
+        ["tls_certificate_sds_secret_configs"] = new JsonArray(DynamicUpdates.ReferToSecret(DynamicUpdates.LeafSecret)),
+    };
+
+    private static JsonObject RestrictNames(ProxyContext proxy, JsonObject validation, string type, IEnumerable<string> names)
+    {
+        IEnumerable<JsonObject> matchers = names.Select(static name => new JsonObject { ["exact"] = name });
+        if (proxy.Version.NeedsLegacyMatchers)
+        {
+            validation["match_subject_alt_names"] = matchers.ToJsonArray();
+            return validation;
+        }
+
+        validation["match_typed_subject_alt_names"] =
+            matchers.Select(matcher => new JsonObject { ["san_type"] = type, ["matcher"] = matcher }).ToJsonArray();
+        return validation;
     }
 
     private static JsonArray CipherSuites(ProxyContext proxy, IReadOnlyList<string> suites)

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Envoy.EscapeHatches;
 /// </summary>
 internal static class EscapeHatch
 {
-    private const string PublicListenerKey = "envoy_public_listener_json";
+    public const string PublicListenerKey = "envoy_public_listener_json";
 
     public static JsonObject Cluster(string key, string json) => RequireName(key, Parse(key, json, ResourceType.Cluster.Message));
 

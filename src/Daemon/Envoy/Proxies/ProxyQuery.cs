@@ -17,9 +17,13 @@ internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version) : Derive
     {
         if (snapshot.Get(new ProxyLayoutQuery(ProxyId, Version)) is not { } layout) return null;
 
+        string routeName = PublicListener.Name;
+        while (layout.Routes.Items.Any(routes => routes.Name == routeName)) routeName += "_";
+        if (snapshot.Get(new DynamicResourcesQuery(ProxyId, Version, routeName)) is not { } dynamicResources) return null;
+
         // An assignment is left out until it has been loaded, so that it does not hold back the other resources.
         var endpoints = new ResourceSet(layout.Assignments.Select(snapshot.Get).OfType<XdsResource>());
-        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes);
+        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes) { Dynamic = dynamicResources };
     }
 }
 

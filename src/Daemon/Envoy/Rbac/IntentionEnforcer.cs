@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -12,18 +13,37 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 internal sealed class IntentionEnforcer(
     IMeshSnapshot snapshot, IReadOnlyList<Intention> intentions, MeshConfigEntry? mesh, EnvoyVersion version)
 {
+    private readonly RbacRules _rules = new(snapshot.Agent.IntentionsAllowByDefault, version);
+
+    /// <summary>Intentions for cluster peers are left out: no peer's CA is trusted, so its services cannot connect.</summary>
+    private IEnumerable<Intention> EnforcedIntentions =>
+        intentions.Where(static intention => intention.SourcePeer.Length == 0).Select(DenyIfUnenforceable);
+
     /// <summary>Puts an RBAC filter before the other filters. A chain without a connection manager gets the network filter.</summary>
     /// <param name="isHttp">Whether the destination's protocol is HTTP, HTTP/2 or gRPC.</param>
     public void Protect(JsonObject filterChain, bool isHttp)
     {
-        if (!isHttp || ListenerJson.FindConnectionManager(filterChain) is not { } manager)
-        {
-            var config = new JsonObject { ["stat_prefix"] = "connect_authz", ["rules"] = BuildRules(isHttp: false) };
-            Insert(filterChain, "filters", CreateFilter("network", config));
-            return;
-        }
+        if (isHttp && ListenerJson.FindConnectionManager(filterChain) is { } manager) ProtectRequests(manager, BuildRules(isHttp: true));
+        else Insert(filterChain, "filters", RbacFilters.CreateNetworkFilter(BuildRules(isHttp: false)));
+    }
 
-        JsonObject filter = CreateFilter("http", new() { ["rules"] = BuildRules(isHttp: true) });
+    /// <summary>
+    /// Inserts an RBAC filter whose rules arrive separately. The HTTP filter denies everything unless the virtual host overrides its rules.
+    /// </summary>
+    public void ProtectDynamically(JsonObject filterChain, JsonObject configSource)
+    {
+        if (ListenerJson.FindConnectionManager(filterChain) is { } manager) ProtectRequests(manager, rules: []);
+        else Insert(filterChain, "filters", RbacFilters.CreateDiscoveredFilter(configSource));
+    }
+
+    public JsonObject BuildRules(bool isHttp) => _rules.Build(EnforcedIntentions, isHttp);
+
+    /// <summary>Returns what the result of <see cref="BuildRules"/> allows.</summary>
+    public AccessSummary Summarize(bool isHttp) => _rules.Summarize(EnforcedIntentions, isHttp);
+
+    private void ProtectRequests(JsonObject manager, JsonObject rules)
+    {
+        JsonObject filter = RbacFilters.CreateHttpFilter(rules);
         Insert(manager, "http_filters", filter);
         // The filters of an upgrade replace the connection manager's filters.
         foreach (JsonObject upgrade in ListenerJson.GetItems(manager, "upgrade_configs"))
@@ -44,12 +64,6 @@ internal sealed class IntentionEnforcer(
             (manager["common_http_protocol_options"] ??= new JsonObject())["headers_with_underscores_action"] = underscores;
     }
 
-    private static JsonObject CreateFilter(string layer, JsonObject config) => new()
-    {
-        ["name"] = $"envoy.filters.{layer}.rbac",
-        ["typed_config"] = ProtoJson.Any($"envoy.extensions.filters.{layer}.rbac.v3.RBAC", config),
-    };
-
     /// <summary>As in Consul, only the gRPC filters stay ahead of RBAC, so that they also count and translate denied requests.</summary>
     private static void Insert(JsonObject message, string field, JsonNode filter)
     {
@@ -60,15 +74,14 @@ internal sealed class IntentionEnforcer(
     private static bool IsGrpcFilter(JsonObject filter) => ProtoJson.GetMessageName(filter["typed_config"])
         is "envoy.extensions.filters.http.grpc_stats.v3.FilterConfig" or "envoy.extensions.filters.http.grpc_http1_bridge.v3.Config";
 
-    /// <summary>Intentions for cluster peers are left out: no peer's CA is trusted, so its services cannot connect.</summary>
-    private JsonObject BuildRules(bool isHttp) => new RbacRules(snapshot.Agent.IntentionsAllowByDefault, version)
-        .Build(intentions.Where(static intention => intention.SourcePeer.Length == 0).Select(DenyIfJwtIsRequired), isHttp);
-
-    private Intention DenyIfJwtIsRequired(Intention intention)
+    /// <summary>A value that Envoy rejects would block the whole listener, and with it the intentions of every other source.</summary>
+    private Intention DenyIfUnenforceable(Intention intention)
     {
-        if (intention.Jwt is null && !(intention.Permissions ?? []).Any(static permission => permission.Jwt is not null)) return intention;
+        bool needsJwt = intention.Jwt is not null || (intention.Permissions ?? []).Any(static permission => permission.Jwt is not null);
+        string? reason = needsJwt ? "JWT requirements are not supported" : EnvoyValues.FindProblems(intention.Permissions).FirstOrDefault();
+        if (reason is null) return intention;
         snapshot.Warn($"the intention from {GoText.Quote(intention.SourceName)} to {GoText.Quote(intention.DestinationName)} "
-            + "denies all requests, because JWT requirements are not supported");
+            + $"denies all requests, because {reason}");
         return intention with { Action = SourceIntention.Deny, Permissions = null };
     }
 }

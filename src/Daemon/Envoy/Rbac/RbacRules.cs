@@ -20,28 +20,47 @@ internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
         var policies = new JsonObject();
         var connectionPrincipals = new List<JsonNode?>();
         var earlierSources = new List<string>();
-        foreach (Intention intention in intentions.DistinctBy(static intention => intention.SourceName))
+        foreach ((string source, JsonArray requests, bool isLayer7) in FindExceptions(intentions, isHttp))
         {
-            bool isWildcard = intention.SourceName == ConfigEntryKinds.Wildcard;
-            JsonNode Principal() => isWildcard ? MatchOtherSources(earlierSources) : MatchSource(intention.SourceName);
-
-            if (isHttp && intention.Permissions is { Count: > 0 } permissions)
+            if (requests.Count > 0)
             {
-                if (MatchExceptions(permissions) is { Count: > 0 } requests)
-                    policies[$"consul-intentions-layer7-{policies.Count + connectionPrincipals.Count}"] = Policy([Principal()], requests);
-            }
-            else if (IsException(intention.Permissions is { Count: > 0 } ? SourceIntention.Deny : intention.Action))
-            {
-                connectionPrincipals.Add(Principal());
+                JsonNode principal = source == ConfigEntryKinds.Wildcard ? MatchOtherSources(earlierSources) : MatchSource(source);
+                string name = $"consul-intentions-layer7-{policies.Count + connectionPrincipals.Count}";
+                if (isLayer7) policies[name] = Policy([principal], requests);
+                else connectionPrincipals.Add(principal);
             }
 
-            // The wildcard matches every source, so the intentions after it never apply.
-            if (isWildcard) break;
-            earlierSources.Add(intention.SourceName);
+            earlierSources.Add(source);
         }
 
         if (connectionPrincipals.Count > 0) policies["consul-intentions-layer4"] = Policy([.. connectionPrincipals], new(MatchAll([])));
         return new JsonObject { ["action"] = defaultAllow ? "DENY" : "ALLOW", ["policies"] = policies };
+    }
+
+    /// <inheritdoc cref="Build"/>
+    public AccessSummary Summarize(IEnumerable<Intention> intentions, bool isHttp) => new(
+        defaultAllow,
+        FindExceptions(intentions, isHttp).ToDictionary(
+            static found => found.Source, static found => found.Requests.Select(static matcher => matcher!.ToJsonString()).ToArray()));
+
+    /// <summary>Returns each source's matchers of the requests that differ from the default action, highest precedence first.</summary>
+    private IEnumerable<(string Source, JsonArray Requests, bool IsLayer7)> FindExceptions(IEnumerable<Intention> intentions, bool isHttp)
+    {
+        foreach (Intention intention in intentions.DistinctBy(static intention => intention.SourceName))
+        {
+            if (isHttp && intention.Permissions is { Count: > 0 } permissions)
+            {
+                yield return (intention.SourceName, MatchExceptions(permissions), true);
+            }
+            else
+            {
+                bool isException = IsException(intention.Permissions is { Count: > 0 } ? SourceIntention.Deny : intention.Action);
+                yield return (intention.SourceName, isException ? new JsonArray(MatchAll([])) : [], false);
+            }
+
+            // The wildcard matches every source, so the intentions after it never apply.
+            if (intention.SourceName == ConfigEntryKinds.Wildcard) yield break;
+        }
     }
 
     private static JsonObject Policy(JsonNode?[] principals, JsonArray permissions) =>

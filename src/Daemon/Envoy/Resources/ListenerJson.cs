@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Schema;
 
@@ -21,6 +22,10 @@ internal static class ListenerJson
     public static IEnumerable<string> GetRouteNames(JsonObject listener) => GetFilterChains(listener)
         .Select(FindConnectionManager).Append(listener["api_listener"]?["api_listener"])
         .Select(static manager => (string?)manager?["rds"]?["route_config_name"]).OfType<string>().Distinct();
+
+    /// <summary>Returns whether a filter chain requires a client certificate.</summary>
+    public static bool IsProtected(JsonObject listener) => GetFilterChains(listener).Any(static chain =>
+        chain["transport_socket"]?["typed_config"]?["require_client_certificate"]?.GetValueKind() == JsonValueKind.True);
 
     /// <summary>Returns the messages in a list field, which may be absent.</summary>
     public static IEnumerable<JsonObject> GetItems(JsonObject? message, string field) =>

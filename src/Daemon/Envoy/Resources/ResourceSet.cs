@@ -20,7 +20,20 @@ internal sealed class ResourceSet(IEnumerable<XdsResource> resources) : IEquatab
 /// <summary>All resources of one proxy, generated from one snapshot.</summary>
 internal sealed record ProxyResources(ResourceSet Clusters, ResourceSet Endpoints, ResourceSet Listeners, ResourceSet Routes)
 {
+    public DynamicResources Dynamic { get; init; } = DynamicResources.None;
+
+    /// <summary>Whether resources may be missing because their data is still loading. The client must then keep those it holds.</summary>
+    public bool IsPartial { get; init; }
+
     public ResourceSet this[ResourceType type] =>
         type == ResourceType.Cluster ? Clusters : type == ResourceType.Endpoints ? Endpoints
         : type == ResourceType.Listener ? Listeners : Routes;
+
+    /// <summary>Returns the resources that remove every listener which enforces intentions.</summary>
+    public ProxyResources WithoutProtectedListeners() => this with
+    {
+        Listeners = new ResourceSet(Listeners.Items.Where(static listener => !listener.IsProtected)),
+        Dynamic = Dynamic with { Intentions = null },
+        IsPartial = false,
+    };
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Envoy.Resources;
 
-/// <summary>One of the four types of xDS resources.</summary>
+/// <summary>A type of xDS resources.</summary>
 internal sealed class ResourceType
 {
     public const string UrlPrefix = "type.googleapis.com/";
@@ -15,6 +15,11 @@ internal sealed class ResourceType
 
     public static ResourceType Route { get; } = new("envoy.config.route.v3.RouteConfiguration");
 
+    public static ResourceType Secret { get; } = new("envoy.extensions.transport_sockets.tls.v3.Secret");
+
+    public static ResourceType ExtensionConfig { get; } = new("envoy.config.core.v3.TypedExtensionConfig");
+
+    /// <summary>The types that all clients use. The other two exist only for sidecars with dynamic updates.</summary>
     public static IReadOnlyList<ResourceType> All { get; } = [Cluster, Endpoints, Listener, Route];
 
     /// <summary>The full name of the protobuf message.</summary>
@@ -22,7 +27,8 @@ internal sealed class ResourceType
 
     public string Url { get; }
 
-    public static ResourceType? FromUrl(string url) => All.FirstOrDefault(type => type.Url == url);
+    public static ResourceType? FromUrl(string url) =>
+        url == Secret.Url ? Secret : url == ExtensionConfig.Url ? ExtensionConfig : All.FirstOrDefault(type => type.Url == url);
 
     public override string ToString() => Url;
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Schema;
@@ -11,8 +12,11 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
 {
     public string Name => name;
 
-    /// <summary>The hash of the content.</summary>
-    public string Version { get; } = Convert.ToHexStringLower(SHA256.HashData(encoded));
+    /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes.</summary>
+    public string Version { get; private init; } = Convert.ToHexStringLower(SHA256.HashData(encoded));
+
+    /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
+    public bool IsProtected { get; init; }
 
     public ReadOnlySpan<byte> Encoded => encoded;
 
@@ -28,8 +32,18 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
             : type == ResourceType.Cluster && json["eds_cluster_config"] is { } eds
                 ? [(string?)eds["service_name"] is { Length: > 0 } service ? service : name]
                 : [];
-        return new XdsResource(name, encoded, children);
+        return new XdsResource(name, encoded, children) { IsProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json) };
     }
+
+    /// <summary>Reverses <see cref="WithGeneration"/>. Any other version has generation zero.</summary>
+    public static (ulong Generation, string Hash) SplitVersion(string version) =>
+        version.IndexOf('-', StringComparison.Ordinal) is > 0 and int dash
+        && ulong.TryParse(version.AsSpan(0, dash), NumberStyles.None, CultureInfo.InvariantCulture, out ulong generation)
+            ? (generation, version[(dash + 1)..]) : (0, version);
+
+    /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
+    public XdsResource WithGeneration(ulong generation) =>
+        new(name, encoded, children) { Version = $"{generation}-{Version}", IsProtected = IsProtected };
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
 

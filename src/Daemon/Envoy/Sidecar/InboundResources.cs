@@ -1,8 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
-using Consul.Fast.Daemon.Envoy.Rbac;
-using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -12,40 +10,23 @@ namespace Consul.Fast.Daemon.Envoy.Sidecar;
 /// <summary>Generates the listeners and clusters for traffic to a sidecar's application.</summary>
 internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext proxy)
 {
-    private const string LocalCluster = "local_app";
-    private const string PublicListener = "public_listener";
+    public const string LocalCluster = "local_app";
+
     private const string LocalClusterKey = "envoy_local_cluster_json";
 
     private readonly ServiceProxy _settings = proxy.Service.Proxy;
     private readonly string _protocol = proxy.Config.Text("protocol").ToLowerInvariant();
 
-    private string BindAddress => proxy.Config.Text("bind_address") is { Length: > 0 } address ? address
+    public static string GetBindAddress(ProxyContext proxy) => proxy.Config.Text("bind_address") is { Length: > 0 } address ? address
         : proxy.Service.Address.Length > 0 ? proxy.Service.Address : Addresses.Any;
 
     public void AddLocalCluster() => layout.AddCluster(proxy.Config.Text(LocalClusterKey) is { Length: > 0 } json
         ? EscapeHatch.Cluster(LocalClusterKey, json) : CreateCluster(LocalCluster, _settings.LocalServicePort, _protocol));
 
-    /// <summary>Adds the listener for other proxies, which requires mutual TLS and enforces the intentions.</summary>
+    /// <summary>Adds the public listener, unless <see cref="DynamicResourcesQuery"/> creates it.</summary>
     public void AddPublicListener(IssuedCert leaf, IReadOnlyList<Intention> intentions)
     {
-        bool isHttp = AppProtocols.IsHttp(_protocol);
-        var enforcer = new IntentionEnforcer(proxy.Snapshot, intentions, proxy.Mesh, proxy.Version);
-        JsonObject tls = TlsContexts.MeshDownstream(proxy, leaf, _protocol);
-        if (proxy.Config.Text("envoy_public_listener_json") is { Length: > 0 } json)
-        {
-            layout.AddListener(EscapeHatch.PublicListener(json, tls, enforcer, isHttp));
-            return;
-        }
-
-        JsonObject chain = Listeners.FilterChain(
-            CreateConnectionLimit(), isHttp ? CreateConnectionManager() : Listeners.TcpProxy(PublicListener, LocalCluster));
-        chain["transport_socket"] = tls;
-        enforcer.Protect(chain, isHttp);
-
-        long port = proxy.Config.Number("bind_port", ushort.MaxValue) is > 0 and long bindPort ? bindPort : proxy.Service.Port;
-        JsonObject listener = Listeners.Create(PublicListener, BindAddress, port, Listeners.Inbound, chain);
-        Listeners.SetBalancing(listener, proxy.Config.Text("balance_inbound_connections"));
-        layout.AddListener(listener);
+        if (!DynamicUpdates.IsEnabled(proxy)) layout.AddListener(new PublicListener(proxy, leaf, intentions).CreateInline());
     }
 
     /// <summary>Adds a listener for one path, without TLS or intentions.</summary>
@@ -65,7 +46,7 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
         string name = $"exposed_path_filter_{letters}_{path.ListenerPort}";
         JsonObject chain = Listeners.FilterChain(ConnectionManagers.WithRoute(name, protocol, name, name, route));
         if (path.ParsedFromCheck) chain["filter_chain_match"] = new JsonObject { ["source_prefix_ranges"] = CreateAgentRanges() };
-        layout.AddListener(Listeners.Create($"exposed_path_{letters}", BindAddress, path.ListenerPort, Listeners.Inbound, chain));
+        layout.AddListener(Listeners.Create($"exposed_path_{letters}", GetBindAddress(proxy), path.ListenerPort, Listeners.Inbound, chain));
     }
 
     /// <summary>Returns the addresses from which the agent runs checks.</summary>
@@ -88,24 +69,4 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
         Clusters.SetProtocol(cluster, protocol);
         return cluster;
     }
-
-    private JsonObject? CreateConnectionLimit() => proxy.Config.Number("max_inbound_connections") is > 0 and long limit
-        ? Listeners.Filter(
-            "network.connection_limit", "ConnectionLimit",
-            new JsonObject { ["stat_prefix"] = "inbound_connection_limit", ["max_connections"] = limit })
-        : null;
-
-    private JsonObject CreateConnectionManager()
-    {
-        var action = new JsonObject
-        {
-            ["cluster"] = LocalCluster,
-            ["timeout"] = ReadTimeout("local_request_timeout_ms"),
-            ["idle_timeout"] = ReadTimeout("local_idle_timeout_ms"),
-        };
-        return ConnectionManagers.WithRoute(PublicListener, _protocol, PublicListener, PublicListener, Routes.Route(action))
-            .WithTracing(proxy).WithClientCertificate(proxy, _protocol);
-    }
-
-    private string? ReadTimeout(string key) => proxy.Config.Milliseconds(key) is { } timeout ? ProtoJson.Duration(timeout) : null;
 }

@@ -22,7 +22,7 @@ internal sealed class AdsService(GrpcRouter router, AdsContext context, IMetrics
 
     private async ValueTask<GrpcStatus> ServeAsync(Http2Stream call, Func<AdsStream, Task> run)
     {
-        using var stream = new AdsStream(call, context);
+        using var stream = new AdsStream(call, context, metrics);
         CountStreams(1);
         try
         {

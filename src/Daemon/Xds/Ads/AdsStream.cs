@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
+using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
@@ -55,14 +56,19 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     private int _warnings;
     private string _lastWarning = "";
 
-    public AdsStream(Http2Stream stream, AdsContext context)
+    public AdsStream(Http2Stream stream, AdsContext context, IMetrics metrics)
     {
-        (_stream, _context, _gone) = (stream, context, stream.Gone);
+        (_stream, _context, _gone, Metrics) = (stream, context, stream.Gone, metrics);
         stream.Received = Wake;
         _gone.UnsafeRegister(static state => ((AdsStream)state!).Wake(), this);
         context.Timers.Schedule(this, CheckInterval);
         Wake();
     }
+
+    public IMetrics Metrics { get; }
+
+    /// <summary>The number of request bytes that <see cref="WaitAsync"/> has accepted.</summary>
+    public long ReceivedBytes { get; private set; }
 
     /// <summary>The token in the gRPC metadata; empty if there is none.</summary>
     public string HeaderToken => _stream.FindHeader(GrpcRouter.TokenHeader);
@@ -77,9 +83,10 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     public void Wake() => _wakeups.Writer.TryWrite(true);
 
     /// <summary>Waits for request data, a call of <see cref="Wake"/>, or the next periodic check.</summary>
+    /// <param name="acceptsData">If false, flow control stops the client. Call <see cref="Wake"/> to get the data that waits.</param>
     /// <returns>False once the client has closed or cancelled the stream.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> WaitAsync()
+    public async ValueTask<bool> WaitAsync(bool acceptsData = true)
     {
         if (_isRequestOver) return false;
         await _wakeups.Reader.ReadAsync();
@@ -90,7 +97,13 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
             _context.Timers.Schedule(this, CheckInterval);
         }
 
-        _requests.Append(_stream.TakeBody(out _isRequestOver));
+        if (acceptsData)
+        {
+            ReadOnlyMemory<byte> data = _stream.TakeBody(out _isRequestOver);
+            ReceivedBytes += data.Length;
+            _requests.Append(data);
+        }
+
         return !_gone.IsCancellationRequested;
     }
 
@@ -152,8 +165,14 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
         Node ??= request.Node;
         if (request.TypeUrl.Length == 0) throw new AdsException(GrpcCode.InvalidArgument, "type URL is required for ADS");
         if (request.Type is null) Warn($"ignoring a request for the unknown type {request.TypeUrl}");
-        else if (request.Error is not null) Warn($"the client rejected a response of type {request.TypeUrl}: {request.Error}");
+        else if (request.Error is not null) ReportRejection(request);
         return request;
+    }
+
+    private void ReportRejection(AdsRequest request)
+    {
+        Metrics.IncrCounter("xds.server.rejections");
+        Warn($"the client rejected a response of type {request.TypeUrl}: {request.Error}");
     }
 
     private async ValueTask WriteAsync<T>(T response, ProtobufParts.PartWriter<T> write)

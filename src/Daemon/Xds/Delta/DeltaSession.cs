@@ -1,11 +1,12 @@
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Envoy.Proxies;
+using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Delta.Core;
 using Consul.Fast.Daemon.Xds.Watches;
+using Consul.Fast.Daemon.Xds.Watches.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Xds.Delta;
@@ -16,13 +17,22 @@ namespace Consul.Fast.Daemon.Xds.Delta;
 /// </summary>
 internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDisposable
 {
+    /// <summary>How much a client may send before its token is checked. It suffices for the node ID, which the log should name.</summary>
+    private const int UncheckedBytesMax = 64 * 1024;
+
     private readonly DeltaCore _core = new();
+    private MeshWatch<ResolvedToken>? _permissions;
     private MeshWatch<NodeService>? _registration;
     private MeshWatch<ServedProxy>? _proxy;
+    private ServedProxy? _served;
+    private RejectionGauge? _rejections;
 
     // What the previous periodic check has seen.
     private int _intervals;
     private DeltaResponse[] _inFlight = [];
+
+    /// <summary>The first request identifies the proxy. Further requests wait until the token is authorized for that proxy.</summary>
+    private bool ReadsRequests => stream.Node is null || _proxy is not null;
 
     public static async Task RunAsync(AdsStream stream, MeshWatcher mesh)
     {
@@ -34,6 +44,8 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     {
         _proxy?.Dispose();
         _registration?.Dispose();
+        _permissions?.Dispose();
+        _rejections?.Dispose();
     }
 
     private static EnvoyVersion VersionOf(AdsNode node) => node.Envoy switch
@@ -46,23 +58,36 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     private static void Admit(Authorizer caller, NodeService proxy)
     {
         string service = proxy.Kind == ServiceKinds.ConnectProxy ? proxy.Proxy.DestinationServiceName : proxy.Service;
-        if (!caller.MayWrite(AccessResource.Service, service)) throw new AdsException(GrpcCode.PermissionDenied, "permission denied");
+        if (!caller.MayWrite(AccessResource.Service, service)) throw PermissionDenied();
     }
+
+    private static AdsException GenerationFailed(string? error) =>
+        new(GrpcCode.Unavailable, $"failed to generate all xDS resources from the snapshot: {error}");
+
+    private static AdsException PermissionDenied() => new(GrpcCode.PermissionDenied, "permission denied");
 
     private async Task RunAsync()
     {
-        while (await stream.WaitAsync())
+        while (await stream.WaitAsync(acceptsData: ReadsRequests))
         {
-            while (stream.ReadDeltaRequest() is { } request)
-            {
-                if (!_core.Receive(request, isEnvoy: stream.Node?.Envoy is not null))
-                    stream.Warn($"ignoring the stale nonce {request.Nonce} of type {request.TypeUrl}");
-            }
-
+            while (ReadsRequests && stream.ReadDeltaRequest() is { } request) Receive(request);
             if (_intervals != stream.Intervals) WarnIfStalled();
-            if (stream.Node is not { } node || !Refresh(node, await stream.AuthorizeAsync(stream.HeaderToken))) continue;
+            if (stream.Node is null && stream.ReceivedBytes <= UncheckedBytesMax) continue;
+
+            Authorizer caller = await stream.AuthorizeAsync(stream.HeaderToken);
+            if (!caller.MayWriteAny(AccessResource.Service)) throw PermissionDenied();
+            if (stream.Node is not { } node || !Refresh(node, caller)) continue;
             while (_core.Next() is { } response) await stream.WriteAsync(response);
+            _rejections ??= new RejectionGauge(stream.Metrics, mesh.Time, node.Id);
+            _rejections.Set(_core.RejectedCount + (_proxy?.Value?.Error is null ? 0 : 1));
         }
+    }
+
+    private void Receive(DeltaRequest request)
+    {
+        if (stream.Node is not { } node) throw new AdsException(GrpcCode.InvalidArgument, "the first request must identify the node");
+        if (!_core.Receive(request, isEnvoy: node.Envoy is not null))
+            stream.Warn($"ignoring the stale nonce {request.Nonce} of type {request.TypeUrl}");
     }
 
     /// <summary>Checks the caller's permission, and passes the proxy's current resources to the core.</summary>
@@ -70,18 +95,42 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     private bool Refresh(AdsNode node, Authorizer caller)
     {
         EnvoyVersion version = VersionOf(node);
+        _permissions ??= mesh.Watch(new PermissionsQuery(), stream.HeaderToken, stream.Wake);
         _registration ??= mesh.Watch(new LocalProxyQuery(node.Id), "", stream.Wake);
         if (_registration.Error is { } deregistered) throw new AdsException(GrpcCode.Unavailable, deregistered);
         if (_registration.Value is not { } registration) return false;
         Admit(caller, registration);
 
-        _proxy ??= mesh.WatchProxy(node.Id, new ServedProxyQuery(node.Id, version), stream.Wake);
-        if (_proxy.Error is { } error)
-            throw new AdsException(GrpcCode.Unavailable, $"failed to generate all xDS resources from the snapshot: {error}");
+        if (_proxy is null)
+        {
+            _proxy = mesh.WatchProxy(node.Id, new ServedProxyQuery(node.Id, version), stream.Wake, stream.HeaderToken);
+            stream.Wake();
+            return false;
+        }
+
+        if (_proxy.Error is { } error) throw GenerationFailed(error);
         if (_proxy.Value is not { } proxy) return false;
         Admit(caller, proxy.Registration);
-        _core.Update(proxy.Resources);
+        _served = proxy.Error is null ? proxy : RetainServed(proxy);
+        _core.Update(_served.Resources!);
         return true;
+    }
+
+    /// <summary>
+    /// Keeps the last resources of a sidecar whose configuration has become invalid. Its rules cannot be updated, so it loses its public
+    /// listener as soon as a source loses access.
+    /// </summary>
+    private ServedProxy RetainServed(ServedProxy invalid)
+    {
+        if (_served is not { Resources: { } last, Access: { } enforced } || invalid.Access is null) throw GenerationFailed(invalid.Error);
+        if (enforced.MayLoseAccess(invalid.Access))
+        {
+            stream.Warn($"removing the public listener, which cannot be updated to deny a source: {invalid.Error}");
+            return _served with { Resources = last.WithoutProtectedListeners(), Access = AccessSummary.DenyAll };
+        }
+
+        stream.Warn($"keeping the last resources, because the configuration is invalid: {invalid.Error}");
+        return _served;
     }
 
     private void WarnIfStalled()
@@ -92,19 +141,5 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
         else if (_proxy?.Value is null) stream.Warn("waiting for the proxy's data from the servers");
         else if (_inFlight.Intersect(previous).FirstOrDefault() is { } overdue)
             stream.Warn($"updates are paused until the client acknowledges response {overdue.Nonce} of type {overdue.Type}");
-    }
-
-    private sealed record ServedProxy(NodeService Registration, ProxyResources Resources);
-
-    /// <summary>
-    /// Pairs the resources with the registration that they belong to. If the ID is registered again for another service, the new resources
-    /// are therefore never authorized by the old registration.
-    /// </summary>
-    private sealed record ServedProxyQuery(string ProxyId, EnvoyVersion Version) : DerivedQuery<ServedProxy>
-    {
-        public override ServedProxy? Compute(IMeshSnapshot snapshot) =>
-            snapshot.Get(new LocalProxyQuery(ProxyId)) is { } registration
-                && snapshot.Get(new ProxyQuery(ProxyId, Version)) is { } resources
-                ? new ServedProxy(registration, resources) : null;
     }
 }

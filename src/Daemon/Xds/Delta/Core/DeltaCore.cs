@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Xds.Ads;
 
@@ -6,7 +7,8 @@ namespace Consul.Fast.Daemon.Xds.Delta.Core;
 
 /// <summary>
 /// The delta xDS protocol for one stream, without I/O or a clock. It orders responses so that the client never routes to a cluster that it
-/// does not have: clusters, endpoints, listeners, routes, and then the removal of clusters and endpoints.
+/// does not have: clusters, endpoints, listeners, routes, and then the removal of clusters and endpoints. Certificates and
+/// intentions do not wait for that order.
 /// </summary>
 internal sealed class DeltaCore
 {
@@ -14,21 +16,40 @@ internal sealed class DeltaCore
     private readonly DeltaSubscription _endpoints = new(ResourceType.Endpoints);
     private readonly DeltaSubscription _listeners = new(ResourceType.Listener);
     private readonly DeltaSubscription _routes = new(ResourceType.Route);
+
+    // Envoy discards a whole response for one invalid resource, so each secret has its own responses.
+    private readonly DeltaSubscription _roots = new(ResourceType.Secret, trustsReportedVersions: true);
+    private readonly DeltaSubscription _leaf = new(ResourceType.Secret, trustsReportedVersions: true);
+    private readonly IntentionRollout _intentions = new();
+    private readonly DeltaSubscription[] _subscriptions;
     private ProxyResources? _resources;
+    private XdsResource? _publicListener;
     private ulong _nonce;
 
+    public DeltaCore() =>
+        _subscriptions = [_clusters, _endpoints, _listeners, _routes, _roots, _leaf, _intentions.Routes, _intentions.Filters];
+
     /// <summary>The responses that the client has neither acknowledged nor rejected.</summary>
-    public IEnumerable<DeltaResponse> InFlight =>
-        new[] { _clusters.InFlight, _endpoints.InFlight, _listeners.InFlight, _routes.InFlight }.OfType<DeltaResponse>();
+    public IEnumerable<DeltaResponse> InFlight => _subscriptions.Select(static each => each.InFlight).OfType<DeltaResponse>();
+
+    /// <summary>The number of resources whose current version the client has rejected, alone or with others.</summary>
+    public int RejectedCount => _subscriptions.Sum(static each => each.RejectedCount) + (_intentions.IsDenyingAll ? 1 : 0);
 
     /// <summary>Sets the resources that the client should have.</summary>
     public void Update(ProxyResources resources)
     {
         if (ReferenceEquals(resources, _resources)) return;
+        if (resources.Dynamic != _resources?.Dynamic)
+        {
+            _roots.Update(resources.Dynamic.Roots is { } roots ? new ResourceSet([roots]) : ResourceSet.Empty);
+            _leaf.Update(resources.Dynamic.Leaf is { } leaf ? new ResourceSet([leaf]) : ResourceSet.Empty);
+            _intentions.Update(resources.Dynamic.Intentions);
+        }
+
         _resources = resources;
         _clusters.Update(resources.Clusters);
         _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
-        _listeners.Update(resources.Listeners);
+        UpdateListeners(resources.Listeners);
         _routes.Update(resources.Routes);
     }
 
@@ -36,10 +57,18 @@ internal sealed class DeltaCore
     /// <remarks>A request for an unknown type is ignored.</remarks>
     public bool Receive(DeltaRequest request, bool isEnvoy)
     {
-        bool hadClustersInFlight = _clusters.InFlight is not null;
-        bool isExpected = Find(request.Type)?.Receive(request, isEnvoy) ?? true;
-        if (hadClustersInFlight && _clusters.InFlight is null && _endpoints.Resources != _resources!.Endpoints)
+        if (request.Type is not { } type) return true;
+        bool hadClustersInFlight = _clusters.InFlight is not null, isExpected = false;
+        _intentions.Receive(request);
+        foreach (DeltaSubscription subscription in _subscriptions)
+        {
+            if (subscription.Type == type) isExpected |= subscription.Receive(request, isEnvoy);
+        }
+
+        if (_resources is null) return isExpected;
+        if (hadClustersInFlight && _clusters.InFlight is null && _endpoints.Resources != _resources.Endpoints)
             _endpoints.Update(_resources.Endpoints);
+        if (_intentions.Listener != _publicListener) UpdateListeners(_resources.Listeners);
         return isExpected;
     }
 
@@ -47,17 +76,44 @@ internal sealed class DeltaCore
     public DeltaResponse? Next()
     {
         if (_resources is null) return null;
-        // Envoy acknowledges a cluster only once it has the endpoints, so they do not wait for that. Routes likewise.
-        if ((Send(_clusters, upserts: true, removals: false) ?? Send(_endpoints, upserts: true, removals: false)) is { } backends)
-            return backends;
-        // Changes to existing endpoints do not delay listeners, which carry the intentions.
-        if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return null;
-        if ((Send(_listeners, upserts: true, removals: true) ?? Send(_routes, upserts: true, removals: true)) is { } routing)
-            return routing;
+        if ((SendDynamic() ?? SendBackends()) is { } first) return first;
+        // Changes to existing endpoints do not delay listeners.
+        if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return SendProtected();
+        bool removals = !_resources.IsPartial;
+        if ((Send(_listeners, upserts: true, removals) ?? Send(_routes, upserts: true, removals)) is { } routing) return routing;
         if (_listeners.InFlight is not null || _routes.InFlight is not null) return null;
-        return Send(_clusters, upserts: false, removals: true) ?? Send(_endpoints, upserts: false, removals: true)
+        return Send(_clusters, upserts: false, removals) ?? Send(_endpoints, upserts: false, removals)
             ?? Retry(_clusters) ?? Retry(_endpoints) ?? Retry(_listeners) ?? Retry(_routes);
     }
+
+    private static XdsResource CreateEmptyAssignment(string cluster) =>
+        XdsResource.Create(ResourceType.Endpoints, new JsonObject { ["cluster_name"] = cluster });
+
+    private void UpdateListeners(ResourceSet listeners)
+    {
+        _publicListener = _intentions.Listener;
+        _listeners.Update(_publicListener is null ? listeners : new ResourceSet(listeners.Items.Prepend(_publicListener)));
+    }
+
+    /// <summary>Sends the rules and the secrets. A leaf never precedes the roots that it may depend on.</summary>
+    private DeltaResponse? SendDynamic() =>
+        (_intentions.Offer() is { } rules ? Send(rules, upserts: true, removals: false) : null)
+        ?? Send(_roots, upserts: true, removals: false)
+        ?? (_roots.HasUnsentChanges ? null : Send(_leaf, upserts: true, removals: false));
+
+    /// <summary>
+    /// Envoy acknowledges clusters only once it has their endpoints. So endpoints do not wait for that, and a target that failed to load
+    /// gets an empty assignment.
+    /// </summary>
+    private DeltaResponse? SendBackends() =>
+        Send(_clusters, upserts: true, removals: false) ?? Send(_endpoints, upserts: true, removals: false)
+        ?? Send(_endpoints, _endpoints.FindPlaceholders(_clusters.Resources, CreateEmptyAssignment));
+
+    /// <summary>Updates the listeners that enforce intentions, and their routes, while an upstream holds back the others.</summary>
+    private DeltaResponse? SendProtected() =>
+        Send(_listeners, _listeners.FindUpserts(listener => listener.IsProtected && _listeners.FindHeldVersion(listener.Name) is not null))
+        ?? Send(_routes, _routes.FindUpserts(routes =>
+            _listeners.Resources.Items.Any(listener => listener.IsProtected && listener.Children.Contains(routes.Name))));
 
     /// <summary>
     /// Adds the endpoints of clusters in flight that the new snapshot no longer has. Without them, Envoy would not acknowledge those
@@ -69,18 +125,14 @@ internal sealed class DeltaCore
         return new ResourceSet(endpoints.Items.Concat(_endpoints.Resources.Items.Where(previous => awaited.Contains(previous.Name))));
     }
 
-    private DeltaSubscription? Find(ResourceType? type) =>
-        type == ResourceType.Cluster ? _clusters : type == ResourceType.Endpoints ? _endpoints
-        : type == ResourceType.Listener ? _listeners : type == ResourceType.Route ? _routes : null;
-
     private DeltaResponse? Send(DeltaSubscription subscription, bool upserts, bool removals) =>
-        subscription.FindChanges(upserts, removals) is { } changes ? Send(subscription, changes) : null;
+        Send(subscription, subscription.FindChanges(upserts, removals));
 
-    private DeltaResponse? Retry(DeltaSubscription subscription) =>
-        subscription.FindRetry() is { } changes ? Send(subscription, changes) : null;
+    private DeltaResponse? Retry(DeltaSubscription subscription) => Send(subscription, subscription.FindRetry());
 
-    private DeltaResponse Send(DeltaSubscription subscription, DeltaChanges changes)
+    private DeltaResponse? Send(DeltaSubscription subscription, DeltaChanges? due)
     {
+        if (due is not { } changes) return null;
         string nonce = (++_nonce).ToString("x8", CultureInfo.InvariantCulture);
         var response = new DeltaResponse(subscription.Type, nonce, changes.Resources, changes.Removed);
         subscription.Send(response);

@@ -11,7 +11,11 @@ internal readonly record struct DeltaChanges(IReadOnlyList<XdsResource> Resource
 /// The state of one resource type on one delta stream: what the client wants, and what it has been sent. A version counts as held once it
 /// is sent, so a rejected resource is sent again only as a retry. At most one response is in flight.
 /// </summary>
-internal sealed class DeltaSubscription(ResourceType type)
+/// <param name="trustsReportedVersions">
+/// Whether a reconnecting client is spared the resources that it holds. Otherwise it gets those that it subscribes to by name, because a
+/// cluster or listener may be waiting for them.
+/// </param>
+internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVersions = false)
 {
     /// <summary>The maximum number of names that a client may subscribe to, or report versions for.</summary>
     internal const int NamesMax = 100_000;
@@ -30,6 +34,12 @@ internal sealed class DeltaSubscription(ResourceType type)
     /// <summary>The names in rejected responses. They become retries with the next snapshot.</summary>
     private readonly HashSet<string> _rejected = [];
     private readonly HashSet<string> _retries = [];
+
+    /// <summary>The names whose last response was rejected.</summary>
+    private readonly HashSet<string> _unaccepted = [];
+
+    /// <summary>The names whose last response was a placeholder.</summary>
+    private readonly HashSet<string> _placeholders = [];
     private int _nameChars;
     private bool _isRequested;
     private bool _isWildcard;
@@ -41,6 +51,7 @@ internal sealed class DeltaSubscription(ResourceType type)
     // Whether a comparison could find anything. They spare unchanged types the comparison.
     private bool _mayHaveUpserts;
     private bool _mayHaveRemovals;
+    private bool _mayNeedPlaceholders;
 
     public ResourceType Type => type;
 
@@ -53,6 +64,13 @@ internal sealed class DeltaSubscription(ResourceType type)
     /// <summary>Whether the client wants a resource that exists, but holds no version of it.</summary>
     public bool IsMissingResources => _mayHaveUpserts
         && Resources.Items.Any(resource => Wants(resource.Name) && _held.GetValueOrDefault(resource.Name, Forgotten) == Forgotten);
+
+    /// <summary>Whether the client wants a resource whose current version has not been sent.</summary>
+    public bool HasUnsentChanges => _mayHaveUpserts && Resources.Items.Any(IsDue);
+
+    /// <summary>The number of resources that the client still wants, but whose last version it has rejected.</summary>
+    public int RejectedCount => _unaccepted.Count == 0
+        ? 0 : Resources.Items.Count(resource => _unaccepted.Contains(resource.Name) && Wants(resource.Name));
 
     private bool IsRoot => type == ResourceType.Cluster || type == ResourceType.Listener;
 
@@ -72,10 +90,11 @@ internal sealed class DeltaSubscription(ResourceType type)
     public bool Receive(DeltaRequest request, bool isEnvoy)
     {
         bool ignoresNames = isEnvoy && IsRoot;
+        bool keepsHeld = trustsReportedVersions && !_isRequested;
         if (!_isRequested) Begin(request, ignoresNames || request.Subscribe.Count == 0 || request.Subscribe.Contains(Wildcard));
         bool isExpected = request.Nonce.Length == 0 || Complete(request);
         if (ignoresNames) return isExpected;
-        foreach (string name in request.Subscribe) Subscribe(name);
+        foreach (string name in request.Subscribe) Subscribe(name, keepsHeld);
         foreach (string name in request.Unsubscribe) Unsubscribe(name);
         return isExpected;
     }
@@ -84,7 +103,37 @@ internal sealed class DeltaSubscription(ResourceType type)
     public void Forget(string name)
     {
         if (_held.ContainsKey(name)) _held[name] = Forgotten;
-        _mayHaveUpserts = true;
+        _mayHaveUpserts = _mayNeedPlaceholders = true;
+    }
+
+    public bool Wants(string name) => _isWildcard || _names.Contains(name);
+
+    /// <summary>Returns the version that the client has reported or was sent, or null.</summary>
+    public string? FindHeldVersion(string name) => _held.GetValueOrDefault(name);
+
+    /// <summary>Returns the changes of the selected resources alone, or null if there are none or a response is in flight.</summary>
+    public DeltaChanges? FindUpserts(Func<XdsResource, bool> select) =>
+        InFlight is null && _mayHaveUpserts && Resources.Items.Where(IsDue).Where(select).ToList() is { Count: > 0 } changed
+            ? new DeltaChanges(changed, []) : null;
+
+    /// <summary>
+    /// Returns placeholders for the needed resources that do not exist, or null. A placeholder never replaces a real resource that the
+    /// client holds. Call only after all upserts have been sent.
+    /// </summary>
+    /// <param name="parents">The resources whose children are needed.</param>
+    public DeltaChanges? FindPlaceholders(ResourceSet parents, Func<string, XdsResource> create)
+    {
+        if (InFlight is not null || !_mayNeedPlaceholders) return null;
+        _mayNeedPlaceholders = false;
+        List<XdsResource> missing =
+        [
+            .. from name in parents.Items.SelectMany(static parent => parent.Children).Distinct()
+               let held = FindHeldVersion(name)
+               where _names.Contains(name) && (held is null || (held == Forgotten && _placeholders.Contains(name)))
+               select create(name),
+        ];
+        _placeholders.UnionWith(missing.Select(static resource => resource.Name));
+        return missing.Count > 0 ? new DeltaChanges(missing, []) : null;
     }
 
     /// <summary>Returns the differences of the selected kinds, or null if there are none or a response is in flight.</summary>
@@ -131,7 +180,7 @@ internal sealed class DeltaSubscription(ResourceType type)
         }
     }
 
-    private bool Wants(string name) => _isWildcard || _names.Contains(name);
+    private bool IsDue(XdsResource resource) => _held.GetValueOrDefault(resource.Name) != resource.Version && Wants(resource.Name);
 
     private void Begin(DeltaRequest request, bool isWildcard)
     {
@@ -149,13 +198,15 @@ internal sealed class DeltaSubscription(ResourceType type)
     {
         if (InFlight is not { } response || response.Nonce != request.Nonce) return false;
         InFlight = null;
+        _unaccepted.ExceptWith(response.Resources.Select(static sent => sent.Name).Concat(response.Removed));
         if (request.Error is null) return true;
+        _unaccepted.UnionWith(response.Resources.Select(static sent => sent.Name));
         HashSet<string> names = _isUpdatedSinceSend ? _retries : _rejected;
         names.UnionWith(response.Resources.Select(static sent => sent.Name).Concat(response.Removed));
         return true;
     }
 
-    private void Subscribe(string name)
+    private void Subscribe(string name, bool keepsHeld)
     {
         if (name == Wildcard)
         {
@@ -165,7 +216,7 @@ internal sealed class DeltaSubscription(ResourceType type)
 
         // The protocol requires a response even if the client seems to hold the resource, because it may have dropped it.
         AddName(name);
-        Forget(name);
+        if (!keepsHeld) Forget(name);
     }
 
     private void Unsubscribe(string name)
@@ -178,6 +229,8 @@ internal sealed class DeltaSubscription(ResourceType type)
         else if (_names.Remove(name))
         {
             _nameChars -= name.Length;
+            _placeholders.Remove(name);
+            _unaccepted.Remove(name);
             if (!_isWildcard) _held.Remove(name);
         }
     }
@@ -204,8 +257,9 @@ internal sealed class DeltaSubscription(ResourceType type)
         IReadOnlyList<XdsResource> items = Resources.Items;
         for (int i = 0; i < items.Count; i++)
         {
-            XdsResource resource = items[i];
-            if (_held.GetValueOrDefault(resource.Name) != resource.Version && Wants(resource.Name)) (changed ??= []).Add(resource);
+            if (!IsDue(items[i])) continue;
+            (changed ??= []).Add(items[i]);
+            _placeholders.Remove(items[i].Name);
         }
 
         return changed;

@@ -1,0 +1,31 @@
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Envoy.Rbac;
+
+/// <summary>What RBAC rules allow each source, in a form that can be compared. Immutable.</summary>
+/// <param name="exceptions">
+/// For each named source, the matchers of the requests that differ from the default action. The wildcard stands for all other sources.
+/// </param>
+internal sealed class AccessSummary(bool defaultAllow, IReadOnlyDictionary<string, string[]> exceptions)
+{
+    /// <summary>The matcher of a policy that applies to every connection and request.</summary>
+    public const string Everything = """{"any":true}""";
+
+    private readonly bool _defaultAllow = defaultAllow;
+    private readonly IReadOnlyDictionary<string, string[]> _exceptions = exceptions;
+
+    public static AccessSummary DenyAll { get; } = new(defaultAllow: false, new Dictionary<string, string[]>());
+
+    /// <summary>Returns false only if <paramref name="next"/> allows everything that these rules allow.</summary>
+    public bool MayLoseAccess(AccessSummary next)
+    {
+        if (_defaultAllow != next._defaultAllow) return _defaultAllow || _exceptions.Values.Any(static allowed => allowed.Length > 0);
+        return _exceptions.Keys.Concat(next._exceptions.Keys).Any(source =>
+            _defaultAllow ? !Covers(Find(source), next.Find(source)) : !Covers(next.Find(source), Find(source)));
+    }
+
+    private static bool Covers(string[] matchers, string[] others) => matchers.Contains(Everything) || !others.Except(matchers).Any();
+
+    private string[] Find(string source) =>
+        _exceptions.GetValueOrDefault(source) ?? _exceptions.GetValueOrDefault(ConfigEntryKinds.Wildcard) ?? [];
+}

@@ -1,0 +1,91 @@
+using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Rbac;
+using Consul.Fast.Daemon.Envoy.Resources;
+using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Envoy.Sidecar;
+
+/// <summary>Generates a sidecar's listener for other proxies, which requires mutual TLS and enforces the intentions.</summary>
+internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadOnlyList<Intention> intentions)
+{
+    public const string Name = "public_listener";
+
+    private readonly string _protocol = proxy.Config.Text("protocol").ToLowerInvariant();
+    private readonly IntentionEnforcer _enforcer = new(proxy.Snapshot, intentions, proxy.Mesh, proxy.Version);
+
+    private bool IsHttp => AppProtocols.IsHttp(_protocol);
+
+    /// <summary>Creates a listener that contains its certificates and rules.</summary>
+    public JsonObject CreateInline()
+    {
+        if (proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json)
+            return EscapeHatch.PublicListener(json, TlsContexts.MeshDownstream(proxy, leaf, _protocol), _enforcer, IsHttp);
+        JsonObject chain = CreateChain(IsHttp ? ConnectionManagers.WithRoute(Name, _protocol, Name, Name, CreateRoute()) : null);
+        _enforcer.Protect(chain, IsHttp);
+        return CreateListener(chain);
+    }
+
+    /// <summary>Creates a listener that loads its rules from a separate resource, and that resource.</summary>
+    public DynamicIntentions CreateDynamic(string routeName)
+    {
+        JsonObject? manager = IsHttp ? ConnectionManagers.WithRds(proxy, Name, _protocol, routeName) : null;
+        manager?["typed_config"]!["rds"]!["config_source"] = DynamicUpdates.CreateConfigSource();
+        JsonObject chain = CreateChain(manager);
+        _enforcer.ProtectDynamically(chain, DynamicUpdates.CreateConfigSource());
+        JsonObject listener = CreateListener(chain);
+
+        // A stream encodes the listener for each generation, and must not be the first to find an error.
+        ProtoJson.Encode(ResourceType.Listener.Message, listener);
+        ResourceType type = IsHttp ? ResourceType.Route : ResourceType.ExtensionConfig;
+        return new DynamicIntentions(
+            type, new RuleSet(Encode(_enforcer.BuildRules(IsHttp)), _enforcer.Summarize(IsHttp)),
+            new RuleSet(Encode(rules: []), AccessSummary.DenyAll), listener.ToJsonString());
+
+        XdsResource Encode(JsonObject rules) =>
+            XdsResource.Create(type, IsHttp ? CreateRoutes(routeName, rules) : RbacFilters.CreateExtensionConfig(rules));
+    }
+
+    /// <param name="manager">Null for TCP.</param>
+    private JsonObject CreateChain(JsonObject? manager)
+    {
+        JsonObject chain = Listeners.FilterChain(
+            CreateConnectionLimit(),
+            manager?.WithTracing(proxy).WithClientCertificate(proxy, _protocol) ?? Listeners.TcpProxy(Name, InboundResources.LocalCluster));
+        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf, _protocol);
+        return chain;
+    }
+
+    private JsonObject CreateListener(JsonObject chain)
+    {
+        long port = proxy.Config.Number("bind_port", ushort.MaxValue) is > 0 and long bindPort ? bindPort : proxy.Service.Port;
+        JsonObject listener = Listeners.Create(Name, InboundResources.GetBindAddress(proxy), port, Listeners.Inbound, chain);
+        Listeners.SetBalancing(listener, proxy.Config.Text("balance_inbound_connections"));
+        return listener;
+    }
+
+    private JsonObject? CreateConnectionLimit() => proxy.Config.Number("max_inbound_connections") is > 0 and long limit
+        ? Listeners.Filter(
+            "network.connection_limit", "ConnectionLimit",
+            new JsonObject { ["stat_prefix"] = "inbound_connection_limit", ["max_connections"] = limit })
+        : null;
+
+    private JsonObject CreateRoutes(string name, JsonObject rules)
+    {
+        JsonObject host = Routes.VirtualHost(Name, new JsonArray(CreateRoute()));
+        host["typed_per_filter_config"] = RbacFilters.CreateOverride(rules);
+        return new JsonObject { ["name"] = name, ["virtual_hosts"] = new JsonArray(host) };
+    }
+
+    private JsonObject CreateRoute() => Routes.Route(new JsonObject
+    {
+        ["cluster"] = InboundResources.LocalCluster,
+        ["timeout"] = ReadTimeout("local_request_timeout_ms"),
+        ["idle_timeout"] = ReadTimeout("local_idle_timeout_ms"),
+    });
+
+    private string? ReadTimeout(string key) => proxy.Config.Milliseconds(key) is { } timeout ? ProtoJson.Duration(timeout) : null;
+}
