@@ -6,6 +6,8 @@ namespace Consul.Fast.Storage.Commands;
 [ConsulStruct]
 public sealed record TxnRequest : IIdentifiedWrite, IKeyWrite, ILeveled
 {
+    public static readonly StateFeature GetOrEmptyFeature = new(1, "transactions that write and use get-or-empty");
+
     public string Datacenter { get; init; } = "";
 
     public IReadOnlyList<TxnOp> Ops { get; init; } = [];
@@ -19,8 +21,7 @@ public sealed record TxnRequest : IIdentifiedWrite, IKeyWrite, ILeveled
     [Field(Internal = true)]
     public bool NamesPeer { get; init; }
 
-    StateFeature? ILeveled.RequiredFeature => Ops.Any(static op => op.Kv?.Verb == KvsOp.GetOrEmpty)
-        ? new StateFeature(1, "transactions that write and use get-or-empty") : null;
+    StateFeature? ILeveled.RequiredFeature => Ops.Any(static op => op.Kv?.Verb == KvsOp.GetOrEmpty) ? GetOrEmptyFeature : null;
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 

@@ -11,24 +11,31 @@ internal static class TxnCommands
     {
         result = null;
         if (!CommandCodec.TryDecode(body, out TxnRequest? request)) return false;
-        result = Apply(edit, index, request.Ops);
+        result = Apply(edit, index, request.Ops, isLogged: true);
         return true;
     }
 
-    public static TxnResponse Apply(StateEdit edit, ulong index, IReadOnlyList<TxnOp> ops)
+    /// <param name="isLogged">Whether the transaction comes from the log, so that its verbs are limited by the state level.</param>
+    public static TxnResponse Apply(StateEdit edit, ulong index, IReadOnlyList<TxnOp> ops, bool isLogged)
     {
         StateEdit.Savepoint savepoint = edit.Save();
         var results = new List<TxnResult>(ops.Count);
         List<TxnError>? errors = null;
         for (int i = 0; i < ops.Count; i++)
         {
-            if (Apply(edit, index, ops[i], results) is { } error) (errors ??= []).Add(new TxnError(i, error));
+            string? error = (isLogged ? CheckLevel(edit, ops[i]) : null) ?? Apply(edit, index, ops[i], results);
+            if (error is not null) (errors ??= []).Add(new TxnError(i, error));
         }
 
         if (errors is null) return new TxnResponse(results, null);
         edit.Rollback(savepoint);
         return new TxnResponse(null, errors);
     }
+
+    /// <summary>A Consul 1.10 leader logs a verb that it does not know, and its state machine then rejects the transaction.</summary>
+    private static string? CheckLevel(StateEdit edit, TxnOp op) =>
+        op.Kv is { Verb: KvsOp.GetOrEmpty } kv && SystemMetadataCommands.LevelOf(edit) < TxnRequest.GetOrEmptyFeature.Level
+            ? TxnKv.FormatUnknownVerb(kv.Verb) : null;
 
     private static string? Apply(StateEdit edit, ulong index, TxnOp op, List<TxnResult> results) => op switch
     {

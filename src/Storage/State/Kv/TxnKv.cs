@@ -41,6 +41,8 @@ internal static class TxnKv
         }
     }
 
+    public static string FormatUnknownVerb(string verb) => $"unknown KV verb {GoText.Quote(verb)}";
+
     private static string? Read(StateEdit edit, TxnKvOp op, List<TxnResult> results)
     {
         DirEntry asked = op.DirEnt;
@@ -75,7 +77,7 @@ internal static class TxnKv
             case KvsOp.CheckNotExists:
                 return found is null ? null : $"key {GoText.Quote(asked.Key)} exists";
             default:
-                return $"unknown KV verb {GoText.Quote(op.Verb)}";
+                return FormatUnknownVerb(op.Verb);
         }
     }
 
