@@ -41,7 +41,15 @@ internal sealed class SessionService(
     {
         long start = Stopwatch.GetTimestamp();
         if (Check(request) is { } fault) return RpcResult<string>.Fail(fault);
-        if (!MayApply(caller.Authorizer, request)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+        string? node = FindNode(request);
+        if (node is null)
+        {
+            // Destroying an unknown session needs no permission, so it must not reach the log. A new leader may not know the session yet.
+            if (await queries.Gate.ConfirmAsync() is { } unconfirmed) return RpcResult<string>.Fail(unconfirmed);
+            if ((node = FindNode(request)) is null) return SkipDestroy(request);
+        }
+
+        if (!caller.Authorizer.MayWrite(AccessResource.Session, node)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
         bool create = request.Op == SessionRequest.Create;
         if (create) request = request with { Session = Complete(request.Session) };
         ProposalResult result = await commands.ProposeAsync(request);
@@ -89,13 +97,14 @@ internal sealed class SessionService(
         return RpcResult<Session?>.Ok(found.Value, new QueryMeta(found.Index, TimeSpan.Zero, knownLeader: false));
     }
 
-    /// <summary>Authorizes a session operation. Destroying a session that does not exist needs no permission.</summary>
-    private bool MayApply(Authorizer rights, SessionRequest request)
-    {
-        string? node = request.Op == SessionRequest.Destroy
-            ? server.Store.Current.Session(request.Session.Id, watches: null).Value?.Node : request.Session.Node;
-        return node is null || rights.MayWrite(AccessResource.Session, node);
-    }
+    /// <summary>Returns the node on which the operation needs permission, or null if it destroys a session that does not exist.</summary>
+    private string? FindNode(SessionRequest request) => request.Op == SessionRequest.Destroy
+        ? server.Store.Current.Session(request.Session.Id, watches: null).Value?.Node : request.Session.Node;
+
+    /// <summary>Completes the destruction of an unknown session, unless its idempotency key belongs to a different request.</summary>
+    private RpcResult<string> SkipDestroy(SessionRequest request) =>
+        commands.FindResult(request) is { } first && ProposalError.Of(first) is { } error
+            ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok("");
 
     private static QueryOutcome<IReadOnlyList<Session>> Found(QueryResult<IReadOnlyList<Session>> found) =>
         new(found.Index, Unset.IfEmpty(found.Value));

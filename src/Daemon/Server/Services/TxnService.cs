@@ -39,7 +39,9 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
             if (first is null) return RpcResult<TxnResponse>.Ok(faults);
         }
 
-        ProposalResult result = first ?? await commands.ProposeAsync(request with { Ops = ops });
+        // Reads need no permission, so a transaction without writes must not reach the log.
+        ProposalResult result = first
+            ?? await (ops.Any(IsWrite) ? commands.ProposeAsync(request with { Ops = ops }) : ReadConsistentAsync(ops));
         _applied.RecordSince(start);
         if (ProposalError.Of(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
         if (result.Value is not TxnResponse response)
@@ -47,6 +49,9 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         if (response.Errors is null && ops.Any(WritesTransparentProxy)) await virtualIps.EnableOrWarnAsync();
         return RpcResult<TxnResponse>.Ok(TxnAuthorization.Shown(caller.Authorizer, response));
     }
+
+    private async ValueTask<ProposalResult> ReadConsistentAsync(IReadOnlyList<TxnOp> ops) => await queries.Gate.ConfirmAsync() is { } error
+        ? new ProposalResult(0, null, error) : new ProposalResult(0, server.Store.Current.ReadTxn(ops), null);
 
     private ValueTask<RpcResult<TxnResponse>> ReadAsync(TxnReadRequest request, ResolvedToken caller)
     {
@@ -66,16 +71,20 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         List<TxnError>? errors = null;
         for (int i = 0; i < ops.Count; i++)
         {
-            string verb = ops[i].Kv?.Verb ?? ops[i].Node?.Verb ?? ops[i].Service?.Verb ?? ops[i].Check?.Verb ?? ops[i].Session?.Verb ?? "";
-            bool deletes = verb.StartsWith("delete", StringComparison.Ordinal);
-            bool inserts = verb is KvsOp.Set or KvsOp.Cas or KvsOp.Lock or KvsOp.Unlock;
-            if (!deletes && !inserts) continue;
-            string fault = deletes ? "cannot delete in read-only transaction" : "cannot insert in read-only transaction";
-            (errors ??= []).Add(new TxnError(i, inserts ? Inserting(ops[i]) + fault : fault));
+            if (!IsWrite(ops[i])) continue;
+            string error = IsDelete(ops[i]) ? "cannot delete in read-only transaction"
+                : Inserting(ops[i]) + "cannot insert in read-only transaction";
+            (errors ??= []).Add(new TxnError(i, error));
         }
 
         return errors is null ? null : new TxnResponse(null, errors);
     }
+
+    private static string GetVerb(TxnOp op) => op.Kv?.Verb ?? op.Node?.Verb ?? op.Service?.Verb ?? op.Check?.Verb ?? op.Session?.Verb ?? "";
+
+    private static bool IsDelete(TxnOp op) => GetVerb(op).StartsWith("delete", StringComparison.Ordinal);
+
+    private static bool IsWrite(TxnOp op) => IsDelete(op) || GetVerb(op) is KvsOp.Set or KvsOp.Cas or KvsOp.Lock or KvsOp.Unlock;
 
     private static bool WritesTransparentProxy(TxnOp op) =>
         op.Service is { Verb: KvsOp.Set or KvsOp.Cas } write && VirtualIpSwitch.IsNeededBy(write.Service);
@@ -112,6 +121,8 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     /// <summary>Validates and normalizes one operation before it is proposed. Catalog reads are left unchanged.</summary>
     private string? Prepare(ref TxnOp op)
     {
+        // Only a leader has ever logged these operations, for replication. No permission applies to them.
+        if (op.Intention is not null) return "intentions cannot be changed in a transaction";
         if (op.Kv is { } kv)
         {
             if (kv.DirEnt.Expiry is not null) op = op with { Kv = kv with { DirEnt = KvTtl.Stamp(kv.DirEnt, server.Time) } };
