@@ -30,8 +30,7 @@ public sealed class StateLevelTests
 
         await old.KillAsync();
         using MixedServer third = MixedServer.Launch("third", ours: true, first.LanAddress, ourMultiplier);
-        await Until.True(() => first.PutAsync("/v1/config", Entry), "the old server is removed and the write succeeds", s_deadline);
-        await AssertRaisedAsync(first.Api);
+        await RaiseAsync(first.Api);
 
         old.Restart(wiped: false);
         MixedServer[] ours = [first, second, third];
@@ -42,6 +41,20 @@ public sealed class StateLevelTests
         await Until.True(() => first.PutAsync("/v1/kv/after", "1"), "the others continue", s_deadline);
         Assert.DoesNotContain("\"old\"", await first.AskAsync("/v1/operator/raft/configuration"), StringComparison.Ordinal);
         Assert.Equal("", await old.AskAsync("/v1/config/service-defaults/web?stale"));
+    }
+
+    [PeerFact(ConsulAgent.Name)]
+    public async Task Transaction_that_a_Consul_leader_rejects_is_not_applied_by_its_follower()
+    {
+        using MixedServer old = MixedServer.Launch("old", ours: false, join: null, 1);
+        using MixedServer first = MixedServer.Launch("first", ours: true, old.LanAddress, 10);
+        using MixedServer second = MixedServer.Launch("second", ours: false, old.LanAddress, 1);
+        await MixedClusterTests.LeaderAsync([old, first, second]);
+        Answer txn = await old.Api.Put("/v1/txn", """[{"KV":{"Verb":"set","Key":"k"}},{"KV":{"Verb":"get-or-empty","Key":"other"}}]""");
+        Assert.NotEqual(200, txn.Status);
+        await Until.True(() => old.PutAsync("/v1/kv/end", "1"), "a later write succeeds", s_deadline);
+        await WaitUntilAppliedAsync(first.Api, (await old.Api.Get("/v1/kv/end")).Expect(200).Index);
+        (await first.Api.Get("/v1/kv/k?stale")).Expect(404);
     }
 
     [PeerFact(EarlierVersion.Name)]
@@ -61,8 +74,7 @@ public sealed class StateLevelTests
 
         await RestartAsync(old, ProgramFile.FullPath);
         await old.WaitForLeader();
-        await Until.True(async () => (await first.Api.Put("/v1/config", Entry)).Status == 200, "the write succeeds", s_deadline);
-        await AssertRaisedAsync(first.Api);
+        await RaiseAsync(first.Api);
         await WaitUntilAppliedAsync(old.Api, (await first.Api.Get("/v1/config/service-defaults/web")).Expect(200).Index);
 
         await RestartAsync(old, release);
@@ -103,8 +115,15 @@ public sealed class StateLevelTests
         }
     }
 
-    private static async Task AssertRaisedAsync(Api api)
+    /// <summary>Once the old server is gone, only an operator can raise the level within the next hour.</summary>
+    private static async Task RaiseAsync(Api api)
     {
+        await Until.True(
+            async () => (await api.Put("/v1/config", Entry)).Text.Contains("an hour after an older server", StringComparison.Ordinal),
+            "the old server is gone, and the level is still held",
+            s_deadline);
+        await Until.True(async () => (await api.Put("/v1/operator/raft/state-level?level=1")).Status == 200, "the raise", s_deadline);
+        (await api.Put("/v1/config", Entry)).Expect(200);
         (await api.Put("/v1/catalog/register", Located)).Expect(200);
         Assert.Contains("\"Region\":\"eu\"", (await api.Get("/v1/catalog/node/external")).Text, StringComparison.Ordinal);
         Assert.Equal(1, (await api.Get("/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());

@@ -16,9 +16,14 @@ internal abstract class ClientCommand : FlagCommand
     /// <summary>Creates a client from the flags and environment. Prints the error and returns null if they are invalid.</summary>
     protected ConsulClient? Connect(CommandContext context)
     {
-        if (ConsulClient.TryCreate(Shared.Resolve(context), out ConsulClient? client, out string error)) return client;
-        context.Error.WriteLine(ConnectPrefix + error);
-        return null;
+        if (!ConsulClient.TryCreate(Shared.Resolve(context), out ConsulClient? client, out string error))
+        {
+            context.Error.WriteLine(ConnectPrefix + error);
+            return null;
+        }
+
+        client!.Warned = warning => context.Error.WriteLine($"Warning: {warning}");
+        return client;
     }
 
     /// <summary>Returns the value of a flag, or of its environment variable if the flag is empty.</summary>

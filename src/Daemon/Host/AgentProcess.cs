@@ -183,6 +183,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             if (await _local.Agent.Changes.RunAsync(() => _local.Reload(config)) is { } error) return await RollBackTlsAsync(error);
             _config = config;
             _context.ReloadTelemetry(config);
+            _pools.Reload(config);
             _server?.Reload(config);
             _client?.Reload(config);
             _overload.Reload(config.Limits);

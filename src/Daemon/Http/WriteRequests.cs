@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -8,9 +9,6 @@ namespace Consul.Fast.Daemon.Http;
 internal static class WriteRequests
 {
     public const string ReplayedHeader = "Idempotent-Replayed";
-
-    /// <summary>Starts the warning for a write during which the state level rose; the level follows.</summary>
-    public const string LevelRaised = "the cluster's state level was raised to ";
 
     private const string KeyIgnored =
         $"{IdempotencyKey.Header} is ignored because the cluster is below state level 2; see \"consul-fast operator raft raise-level\"";
@@ -28,7 +26,7 @@ internal static class WriteRequests
             result = await services.CallAsync(method, (TRequest)keyed.WithWriteId(null));
         WriteNotices notices = result.Meta.Notices;
         if (notices.IsReplayed) exchange.Headers[ReplayedHeader] = "true";
-        if (notices.RaisedLevel > 0) exchange.Warn(FormattableString.Invariant($"{LevelRaised}{notices.RaisedLevel}"));
+        if (notices.RaisedLevel > 0) exchange.Warn(StateFeature.DescribeRaise(notices.RaisedLevel));
         if ((isUnsupported || notices.IsKeyIgnored) && exchange.Headers.Remove(IdempotencyKey.Header)) exchange.Warn(KeyIgnored);
         return result;
     }

@@ -29,11 +29,12 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly ILogger _wanLogger;
     private readonly Lock _announcing = new();
     private string _clusterLevel = "";
+    private int? _levelCap;
 
     /// <exception cref="ConfigException">The encryption key or a keyring file is unusable.</exception>
     public GossipPools(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
     {
-        _config = config;
+        (_config, _levelCap) = (config, config.Server.MaxStateLevel);
         (_lanKeys, _wanKeys) = PoolKeyring.Load(config, time, loggers.CreateLogger("agent"));
         string role = config.Server.Enabled ? "server" : "client";
         _logger = loggers.CreateLogger($"agent.{role}");
@@ -126,16 +127,30 @@ internal sealed class GossipPools : IAsyncDisposable
         AnnounceCluster(_lan);
     }
 
+    /// <summary>Announces a server's changed <c>max_state_level</c> in the LAN pool. Does not wait for the broadcast.</summary>
+    public void Reload(AgentConfig config)
+    {
+        lock (_announcing)
+        {
+            if (!config.Server.Enabled || _levelCap == config.Server.MaxStateLevel) return;
+            _levelCap = config.Server.MaxStateLevel;
+        }
+
+        AnnounceCluster(_lan);
+    }
+
     private async void AnnounceCluster(OwnPool pool)
     {
         try
         {
             Task<bool> announced;
-            // Each update carries both tags, so that a concurrent update cannot undo the other.
+            // Each update carries all changing tags, so that a concurrent update cannot undo another.
             lock (_announcing)
             {
-                string level = pool == _lan ? _clusterLevel : "";
-                announced = pool.UpdateTagsAsync(WithTag(WithCluster(pool.Local.Tags, Cluster.Id), ServerTags.ClusterLevelTag, level));
+                IReadOnlyList<KeyValuePair<string, string>> tags =
+                    WithCluster([.. pool.Local.Tags.Where(static tag => tag.Key != ServerTags.LevelCapTag)], Cluster.Id);
+                tags = WithTag(tags, ServerTags.LevelCapTag, _levelCap?.ToString(CultureInfo.InvariantCulture) ?? "");
+                announced = pool.UpdateTagsAsync(WithTag(tags, ServerTags.ClusterLevelTag, pool == _lan ? _clusterLevel : ""));
             }
 
             if (!await announced) PoolLog.ClusterNotAnnounced(_logger, Cluster.Id);

@@ -59,6 +59,7 @@ internal static class LocalMember
     private static void AddServerTags(AgentConfig config, SortedDictionary<string, string> tags, int rpcPort, int wanPort)
     {
         tags[ServerTags.LevelTag] = StateFeature.SupportedLevel.ToString(CultureInfo.InvariantCulture);
+        if (config.Server.MaxStateLevel is { } cap) tags[ServerTags.LevelCapTag] = cap.ToString(CultureInfo.InvariantCulture);
         tags["ft_fs"] = "1";
         tags["ft_si"] = "1";
         tags["port"] = Port(rpcPort, config.Addresses.RpcAdvertise.Port);

@@ -21,6 +21,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="ClusterLevel"/>.</summary>
     public const string ClusterLevelTag = "cf_state";
 
+    /// <summary>The tag that holds <see cref="LevelCap"/>.</summary>
+    public const string LevelCapTag = "cf_max_state";
+
     /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
     public const string RestoreTag = "cf_restore";
 
@@ -73,6 +76,9 @@ internal sealed record ServerTags
 
     /// <summary>The state level that the server's cluster has reached; 0 below level 2, which is not advertised.</summary>
     public int ClusterLevel { get; init; }
+
+    /// <summary>The server's <c>max_state_level</c>; null if it has none.</summary>
+    public int? LevelCap { get; init; }
 
     /// <summary>The Consul.Fast version; empty for Consul and for releases that do not advertise it.</summary>
     public string Product { get; init; } = "";
@@ -136,6 +142,7 @@ internal sealed record ServerTags
             Cluster = member.Tag(ClusterTag),
             Level = TryNumber(member, LevelTag, out int level) ? level : 0,
             ClusterLevel = TryNumber(member, ClusterLevelTag, out int clusterLevel) ? clusterLevel : 0,
+            LevelCap = TryNumber(member, LevelCapTag, out int levelCap) ? levelCap : null,
             Product = member.Tag(LocalMember.ProductTag),
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
             KnowsIntentionEntries = Has(member, "ft_si"),

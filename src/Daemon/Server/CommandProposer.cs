@@ -72,27 +72,38 @@ internal sealed class CommandProposer(
         if (scratch.Capacity > KeptScratch) _scratch = null;
         // The log entry retains its bytes, so copy them once into an array of the exact size.
         byte[] command = scratch.WrittenSpan.ToArray();
-        return scratch.Required.Max(scratch.Described).Level == 0 ? SubmitAsync(command, write)
-            : ProposeGatedAsync(request, encode, command, scratch.Required, scratch.Described, write);
+        // Only a client's key raises the level; an ID that an agent added never does.
+        bool keyNeedsLevel = attempt.Id is { HasKey: true } && envelopes is not { IsAvailable: true };
+        if (scratch.Highest.Level == 0 && !keyNeedsLevel) return SubmitAsync(command, write);
+        var needs = new LevelRequest(scratch.Required, scratch.Described, keyNeedsLevel, IsReplicated(request), attempt.IsUnprivileged);
+        return ProposeGatedAsync(request, encode, command, needs, write);
     }
 
-    /// <summary>Proposes a command that needs a state level. If only describing fields need it, the command may go without them.</summary>
+    /// <summary>Proposes a command that asks for a state level. It may go without its describing fields and its idempotency key.</summary>
     private async ValueTask<ProposalResult> ProposeGatedAsync<T>(
-        T request, Action<T, IBufferWriter<byte>> encode, byte[] command, StateFeature required, StateFeature described, Submission write)
+        T request, Action<T, IBufferWriter<byte>> encode, byte[] command, LevelRequest needs, Submission write)
     {
-        if (levels is null) throw new InvalidOperationException($"{required.Max(described).Name} must pass the state level gate.");
-        if (await levels.RequireAsync(required.Max(described), IsReplicated(request)) is { } error)
+        if (levels is null) throw new InvalidOperationException("A command with a state level or a key must pass the state level gate.");
+        LevelDecision decision = await levels.DecideAsync(needs);
+        if (decision.Error is not null) return new ProposalResult(0, null, decision.Error);
+        if (needs.Described.Level > decision.Level)
         {
-            int level = levels.Level;
-            if (!RpcErrors.IsStateLevel(error) || required.Level >= described.Level || required.Level > level)
-                return new ProposalResult(0, null, error);
-            levels.ReportTrimmed(error);
-            var trimmed = new LevelBuffer(LevelOmission.DescribingFields, level);
+            var trimmed = new LevelBuffer(LevelOmission.DescribingFields, decision.Level);
             encode(request, trimmed);
             command = trimmed.WrittenSpan.ToArray();
         }
 
-        return await SubmitAsync(command, write);
+        if (needs.HasKey && decision.Level < WriteId.Level)
+        {
+            // A no-op command exists only to record its key.
+            if (CommandCodec.IsNoOp(command)) return default;
+            write = write with { Attempt = default };
+        }
+
+        if (decision.RaiseFor is not { } feature) return await SubmitAsync(command, write);
+        if (await levels.FindFailureAsync(command, decision.Level) is { } failure) return failure;
+        (_, string? error) = await levels.RaiseAsync(feature, RaiseCause.Write);
+        return error is null ? await SubmitAsync(command, write) : new ProposalResult(0, null, error);
     }
 
     private ValueTask<ProposalResult> SubmitAsync(byte[] command, Submission write) =>
@@ -102,10 +113,7 @@ internal sealed class CommandProposer(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ProposalResult> WrapAndAppendAsync(byte[] command, Submission write)
     {
-        if (envelopes is null || levels is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
-        // Only a client's key raises the level; an ID that an agent added never does. Secondary datacenters do not replicate keys.
-        if (write.Attempt.Id is { HasKey: true } && await levels.RequireAsync(WriteId.Feature, isReplicated: false) is { } error)
-            return new ProposalResult(0, null, error);
+        if (envelopes is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
         // Other agents can learn of the level before a new leader has applied it. They retry this error.
         if (!envelopes.IsAvailable) return new ProposalResult(0, null, RpcErrors.NoLeader);
         return await AppendAsync(await envelopes.WrapAsync(command, write.Attempt, write.HistoryToken), write.IsLikelyUnchanged);

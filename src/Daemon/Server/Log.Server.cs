@@ -118,6 +118,9 @@ internal static partial class ServerLog
     [LoggerMessage(5486, LogLevel.Warning, "storing registrations without their newer descriptive fields: {Cause}")]
     public static partial void FieldsTrimmed(ILogger logger, string cause);
 
+    [LoggerMessage(5488, LogLevel.Warning, "applying writes without their idempotency keys: {Cause}")]
+    public static partial void KeysIgnored(ILogger logger, string cause);
+
     [LoggerMessage(5484, LogLevel.Error, "another server enforces ACLs, but this server allows all requests: server={Server}")]
     public static partial void AccessNotControlled(ILogger logger, string server);
 }

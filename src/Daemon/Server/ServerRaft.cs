@@ -48,7 +48,8 @@ internal sealed record ServerRaft(
             RaftSettings.From(config) with { Metrics = agent.Metrics }, storage.Log, storage.Snapshots, store, agent.Timers, agent.Time,
             logger, transport));
         var levels = new StateLevelGate(
-            node.Value, store, network.Servers.ById, () => ListSecondaryMembers(agent), agent.Loggers.CreateLogger("agent.server"));
+            node.Value, store, network.Servers.ById, () => ListSecondaryMembers(agent), agent.Time,
+            agent.Loggers.CreateLogger("agent.server"));
         return new ServerRaft(storage, store, fence, peers, transport, node.Value, levels);
     }
 

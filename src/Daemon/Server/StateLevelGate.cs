@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
@@ -10,37 +11,72 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Keeps content out of the Raft log while a server could not apply it. The leader raises the cluster's state level with the first write
-/// that needs it, and from then on adds no server of a lower level. Thread safe.
+/// Keeps content out of the Raft log while a server could not apply it. The leader raises the cluster's state level when
+/// <see cref="StateLevelRules"/> allow it, and from then on adds no server of a lower level. Thread safe.
 /// </summary>
 /// <param name="findServer">Finds a server of this datacenter, live or failed, by Raft ID.</param>
 /// <param name="secondaryMembers">Returns the WAN members to which this datacenter's ACL objects and config entries replicate.</param>
 internal sealed class StateLevelGate(
     IConsensus consensus, StateStore store, Func<string, ServerTags?> findServer, Func<IEnumerable<Member>> secondaryMembers,
-    ILogger logger) : IDisposable
+    TimeProvider time, ILogger logger) : IDisposable
 {
     /// <summary>Serializes raising the level with adding servers, so that each sees the result of the other.</summary>
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private int _hasWarned;
+
+    /// <summary>The names of the features whose omission has been logged.</summary>
+    private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
+
+    /// <summary>The last term in which this server has applied all entries of earlier leaders.</summary>
+    private ulong _currentTerm;
 
     public int Level => store.Current.Level;
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>Ensures that the cluster has the feature's level, and raises the level if necessary.</summary>
-    /// <param name="isReplicated">Whether secondary datacenters replicate the content.</param>
-    /// <returns>Null on success, otherwise the error. <see cref="RpcErrors.IsStateLevel"/> matches it if a server is too old.</returns>
-    public async ValueTask<string?> RequireAsync(StateFeature feature, bool isReplicated)
+    /// <summary>Decides at which level a write is applied. Changes nothing, and completes synchronously if the level suffices.</summary>
+    /// <returns>The decision. <see cref="RpcErrors.IsStateLevel"/> matches its error, unless that comes from Raft.</returns>
+    public async ValueTask<LevelDecision> DecideAsync(LevelRequest request)
     {
-        string[] secondaries = isReplicated ? [.. FindOldSecondaries(feature.Level)] : [];
-        if (feature.Level <= Level) return secondaries.Length == 0 ? null : OutdatedServers.FormatError(feature, secondaries);
+        int level = Level;
+        if (request.IsReplicated && FindOldSecondaries(request.Required.Level).ToArray() is { Length: > 0 } secondaries)
+            return new LevelDecision(level, Error: OutdatedServers.FormatError(request.Required, secondaries));
+        if (request.Required.Max(request.Described).Level <= level && (!request.HasKey || WriteId.Level <= level))
+            return new LevelDecision(level);
+        return await CatchUpAsync() is { } error ? new LevelDecision(level, Error: error) : CreateRules().Decide(request, ReportOmitted);
+    }
+
+    /// <summary>Returns why the level is not raised for a feature that the cluster can do without, or null.</summary>
+    public string? CheckOptional(StateFeature feature) => feature.Level <= Level ? null : CreateRules().CheckOptional(feature);
+
+    /// <summary>
+    /// Runs a command on a scratch copy of the state, because only a write that succeeds may raise the level. The state includes every
+    /// earlier proposal, so a failure is as valid as one from the log.
+    /// </summary>
+    /// <returns>The result if the command fails, otherwise null.</returns>
+    public async ValueTask<ProposalResult?> FindFailureAsync(byte[] command, int level)
+    {
+        if ((await consensus.BarrierAsync()).Error is { } error) return new ProposalResult(0, null, error);
+        ClusterState state = store.Current;
+        // If another write has raised the level, an earlier attempt of this one may have been recorded.
+        return state.Level < level && TrialRun.Fails(state, command, level, out object? result) ? new ProposalResult(0, result, null) : null;
+    }
+
+    /// <summary>Raises the level to that of a feature, unless the cluster has reached it.</summary>
+    /// <returns>The new level, which is 0 if this call has not raised it, and the error or null.</returns>
+    public async ValueTask<(int Level, string? Error)> RaiseAsync(StateFeature feature, RaiseCause cause)
+    {
         await _turn.WaitAsync();
         try
         {
-            bool isRaised = feature.Level <= Level;
-            string[] blocking = isRaised ? secondaries : [.. FindOldServers(feature.Level), .. secondaries];
-            if (blocking.Length > 0) return OutdatedServers.FormatError(feature, blocking);
-            return isRaised ? null : await RaiseAsync(feature);
+            if (feature.Level > Level && await CatchUpAsync() is { } behind) return (0, behind);
+            if (feature.Level <= Level) return (0, null);
+            StateLevelRules rules = CreateRules();
+            int level = rules.ChooseLevel(feature, cause);
+            string? error = rules.Check(feature, cause)
+                ?? await StoreAsync(SystemMetadataEntry.StateLevel, level.ToString(CultureInfo.InvariantCulture));
+            if (error is not null) return (0, error);
+            ServerLog.StateLevelRaised(logger, level, feature.Name);
+            return (level, null);
         }
         finally
         {
@@ -56,7 +92,7 @@ internal sealed class StateLevelGate(
         try
         {
             int level = Level;
-            return server.Level >= level ? await add()
+            return server.Level >= level ? await StoreAsync(OlderServers.Read(store.Current).WithMembers([server.Level])) ?? await add()
                 : $"not adding {server.NameAndVersion} to Raft, because it cannot apply the cluster's state level {level}; upgrade it";
         }
         finally
@@ -65,38 +101,53 @@ internal sealed class StateLevelGate(
         }
     }
 
-    /// <summary>Logs, once, that describing fields are left out of writes.</summary>
-    /// <param name="cause">The error of <see cref="RequireAsync"/>.</param>
-    public void ReportTrimmed(string cause)
+    /// <summary>Records that this release has created the cluster, if it has, and which older servers are members.</summary>
+    /// <returns>Null on success, otherwise the error.</returns>
+    public async ValueTask<string?> RecordServersAsync()
     {
-        if (Interlocked.Exchange(ref _hasWarned, 1) == 0) ServerLog.FieldsTrimmed(logger, cause);
+        await _turn.WaitAsync();
+        try
+        {
+            ClusterState state = store.Current;
+            bool isCreated = OlderServers.IsUninitialized(state) && state.SystemMetadata(SystemMetadataEntry.CreatedAtLevel, null) is null;
+            string supported = StateFeature.SupportedLevel.ToString(CultureInfo.InvariantCulture);
+            if (isCreated && await StoreAsync(SystemMetadataEntry.CreatedAtLevel, supported) is { } error) return error;
+            return await StoreAsync(CreateRules().UpdateOlderServers());
+        }
+        finally
+        {
+            _turn.Release();
+        }
     }
 
-    private async ValueTask<string?> RaiseAsync(StateFeature feature)
+    /// <summary>Waits until the state is current. A new leader may not have applied an earlier raise yet.</summary>
+    private async ValueTask<string?> CatchUpAsync()
     {
-        // A new leader may not have applied an earlier raise yet, and must not overwrite a higher level.
-        if (feature.Level < StateFeature.SupportedLevel)
-        {
-            if ((await consensus.BarrierAsync()).Error is { } failed) return failed;
-            if (feature.Level <= Level) return null;
-        }
-
-        var raise = new SystemMetadataRequest
-        {
-            Op = SystemMetadataRequest.Upsert,
-            Entry = new SystemMetadataEntry(SystemMetadataEntry.StateLevel, feature.Level.ToString(CultureInfo.InvariantCulture)),
-        };
-        string? error = ProposalError.Of(await new CommandProposer(consensus).ProposeAsync(raise));
-        if (error is null) ServerLog.StateLevelRaised(logger, feature.Level, feature.Name);
+        ulong term = consensus.Status.Term;
+        if (Volatile.Read(ref _currentTerm) == term) return null;
+        string? error = (await consensus.BarrierAsync()).Error;
+        if (error is null) Volatile.Write(ref _currentTerm, term);
         return error;
     }
 
-    /// <summary>Checks the whole Raft configuration: a non-voter or a failed server may apply the log later.</summary>
-    private IEnumerable<string> FindOldServers(int level) =>
-        from member in consensus.Configuration.Configuration.Servers
-        let server = findServer(member.Id)
-        where server is null || server.Level < level
-        select server?.NameAndVersion ?? $"{member.Address} (unknown version)";
+    private StateLevelRules CreateRules() => new(
+        store.Current, [.. consensus.Configuration.Configuration.Servers.Select(member => (member.Address, findServer(member.Id)))],
+        time.GetUtcNow());
+
+    private void ReportOmitted(StateFeature feature, string reason)
+    {
+        if (!_reported.TryAdd(feature.Name, true)) return;
+        if (feature == WriteId.Feature) ServerLog.KeysIgnored(logger, reason);
+        else ServerLog.FieldsTrimmed(logger, reason);
+    }
+
+    private ValueTask<string?> StoreAsync(OlderServers record) =>
+        record.Format() is var text && text != (store.Current.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) ?? "")
+            ? StoreAsync(SystemMetadataEntry.OlderServers, text) : default;
+
+    private async ValueTask<string?> StoreAsync(string key, string value) => ProposalError.Of(
+        await new CommandProposer(consensus).ProposeAsync(
+            new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new SystemMetadataEntry(key, value) }));
 
     private IEnumerable<string> FindOldSecondaries(int level)
     {

@@ -7,6 +7,9 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="Reply">Null if the reply is the command's result, or the ACL object that the command stores.</param>
 internal readonly record struct WriteAttempt(WriteId? Id, ulong Caller = 0, object? Reply = null)
 {
+    /// <summary>Whether the write needed no permission, and its caller has none. Such a write never raises the state level.</summary>
+    public bool IsUnprivileged { get; init; }
+
     /// <summary>Sets the reply that retries receive if the command succeeds: a string or a boolean.</summary>
     public WriteAttempt Returning(object reply) => this with { Reply = reply };
 }

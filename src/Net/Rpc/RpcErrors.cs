@@ -48,6 +48,9 @@ public static class RpcErrors
     /// <summary>Follows the name of a feature that needs a state level which some server does not support.</summary>
     public const string NeedNewerServers = " need newer servers: ";
 
+    /// <summary>Follows the name of a feature for which the cluster's state level is not raised, although its servers support it.</summary>
+    public const string NeedStateLevel = " need state level ";
+
     public const string KeyReused = "the idempotency key was already used for a different request";
     public const string ResultNotRetained = "the write was already processed, but its result was too large to retain";
     public const string RetryTooOld = "the outcome of the write is unknown, because it is older than the retained write results";
@@ -120,7 +123,8 @@ public static class RpcErrors
     public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
 
     /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
-    public static bool IsStateLevel(string error) => error.Contains(NeedNewerServers, StringComparison.Ordinal);
+    public static bool IsStateLevel(string error) =>
+        error.Contains(NeedNewerServers, StringComparison.Ordinal) || error.Contains(NeedStateLevel, StringComparison.Ordinal);
 
     public static bool IsKeyReused(string error) => error.EndsWith(KeyReused, StringComparison.Ordinal);
 

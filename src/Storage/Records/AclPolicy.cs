@@ -71,7 +71,7 @@ public sealed record AclPolicy : ILeveled
 
     /// <summary>The read-only policy is exempt: its operator rule grants the same as any mesh or peering rule that it has.</summary>
     public StateFeature? RequiredFeature => Id != GlobalReadOnlyId && MeshRuleScanner.Restricts(Rules)
-        ? new StateFeature(1, "mesh and peering rules that grant less than write") : null;
+        ? new StateFeature(1, "mesh and peering rules that grant less than write") { IsStoredByOlderServers = true } : null;
 }
 
 /// <summary>A named set of policies and identities. Immutable.</summary>

@@ -7,8 +7,18 @@ public readonly record struct StateFeature(int Level, string Name)
     /// <summary>The highest state level that this binary can apply. Level 0 is what Consul 1.10 stores.</summary>
     public const int SupportedLevel = 3;
 
-    /// <summary>Returns the feature with the higher level, or this one if the levels are equal.</summary>
-    public StateFeature Max(StateFeature other) => other.Level > Level ? other : this;
+    /// <summary>Starts the text of <see cref="DescribeRaise"/>.</summary>
+    public const string RaisedPrefix = "the cluster's state level was raised to ";
+
+    /// <summary>Whether servers of a lower level stored this content unchanged, and only did not act on it.</summary>
+    public bool IsStoredByOlderServers { get; init; }
+
+    /// <summary>Returns the warning for a caller whose request has raised the cluster's level.</summary>
+    public static string DescribeRaise(int level) =>
+        FormattableString.Invariant($"{RaisedPrefix}{level}; versions that do not support this level cannot run as servers any more");
+
+    /// <summary>Returns the feature with the higher level. At equal levels, content that older servers did not store wins.</summary>
+    public StateFeature Max(StateFeature other) => other.Level > Level || (other.Level == Level && IsStoredByOlderServers) ? other : this;
 }
 
 /// <summary>A struct whose state level depends on a value, such as a verb or a kind. Its generated codec reports the level.</summary>

@@ -31,4 +31,12 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
 
     /// <summary>The key for the cluster's state level, a decimal number. Absent at level 0.</summary>
     public const string StateLevel = "state-level";
+
+    /// <summary>
+    /// The key for the highest state level of the release that created the cluster. Absent if Consul or a release before level 3 did.
+    /// </summary>
+    public const string CreatedAtLevel = "created-at-level";
+
+    /// <summary>The key for the record of when servers of lower state levels were last members of the cluster.</summary>
+    public const string OlderServers = "older-servers";
 }

@@ -149,7 +149,8 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
         try
         {
             await File.WriteAllTextAsync(path, file);
-            await _acl.OutputAsync("token", "create", "-accessor", Accessor, "-templated-policy-file", path, "-service-identity=db");
+            Cli.CliRun run = await _acl.RunAsync("token", "create", "-accessor", Accessor, "-templated-policy-file", path, "-service-identity=db");
+            Assert.Equal((0, $"Warning: {StateFeature.DescribeRaise(1)}\n"), (run.Exit, run.Error));
         }
         finally
         {

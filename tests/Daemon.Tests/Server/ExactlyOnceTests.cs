@@ -124,7 +124,7 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     public async Task Write_that_raises_the_level_says_so()
     {
         Reply first = await _server.PutAsync("/v1/kv/k?ttl=1h", "v");
-        Assert.Equal(WriteRequests.LevelRaised + _server.Levels.Level, first.Header(HttpExchange.WarningHeader));
+        Assert.Equal(Storage.Records.StateFeature.DescribeRaise(_server.Levels.Level), first.Header(HttpExchange.WarningHeader));
         Assert.Null((await _server.PutAsync("/v1/kv/k?ttl=1h", "v")).Header(HttpExchange.WarningHeader));
     }
 

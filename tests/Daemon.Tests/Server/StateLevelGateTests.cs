@@ -66,9 +66,9 @@ public sealed class StateLevelGateTests : IAsyncLifetime
     [InlineData("1.17.0:", true, true)]
     public async Task Replicated_content_also_needs_the_secondary_servers(string build, bool isReplicated, bool passes)
     {
-        Assert.Null(await _server.Levels.RequireAsync(s_widgets, isReplicated: false));
+        Assert.Equal((1, null), await _server.Levels.RaiseAsync(s_widgets, RaiseCause.Operator));
         _server.SecondaryMembers.Add(TestMembers.ServerMember("s9.dc2", ("dc", "dc2"), ("build", build)));
-        Assert.Equal(passes, await _server.Levels.RequireAsync(s_widgets, isReplicated) is null);
+        Assert.Equal(passes, (await _server.Levels.DecideAsync(new LevelRequest(s_widgets, IsReplicated: isReplicated))).Error is null);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class StateLevelGateTests : IAsyncLifetime
         ServerTags old = Tags(TestMembers.ServerMember("s2"));
         int added = 0;
         Assert.Null(await _server.Levels.AdmitAsync(old, Add));
-        await ProposeWidgetAsync();
+        await _server.Levels.RaiseAsync(s_widgets, RaiseCause.Operator);
         Assert.Contains("state level 1", await _server.Levels.AdmitAsync(old, Add), StringComparison.Ordinal);
         Assert.Null(await _server.Levels.AdmitAsync(old with { Level = 1 }, Add));
         Assert.Equal(2, added);

@@ -69,7 +69,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (acl is not null) access ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new(), ApiVersion = version };
         if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
-        Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, NullLogger.Instance);
+        Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this));
         Gate = new LeaderGate(this);
         Queries = new BlockingQuery(this, Gate);

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
@@ -41,6 +42,9 @@ internal sealed class ConsulClient : IDisposable
     /// out, so that a hung agent cannot prevent the command from exiting.
     /// </summary>
     public CancellationToken Interrupted { get; set; }
+
+    /// <summary>Receives each warning header of the responses to <see cref="SendAsync"/>; null to ignore them.</summary>
+    public Action<string>? Warned { get; set; }
 
     public ClientSettings Settings { get; }
 
@@ -111,6 +115,7 @@ internal sealed class ConsulClient : IDisposable
             using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseContentRead, end);
             byte[] answer = await BodyOfAsync(response, end);
             _ = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index);
+            ReportWarnings(response);
             response.Headers.TryGetValues(RulesReview.Header, out IEnumerable<string>? rulesWarnings);
             return Reply.Answer(
                 (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
@@ -213,6 +218,12 @@ internal sealed class ConsulClient : IDisposable
         }
 
         return request;
+    }
+
+    private void ReportWarnings(HttpResponseMessage response)
+    {
+        if (!response.Headers.TryGetValues(HttpExchange.WarningHeader, out IEnumerable<string>? warnings)) return;
+        foreach (string warning in warnings) Warned?.Invoke(warning);
     }
 
     private static string HeaderOf(HttpResponseMessage response, string name) =>

@@ -12,11 +12,12 @@ internal sealed class OperatorRaftRaiseLevelCommand : OperatorCommand
     protected override string Usage => """
         Usage: consul-fast operator raft raise-level [options] LEVEL
 
-          Raises the cluster's state level, if all servers support the new level. This
-          cannot be undone: Consul and earlier releases can no longer run as servers.
-          At level 2, agents retry the writes that a leader failover interrupts.
+          Raises the cluster's state level, if all servers support the new level and no
+          server's max_state_level is lower. This cannot be undone: Consul and the releases
+          that support only a lower level can no longer run as servers. From level 2,
+          agents retry the writes that a leader failover interrupts.
 
-              $ consul-fast operator raft raise-level 2
+              $ consul-fast operator raft raise-level 3
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -46,6 +46,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         BootstrapExpect = reader.Int("bootstrap_expect"),
         ReadReplica = reader.Flag("read_replica") && reader.Flag("server"),
         Restore = reader.Text("restore"),
+        MaxStateLevel = ReadMaxStateLevel(),
         SessionTtlMin = PositiveDuration("session_ttl_min"),
         RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
         RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),
@@ -55,6 +56,13 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         EnableStreaming = reader.Flag("rpc.enable_streaming"),
         UseStreamingBackend = reader.Flag("use_streaming_backend"),
     };
+
+    private int? ReadMaxStateLevel()
+    {
+        if (!reader.Has("max_state_level")) return null;
+        int level = reader.Int("max_state_level");
+        return level >= 0 ? level : throw new ConfigException($"max_state_level cannot be {level}. Must be 0 or greater");
+    }
 
     public RaftConfig Raft()
     {

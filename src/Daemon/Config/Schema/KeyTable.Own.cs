@@ -26,6 +26,8 @@ internal static partial class KeyTable
             Description: "How long the queued requests of a flooding client may wait before its further expensive requests are rejected."),
         new("limits.overload_protection", KeyType.Bool, Reloadable: true, Default: true,
             Description: "Queues expensive requests fairly, and [limits clients that flood the agent](../operate/overload.md) with them."),
+        new("max_state_level", KeyType.Int, Reloadable: true, ComputedDefault: "no limit",
+            Description: "The highest [state level](../operate/upgrades.md#state-level) to which this server lets its cluster rise."),
         new("restore", KeyType.String,
             Description: "A snapshot file from which the servers bootstrap a new cluster. Ignored by a server that has Raft data."),
         new("snapshot_schedule", KeyType.Block, Reloadable: true, Description: "Snapshots that a server saves automatically."),

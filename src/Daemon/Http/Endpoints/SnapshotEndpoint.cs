@@ -1,6 +1,8 @@
+using System.Text;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -38,8 +40,21 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
     private async ValueTask RestoreAsync(HttpExchange exchange, DcSpecificRequest request)
     {
         RpcResult<IReadOnlyList<string>> result = await snapshots.RestoreAsync(request, exchange.BodyStream);
-        if (result.Error is { } error) exchange.Error(error);
-        else if (result.Value.Count == 0) exchange.Empty();
-        else exchange.Text(StatusCodes.Status200OK, string.Concat(result.Value.Select(static skipped => skipped + '\n')));
+        if (result.Error is { } error)
+        {
+            exchange.Error(error);
+            return;
+        }
+
+        // The body lists only what the restore left out.
+        var skipped = new StringBuilder();
+        foreach (string line in result.Value)
+        {
+            if (line.StartsWith(StateFeature.RaisedPrefix, StringComparison.Ordinal)) exchange.Warn(line);
+            else skipped.Append(line).Append('\n');
+        }
+
+        if (skipped.Length == 0) exchange.Empty();
+        else exchange.Text(StatusCodes.Status200OK, skipped.ToString());
     }
 }

@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Server.Restore;
@@ -44,6 +45,14 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
 
         if (path.Length == 0) return new DeferredBootstrap(server, snapshot: null);
         InitialSnapshot snapshot = await InitialSnapshot.OpenAsync(path, storage.TemporaryDirectory, cancellation);
+        if (server.Config.Server.MaxStateLevel is { } cap && snapshot.Content.Level > cap)
+        {
+            snapshot.Dispose();
+            throw new ConfigException(
+                $"cannot restore snapshot {GoText.Quote(path)}: its {snapshot.Content.Name} need state level {snapshot.Content.Level}, "
+                + $"but max_state_level is {cap}");
+        }
+
         RestoreLog.Verified(server.Logger, path, snapshot.Checksum);
         foreach (string warning in snapshot.Warnings) SnapshotLog.Downgraded(server.Logger, warning);
         return new DeferredBootstrap(server, snapshot);

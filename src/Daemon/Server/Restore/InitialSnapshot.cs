@@ -29,10 +29,14 @@ internal sealed class InitialSnapshot : IDisposable
         Warnings = ScratchState.Restore(read.State).Warnings;
         using DowngradedState state = OpenState();
         Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
+        Content = state.Level.Highest;
     }
 
     /// <summary>Covers the state after conversion, so equal checksums mean equal states, whatever the server versions.</summary>
     public string Checksum { get; }
+
+    /// <summary>The content with the highest state level, at which the cluster starts.</summary>
+    public StateFeature Content { get; }
 
     /// <inheritdoc cref="DowngradedState.Warnings"/>
     public IReadOnlyList<string> Warnings { get; }
@@ -73,11 +77,12 @@ internal sealed class InitialSnapshot : IDisposable
         }
 
         using DowngradedState state = OpenState();
-        using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => state.Level.Highest.Level));
+        using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => Content.Level));
         using var complete = new StateWithMetadata(leveled,
         [
             // The first leader assigns a new ID.
             StateWithMetadata.CreateEntry(SystemMetadataEntry.ClusterId, ""),
+            StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.None.Format()),
             StateWithMetadata.CreateEntry(SystemMetadataEntry.RestoreGrace, ""),
             new SystemMetadataEntry(SystemMetadataEntry.LastRestore, "", Index, Index),
         ]);

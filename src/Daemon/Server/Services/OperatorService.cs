@@ -75,7 +75,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
     private async ValueTask<RpcResult<bool>> RaftRaiseLevelAsync(RaftRaiseLevelRequest request)
     {
         var feature = new StateFeature(request.Level, $"the features of state level {request.Level}");
-        string? error = await commands.Levels!.RequireAsync(feature, isReplicated: false);
+        (_, string? error) = await commands.Levels!.RaiseAsync(feature, RaiseCause.Operator);
         return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
     }
 

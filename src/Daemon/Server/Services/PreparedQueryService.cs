@@ -60,6 +60,8 @@ internal sealed class PreparedQueryService(
             return RpcResult<string>.Fail($"Unknown prepared query operation: {request.Op}");
         if (request.Op != PreparedQueryRequest.Delete && PreparedQueryRules.Check(query) is { } fault)
             return RpcResult<string>.Fail("Invalid prepared query: " + fault);
+        // An unnamed query needs no permission.
+        attempt = attempt with { IsUnprivileged = !rights.MayWrite(AccessResource.Query, query.Name) };
         ProposalResult result = await commands.ProposeAsync(request with { Query = query }, attempt.Returning(query.Id));
         return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok(query.Id);
     }

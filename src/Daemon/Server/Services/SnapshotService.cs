@@ -107,13 +107,18 @@ internal sealed class SnapshotService(
 
     private async ValueTask<RpcResult<IReadOnlyList<string>>> InstallAsync(ReadSnapshot read, CancellationToken cancellation)
     {
+        int levelBefore = levels.Level;
         RpcResult<int> level = await RequireLevelAsync(read.State);
         if (level.Error is { } rejection) return RpcResult<IReadOnlyList<string>>.Fail(rejection);
         read.State.Position = 0;
         await using var state = new DowngradedState(read.State, level.Value);
         // The level never falls. It is read while Raft installs the state, when no other write can raise it.
         await using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => levels.Level));
-        await using var complete = new StateWithMetadata(leveled, [RestoreMarker.CreatePlaceholder(read.Meta.Index)]);
+        await using var complete = new StateWithMetadata(leveled,
+        [
+            RestoreMarker.CreatePlaceholder(read.Meta.Index),
+            StateWithMetadata.CreateEntry(SystemMetadataEntry.OlderServers, OlderServers.Read(server.Store.Current).Format()),
+        ]);
         _readiness.IsRestoring = true;
         try
         {
@@ -130,13 +135,13 @@ internal sealed class SnapshotService(
             _readiness.IsRestoring = false;
         }
 
-        return await retakeLeadership(cancellation) is { } fault
-            ? RpcResult<IReadOnlyList<string>>.Fail(fault)
-            : RpcResult<IReadOnlyList<string>>.Ok(state.Warnings);
+        if (await retakeLeadership(cancellation) is { } fault) return RpcResult<IReadOnlyList<string>>.Fail(fault);
+        return RpcResult<IReadOnlyList<string>>.Ok(
+            levels.Level > levelBefore ? [.. state.Warnings, StateFeature.DescribeRaise(levels.Level)] : state.Warnings);
     }
 
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>
-    /// <returns>The level to convert the state to, which is lower if an old server prevents only describing fields.</returns>
+    /// <returns>The level to convert the state to, which is lower if the level is not raised for describing fields.</returns>
     private async ValueTask<RpcResult<int>> RequireLevelAsync(Stream state)
     {
         SnapshotLevel content;
@@ -150,11 +155,14 @@ internal sealed class SnapshotService(
             return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {FileErrorText.Of(ex)}");
         }
 
-        string? error = content.Replicated.Level > 0 ? await levels.RequireAsync(content.Replicated, isReplicated: true) : null;
-        if ((error ?? await levels.RequireAsync(content.Required, isReplicated: false)) is { } rejection)
-            return RpcResult<int>.Fail(rejection);
-        error = await levels.RequireAsync(content.Highest, isReplicated: false);
-        if (error is null) return RpcResult<int>.Ok(StateFeature.SupportedLevel);
-        return RpcErrors.IsStateLevel(error) ? RpcResult<int>.Ok(levels.Level) : RpcResult<int>.Fail(error);
+        // Converting the state to a lower level would also rewrite the content that older servers stored, so all of it needs the level.
+        bool isStoredAsIs = content.Highest.IsStoredByOlderServers;
+        StateFeature required = content.Required with { IsStoredByOlderServers = isStoredAsIs };
+        LevelDecision decision = await levels.DecideAsync(new LevelRequest(content.Replicated, IsReplicated: true));
+        if (decision.Error is null)
+            decision = await levels.DecideAsync(new LevelRequest(required, isStoredAsIs ? default : content.Highest));
+        string? error = decision.RaiseFor is { } feature ? (await levels.RaiseAsync(feature, RaiseCause.Restore)).Error : decision.Error;
+        if (error is not null) return RpcResult<int>.Fail(error);
+        return RpcResult<int>.Ok(isStoredAsIs || content.Highest.Level <= decision.Level ? StateFeature.SupportedLevel : decision.Level);
     }
 }

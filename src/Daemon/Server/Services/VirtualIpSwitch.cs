@@ -41,7 +41,8 @@ internal sealed partial class VirtualIpSwitch(IServerContext server, CommandProp
     /// </summary>
     public async ValueTask EnableOrWarnAsync()
     {
-        if (await EnableAsync() is { } error && Interlocked.Exchange(ref _loggedError, error) != error) LogNotEnabled(logger, error);
+        string? error = commands.Levels!.CheckOptional(ServiceVirtualIp.Feature) ?? await EnableAsync();
+        if (error is not null && Interlocked.Exchange(ref _loggedError, error) != error) LogNotEnabled(logger, error);
     }
 
     [LoggerMessage(5594, LogLevel.Warning, "transparent proxies have no virtual IPs yet: error={Error}")]

@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>
+/// The cluster's record of servers that support a lower state level than this release: for each such level, when the last of them was
+/// replaced. The record is replicated, so it survives restarts and leader changes. Immutable.
+/// </summary>
+internal sealed class OlderServers
+{
+    /// <summary>How long after an older server was replaced no write raises the level above what that server supports.</summary>
+    public static readonly TimeSpan HoldTime = TimeSpan.FromHours(1);
+
+    public static readonly OlderServers None = new(ImmutableSortedDictionary<int, long>.Empty);
+
+    /// <summary>Takes the place of the time while such a server is still a member.</summary>
+    private const long StillMember = 0;
+
+    /// <summary>The highest level of the first release that had state levels, and that did not write this record.</summary>
+    private const int UnrecordedReleaseLevel = 2;
+
+    /// <summary>Unix seconds by supported level.</summary>
+    private readonly ImmutableSortedDictionary<int, long> _replacedAt;
+
+    private OlderServers(ImmutableSortedDictionary<int, long> replacedAt) => _replacedAt = replacedAt;
+
+    /// <summary>Reads the record. If it is missing from a cluster of an earlier version, older servers were members until now.</summary>
+    public static OlderServers Read(ClusterState state)
+    {
+        if (state.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) is { } text) return Parse(text);
+        return IsCreatedByThisRelease(state) ? None : None.WithMembers([state.Level == 0 ? 0 : UnrecordedReleaseLevel]);
+    }
+
+    /// <summary>Returns whether the state comes from Consul or an earlier release, or whether such a server has been a member.</summary>
+    public static bool IsInherited(ClusterState state) => !IsCreatedByThisRelease(state) || !Read(state)._replacedAt.IsEmpty;
+
+    /// <summary>Returns whether no leader has initialized the state. The leaders of all versions store at least one of these two.</summary>
+    public static bool IsUninitialized(ClusterState state) =>
+        state.Autopilot is null && state.SystemMetadata(SystemMetadataEntry.ClusterId, watches: null) is null;
+
+    /// <summary>Marks the older ones among the given levels as members.</summary>
+    public OlderServers WithMembers(IEnumerable<int> levels) => new(_replacedAt.SetItems(
+        levels.Where(static level => level < StateFeature.SupportedLevel).Select(static level => KeyValuePair.Create(level, StillMember))));
+
+    /// <summary>Marks all members as replaced.</summary>
+    public OlderServers WithMembersReplaced(DateTimeOffset now) => new(_replacedAt.SetItems(
+        _replacedAt.Where(static row => row.Value == StillMember).Select(row => KeyValuePair.Create(row.Key, now.ToUnixTimeSeconds()))));
+
+    /// <summary>Returns the time until which no write may raise the cluster to a level, or null if one may now.</summary>
+    public DateTimeOffset? FindHold(int level, DateTimeOffset now)
+    {
+        DateTimeOffset? end = _replacedAt.Where(row => row.Key < level)
+            .Max(row => (DateTimeOffset?)(row.Value == StillMember ? now : DateTimeOffset.FromUnixTimeSeconds(row.Value)) + HoldTime);
+        return end > now ? end : null;
+    }
+
+    /// <summary>Formats the record as <c>LEVEL=SECONDS</c> pairs, separated by spaces.</summary>
+    public string Format() => string.Join(' ', _replacedAt.Select(static row => FormattableString.Invariant($"{row.Key}={row.Value}")));
+
+    private static bool IsCreatedByThisRelease(ClusterState state) =>
+        state.SystemMetadata(SystemMetadataEntry.CreatedAtLevel, watches: null) is not null || IsUninitialized(state);
+
+    /// <remarks>A malformed pair counts as a member of level 0, which errs on the side of holding the level.</remarks>
+    private static OlderServers Parse(string text)
+    {
+        ImmutableSortedDictionary<int, long> rows = None._replacedAt;
+        foreach (string pair in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            rows = pair.Split('=') is [string name, string value] && int.TryParse(name, CultureInfo.InvariantCulture, out int level)
+                && uint.TryParse(value, CultureInfo.InvariantCulture, out uint seconds)
+                ? rows.SetItem(level, seconds) : rows.SetItem(0, StillMember);
+        }
+
+        return new OlderServers(rows);
+    }
+}

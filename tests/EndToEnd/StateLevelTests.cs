@@ -1,0 +1,46 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>The operator's control over the state level, through the setting and the commands.</summary>
+public sealed class StateLevelTests
+{
+    private const string Raised = "the cluster's state level was raised to 3";
+
+    [Fact]
+    public async Task Cap_holds_until_a_reload_lifts_it_and_the_raising_command_says_so()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"max_state_level":0}""" });
+        CommandResult capped = await agent.Run("kv", "put", "-ttl=1h", "a", "1");
+        Assert.Equal(1, capped.Exit);
+        Assert.Contains("key TTLs need state level 2, but max_state_level is 0 on n1", capped.Error, StringComparison.Ordinal);
+        Assert.Equal(1, (await agent.Run("operator", "raft", "raise-level", "1")).Exit);
+
+        await File.WriteAllTextAsync(agent.ConfigFile, "{}");
+        (await agent.Api.Put("/v1/agent/reload")).Expect(200);
+        CommandResult raised = capped;
+        await Until.True(async () => (raised = await agent.Run("kv", "put", "-ttl=1h", "a", "1")).Exit == 0, "the cap is lifted");
+        Assert.Contains(Raised, raised.Error, StringComparison.Ordinal);
+        Assert.Equal("", (await agent.Run("kv", "put", "-ttl=1h", "a", "2")).Error);
+    }
+
+    [Fact]
+    public async Task Restore_reports_the_level_that_it_raises_and_respects_the_cap()
+    {
+        string file = Path.Combine(Leftovers.NewFolder("levels"), "backup.snap");
+        using (Agent source = await Agent.StartAsync())
+        {
+            (await source.Api.Put("/v1/kv/a?ttl=1h", "1")).Expect(200);
+            Assert.Equal(0, (await source.Run("snapshot", "save", file)).Exit);
+        }
+
+        using Agent target = await Agent.StartAsync();
+        CommandResult restore = await target.Run("snapshot", "restore", file);
+        Assert.Equal(0, restore.Exit);
+        Assert.Contains("the cluster's state level was raised to ", restore.Error, StringComparison.Ordinal);
+
+        using Agent capped = Agent.Launch(new AgentOptions { Config = """{"max_state_level":1}""", Flags = [$"-restore={file}"] });
+        Assert.Equal(1, await capped.WaitForExit());
+        Assert.Contains("but max_state_level is 1", capped.Output.Text, StringComparison.Ordinal);
+    }
+}
