@@ -16,9 +16,12 @@ public sealed class UpgradeTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [PeerTheory(EarlierVersion.Name)]
-    [InlineData("f527340")]
-    [InlineData("35de41bc")]
-    public async Task Rolling_upgrade_loses_no_acknowledged_writes(string release)
+    [InlineData("f527340", 0)]
+    [InlineData("35de41bc", 0)]
+    [InlineData("f12deffd", 0)]
+    [InlineData("f12deffd", 1)]
+    [InlineData("f12deffd", 2)]
+    public async Task Rolling_upgrade_loses_no_acknowledged_writes_and_can_be_rolled_back(string release, int level)
     {
         List<Agent> servers = [];
         using var stop = new CancellationTokenSource();
@@ -27,26 +30,23 @@ public sealed class UpgradeTests
             for (int n = 1; n <= 3; n++) servers.Add(Launch(release, $"s{n}", servers.FirstOrDefault()));
             await HealthyAsync(servers);
             Dictionary<string, string> ids = await IdsAsync(servers[0]);
+            if (level > 0) (await servers[0].Api.Put($"/v1/operator/raft/state-level?level={level}")).Expect(200);
             var written = new ConcurrentDictionary<string, string>();
-            Task[] writers = [.. servers.Select((server, i) => WriteAsync(server, $"writer/{i}", written, stop.Token))];
-            foreach (Agent server in servers)
-            {
-                int before = written.Count;
-                server.Send(Signal.Terminate);
-                await server.WaitForExit();
-                await Until.True(() => written.Count > before + 50, "the others take writes", s_deadline);
-                server.Program = ProgramFile.FullPath;
-                server.Start();
-                // Autopilot takes a moment to notice that a server is down.
-                await Until.True(server.Api.HasLeader, "it follows the leader", s_deadline);
-                await HealthyAsync(servers);
-            }
+            Task[] writers = [.. servers.Select((server, i) => WriteAsync(server, $"writer/{i}", level, written, stop.Token))];
+            foreach (Agent server in servers) await ReplaceAsync(server, ProgramFile.FullPath, servers, written);
+            Assert.All(servers, static server => Assert.Contains("Consul.Fast", server.Output.Text, StringComparison.Ordinal));
+            Assert.Equal(level, await ReadLevelAsync(servers[0]));
+            await ReplaceAsync(servers[2], EarlierVersion.ProgramOf(release), servers, written);
 
             await stop.CancelAsync();
             await Task.WhenAll(writers);
             Assert.Equal(ids, await IdsAsync(servers[0]));
-            Assert.All(servers, static server => Assert.Contains("Consul.Fast", server.Output.Text, StringComparison.Ordinal));
             foreach (Agent server in servers) await HasAllAsync(server, written);
+            await Until.True(
+                async () => (await Task.WhenAll(servers.Select(static server => server.Api.Get("/v1/kv/writer/?recurse&stale"))))
+                    .Select(ListVersions).Distinct().Count() == 1,
+                "both versions have applied the same writes",
+                s_deadline);
         }
         catch (TimeoutException fault)
         {
@@ -58,6 +58,25 @@ public sealed class UpgradeTests
             foreach (Agent server in servers) server.Dispose();
         }
     }
+
+    private static async Task ReplaceAsync(Agent server, string program, List<Agent> servers, ConcurrentDictionary<string, string> written)
+    {
+        int before = written.Count;
+        server.Send(Signal.Terminate);
+        await server.WaitForExit();
+        await Until.True(() => written.Count > before + 50, "the others take writes", s_deadline);
+        server.Program = program;
+        server.Start();
+        // Autopilot takes a moment to notice that a server is down.
+        await Until.True(server.Api.HasLeader, "it follows the leader", s_deadline);
+        await HealthyAsync(servers);
+    }
+
+    private static async Task<int> ReadLevelAsync(Agent server) =>
+        (await server.Api.Get("/v1/operator/raft/configuration")).Expect(200).Json.GetProperty("StateLevel").GetInt32();
+
+    private static string ListVersions(Answer keys) =>
+        string.Join(' ', keys.Json.EnumerateArray().Select(static entry => $"{entry.GetProperty("Key")}@{entry.GetProperty("ModifyIndex")}"));
 
     private static Agent Launch(string release, string name, Agent? join)
     {
@@ -87,20 +106,32 @@ public sealed class UpgradeTests
             .ToDictionary(static each => each.GetProperty("Node").GetString()!, static each => each.GetProperty("ID").GetString()!);
 
     /// <summary>Writes new keys and records the acknowledged ones. Failures are ignored, since clients are expected to retry.</summary>
-    private static async Task WriteAsync(Agent server, string prefix, ConcurrentDictionary<string, string> written, CancellationToken stop)
+    /// <remarks>At level 2 the keys have a TTL, and each write is sent twice with one idempotency key.</remarks>
+    private static async Task WriteAsync(
+        Agent server, string prefix, int level, ConcurrentDictionary<string, string> written, CancellationToken stop)
     {
         for (int number = 0; !stop.IsCancellationRequested; number++)
         {
             string key = $"{prefix}/{number.ToString(CultureInfo.InvariantCulture)}";
             try
             {
-                if ((await server.Api.Put($"/v1/kv/{key}", key)).Status == 200) written[key] = key;
+                if ((await PutAsync(server, key, level)).Status != 200) continue;
+                written[key] = key;
+                if (level == 2 && await PutAsync(server, key, level) is { Status: 200 } retry) Assert.Equal("true", retry.Text);
             }
             catch (HttpRequestException)
             {
                 await Task.Delay(20, CancellationToken.None);
             }
         }
+    }
+
+    private static async Task<Answer> PutAsync(Agent server, string key, int level)
+    {
+        if (level < 2) return await server.Api.Put($"/v1/kv/{key}", key);
+        using var content = new StringContent(key);
+        content.Headers.Add("Idempotency-Key", key);
+        return await server.Api.Send(HttpMethod.Put, $"/v1/kv/{key}?cas=0&ttl=1h", content);
     }
 
     private static async Task HasAllAsync(Agent server, ConcurrentDictionary<string, string> written)

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Text;
 using System.Text.Json.Nodes;
 using Consul.Fast.Tests.Harness;
 
@@ -8,17 +9,22 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>An unpacked archive of data written by a released version. <c>README.md</c> in this folder describes its files.</summary>
 internal sealed class ReleasedData
 {
+    public const string Level0 = "f12deffd/level0", Level1 = "f12deffd/level1", Level2 = "f12deffd";
+
     /// <summary>The agent's own services and checks return to the catalog shortly after startup.</summary>
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
 
     private readonly string _folder = Leftovers.NewFolder("released");
 
-    /// <param name="commit">The name of the archive.</param>
-    public ReleasedData(string commit)
+    /// <param name="release">The name of the archive, optionally followed by a slash and a folder in it.</param>
+    public ReleasedData(string release)
     {
-        using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{commit}.tar.gz"));
+        string[] parts = release.Split('/');
+        using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{parts[0]}.tar.gz"));
         using var plain = new GZipStream(file, CompressionMode.Decompress);
         TarFile.ExtractToDirectory(plain, _folder, overwriteFiles: false);
+        _folder = Path.Combine([_folder, .. parts[1..]]);
+        if (release == "f527340") ExtendCheckTtls();
     }
 
     /// <summary>The management token; empty if the archive has no ACLs.</summary>
@@ -29,14 +35,56 @@ internal sealed class ReleasedData
     public JsonObject Read(string name) => JsonNode.Parse(File.ReadAllText(PathOf(name)))!.AsObject();
 
     /// <summary>Starts a server with the archive's configuration.</summary>
-    /// <param name="directory">The data directory; <c>data</c> is the stored one.</param>
-    public Task<Agent> StartAsync(string directory) => Agent.StartAsync(new AgentOptions
+    /// <param name="directory">The data directory, beside which the configuration is stored; <c>data</c> is the stored one.</param>
+    public Task<Agent> StartAsync(string directory, string address = "127.0.39.1")
     {
-        Server = false,
-        DataDir = PathOf(directory),
-        Config = File.Exists(PathOf("config.json")) ? File.ReadAllText(PathOf("config.json")) : null,
-        Flags = ["-server", "-bootstrap-expect=1", "-node=s1", "-bind=127.0.39.1", "-client=127.0.0.1", $"-data-dir={PathOf(directory)}"],
-    });
+        string config = Path.Combine(Path.GetDirectoryName(PathOf(directory))!, "config.json");
+        return Agent.StartAsync(new AgentOptions
+        {
+            Server = false,
+            DataDir = PathOf(directory),
+            Config = File.Exists(config) ? File.ReadAllText(config) : null,
+            Flags = ["-server", "-bootstrap-expect=1", "-node=s1", $"-bind={address}", "-client=127.0.0.1", $"-data-dir={PathOf(directory)}"],
+        });
+    }
+
+    /// <summary>Starts an empty server, and restores the archive's snapshot into it.</summary>
+    public async Task<Agent> RestoreAsync()
+    {
+        Agent agent = await StartAsync("new");
+        try
+        {
+            await Until.True(async () => (await GetAsync(agent, "/v1/acl/token/self")).Status == 200, "ACLs are ready");
+            Answer restore = await agent.Api.Put($"/v1/snapshot?token={Token}", await File.ReadAllBytesAsync(PathOf("snapshot.snap")));
+            Assert.Equal((200, ""), (restore.Status, restore.Text));
+            return agent;
+        }
+        catch
+        {
+            agent.Dispose();
+            throw;
+        }
+    }
+
+    public Task<Answer> GetAsync(Agent agent, string path) => agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={Token}");
+
+    /// <summary>Sends the token in a header, because the URL is a part of the request that an idempotency key identifies.</summary>
+    public async Task<Answer> PutAsync(Agent agent, string path, string body = "", string? key = null)
+    {
+        using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
+        content.Headers.Add("X-Consul-Token", Token);
+        if (key is not null) content.Headers.Add("Idempotency-Key", key);
+        return await agent.Api.Send(HttpMethod.Put, path, content);
+    }
+
+    /// <summary>Waits until the key with a short TTL has expired, because the recorded responses omit it.</summary>
+    /// <param name="source"><c>data</c> or <c>snapshot</c>.</param>
+    public async Task AwaitExpiryAsync(Agent agent, string source)
+    {
+        if (!File.Exists(PathOf("level2.json"))) return;
+        TimeSpan left = TimeSpan.FromSeconds((int)Read("level2.json")[source]!["seconds_left"]!);
+        await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring")).Status == 404, "the key expires", left + s_deadline);
+    }
 
     /// <summary>Waits until the agent gives each recorded response.</summary>
     public async Task AssertResponsesAsync(Agent agent, JsonObject recorded)
@@ -58,15 +106,28 @@ internal sealed class ReleasedData
 
     private async Task<string> CompareAsync(Agent agent, string path, JsonNode? expected)
     {
-        Answer response = await agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={Token}");
+        Answer response = await GetAsync(agent, path);
         if (response.Status != 200) return $"{path}: {response.Status} {response.Text}";
         JsonNode? actual = JsonNode.Parse(response.Text);
-        // Only the node ID of this response was recorded.
-        return Compare(expected, path == "/v1/agent/self" ? actual!["Config"]!["NodeID"] : actual, path);
+        // Only one field of these two responses was recorded.
+        if (path == "/v1/agent/self") actual = actual!["Config"]!["NodeID"];
+        if (path == "/v1/operator/raft/configuration") actual = actual!["StateLevel"];
+        return Compare(expected, actual, path);
+    }
+
+    /// <summary>The stored result of a TTL check expires at a fixed time, after which the check would restart as critical.</summary>
+    private void ExtendCheckTtls()
+    {
+        foreach (string file in Directory.GetFiles(PathOf("data/checks/state")))
+        {
+            JsonNode state = JsonNode.Parse(File.ReadAllText(file))!;
+            state["Expires"] = DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds();
+            File.WriteAllText(file, state.ToJsonString());
+        }
     }
 
     /// <summary>Returns the first difference, or an empty string if there is none. Additional fields are allowed.</summary>
-    private static string Compare(JsonNode? expected, JsonNode? actual, string place)
+    public static string Compare(JsonNode? expected, JsonNode? actual, string place)
     {
         switch (expected, actual)
         {
@@ -82,7 +143,7 @@ internal sealed class ReleasedData
         }
     }
 
-    /// <summary>A health check runs again after a restart.</summary>
+    /// <summary>A health check runs again after a restart, and a node reports the version that it runs.</summary>
     private static bool IsVolatile(JsonObject owner, string field) =>
-        owner.ContainsKey("CheckID") && field is "Output" or "CreateIndex" or "ModifyIndex";
+        field == "consul-version" || (owner.ContainsKey("CheckID") && field is "Output" or "CreateIndex" or "ModifyIndex");
 }

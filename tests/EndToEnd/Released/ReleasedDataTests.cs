@@ -7,22 +7,24 @@ namespace Consul.Fast.EndToEnd.Tests.Released;
 /// <summary>Data written by a released version loads completely.</summary>
 public sealed class ReleasedDataTests
 {
-    private const string WithAcls = "35de41bc";
+    public static TheoryData<string> WithAcls => ["35de41bc", ReleasedData.Level0, ReleasedData.Level1, ReleasedData.Level2];
 
     [Theory]
     [InlineData("f527340")]
-    [InlineData(WithAcls)]
-    public async Task Data_directory_gives_the_recorded_responses(string commit)
+    [MemberData(nameof(WithAcls))]
+    public async Task Data_directory_gives_the_recorded_responses(string release)
     {
-        var data = new ReleasedData(commit);
+        var data = new ReleasedData(release);
         using Agent agent = await data.StartAsync("data");
+        await data.AwaitExpiryAsync(agent, "data");
         await data.AssertResponsesAsync(agent, data.Read("facts.json"));
     }
 
-    [Fact]
-    public async Task Stored_secrets_still_work()
+    [Theory]
+    [MemberData(nameof(WithAcls))]
+    public async Task Stored_secrets_still_work(string release)
     {
-        var data = new ReleasedData(WithAcls);
+        var data = new ReleasedData(release);
         JsonObject secrets = data.Read("secrets.json");
         using Agent agent = await data.StartAsync("data");
         (await agent.Api.Get("/v1/kv/app/1")).Expect(200);
@@ -44,14 +46,13 @@ public sealed class ReleasedDataTests
         Assert.True(chain.Build(certificate));
     }
 
-    [Fact]
-    public async Task Snapshot_restores_into_a_new_server()
+    [Theory]
+    [MemberData(nameof(WithAcls))]
+    public async Task Snapshot_restores_into_a_new_server(string release)
     {
-        var data = new ReleasedData(WithAcls);
-        using Agent agent = await data.StartAsync("new");
-        await Until.True(async () => (await agent.Api.Get($"/v1/acl/token/self?token={data.Token}")).Status == 200, "ACLs are ready");
-        Answer restore = await agent.Api.Put($"/v1/snapshot?token={data.Token}", await File.ReadAllBytesAsync(data.PathOf("snapshot.snap")));
-        Assert.Equal((200, ""), (restore.Status, restore.Text));
+        var data = new ReleasedData(release);
+        using Agent agent = await data.RestoreAsync();
+        await data.AwaitExpiryAsync(agent, "snapshot");
         JsonObject recorded = data.Read("snapshot-facts.json");
         // These include the server's own node, which has a new ID.
         foreach (string path in (string[])["/v1/catalog/nodes", "/v1/catalog/service/local", "/v1/catalog/services", "/v1/health/state/any"])

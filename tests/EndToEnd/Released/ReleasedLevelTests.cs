@@ -1,0 +1,100 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests.Released;
+
+/// <summary>State of a released version that appears in no response still works, and an upgrade leaves the state level alone.</summary>
+public sealed class ReleasedLevelTests
+{
+    private const string Proxy = """
+        {"Node":"extra","Address":"192.0.2.9","Service":{"Kind":"connect-proxy","Service":"extra-proxy","Port":1,
+        "Proxy":{"DestinationServiceName":"extra","Mode":"transparent"}}}
+        """;
+
+    [Theory]
+    [InlineData("35de41bc")]
+    [InlineData(ReleasedData.Level0)]
+    public async Task Upgrade_with_settings_that_the_release_accepted_keeps_the_data_format(string release)
+    {
+        var data = new ReleasedData(release);
+        JsonObject config = data.Read("config.json");
+        config["locality"] = JsonNode.Parse("""{"region":"eu","zone":"a"}""");
+        config["services"] = JsonNode.Parse($$$"""
+            [{"name":"shop","port":80,"token":"{{{data.Token}}}",
+            "connect":{"sidecar_service":{"proxy":{"mode":"transparent"},"checks":[{"ttl":"1h"}]} } }]
+            """);
+        await File.WriteAllTextAsync(data.PathOf("config.json"), config.ToJsonString());
+        using Agent agent = await data.StartAsync("data");
+        await Until.True(() => agent.Output.Contains("transparent proxies have no virtual IPs yet"), "the sidecar is registered");
+        await Until.True(() => agent.Output.Contains("localities need state level 1"), "the node is registered");
+        Assert.Equal("true", (await data.PutAsync(agent, "/v1/kv/keyed", "1", key: "first")).Text);
+        Assert.Contains("an hour after an older server", (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(400).Text, StringComparison.Ordinal);
+        Assert.StartsWith("2", await File.ReadAllTextAsync(data.PathOf("data/raft/version")), StringComparison.Ordinal);
+
+        Assert.Equal(0, (await agent.Run("operator", "raft", "raise-level", $"-token={data.Token}", "2")).Exit);
+        (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(200);
+    }
+
+    [Fact]
+    public async Task Level_1_state_still_works()
+    {
+        var data = new ReleasedData(ReleasedData.Level1);
+        using Agent agent = await data.StartAsync("data");
+        (await data.PutAsync(agent, "/v1/catalog/register", Proxy)).Expect(200);
+        string address = (await data.GetAsync(agent, "/v1/catalog/service/extra-proxy")).Json[0]
+            .GetProperty("ServiceTaggedAddresses").GetProperty("consul-virtual").GetProperty("Address").GetString()!;
+        Assert.DoesNotContain($"\"{address}\"", data.Read("facts.json").ToJsonString(), StringComparison.Ordinal);
+
+        JsonElement session = (await data.GetAsync(agent, "/v1/session/node/far-snapshot")).Json[0];
+        (await data.PutAsync(agent, $"/v1/session/destroy/{session.GetProperty("ID")}")).Expect(200);
+        JsonElement check = (await data.GetAsync(agent, "/v1/health/node/far-snapshot")).Json.EnumerateArray()
+            .Single(static each => each.GetProperty("CheckID").GetString() == "session");
+        Assert.Equal("critical", check.GetProperty("Status").GetString());
+
+        (await data.PutAsync(agent, "/v1/agent/token/default", """{"Token":""}""")).Expect(200);
+        Assert.Single((await DnsClient.Ask(agent.DnsPort, "n5.node.consul", "A")).Answers);
+    }
+
+    [Theory]
+    [InlineData("data", 2)]
+    [InlineData("data", 3)]
+    [InlineData("snapshot", 2)]
+    public async Task Level_2_state_still_works(string source, int level)
+    {
+        var data = new ReleasedData(ReleasedData.Level2);
+        using Agent agent = source == "data" ? await data.StartAsync("data") : await data.RestoreAsync();
+        (await data.GetAsync(agent, "/v1/kv/expiring")).Expect(200);
+        (await data.PutAsync(agent, $"/v1/operator/raft/state-level?level={level}")).Expect(200);
+        foreach (JsonNode? write in data.Read("level2.json")[source]!["retries"]!.AsArray())
+        {
+            (string path, string body, string key) = ((string)write!["Path"]!, (string)write["Body"]!, (string)write["Key"]!);
+            Answer retry = (await data.PutAsync(agent, path, body, key)).Expect(200);
+            Assert.Equal("", ReleasedData.Compare(write["Response"], JsonNode.Parse(retry.Text), path));
+            (await data.PutAsync(agent, path, body + " ", key)).Expect(422);
+        }
+
+        (await data.PutAsync(agent, "/v1/kv-rollback/history-snapshot/tree/?recurse&at=95")).Expect(200);
+        Answer restored = (await data.GetAsync(agent, "/v1/kv/history-snapshot/tree/ttl")).Expect(200);
+        Assert.Equal("8760h0m0s", restored.Json[0].GetProperty("TTL").GetString());
+        Answer history = await data.GetAsync(agent, "/v1/kv-history/history-snapshot/tree/ttl");
+        Assert.Equal(restored.Json[0].GetProperty("ModifyIndex").GetUInt64(), history.Json[0].GetProperty("Index").GetUInt64());
+        Assert.Equal(level, (await data.GetAsync(agent, "/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
+    }
+
+    [Fact]
+    public async Task Replication_continues_from_its_stored_position()
+    {
+        var data = new ReleasedData("f12deffd/replication");
+        using Agent source = await data.StartAsync("dc1/data", "127.0.39.2");
+        using Agent copy = await data.StartAsync("dc2/data", "127.0.39.3");
+        (await copy.Api.Put($"/v1/agent/join/127.0.39.2:{source.WanPort}?wan=1")).Expect(200);
+        JsonObject expected = data.Read("facts.json");
+        await Until.True(
+            async () => JsonNode.DeepEquals(expected, new JsonObject((await copy.Api.Get("/v1/kv/copy/?recurse")).Json.EnumerateArray().Select(
+                static entry => KeyValuePair.Create(
+                    entry.GetProperty("Key").GetString()!, (JsonNode?)Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()))))),
+            "the copy equals the source");
+    }
+}
