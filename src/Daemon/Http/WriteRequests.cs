@@ -13,15 +13,12 @@ internal static class WriteRequests
     private const string KeyIgnored =
         $"{IdempotencyKey.Header} is ignored because the cluster is below state level 2; see \"consul-fast operator raft raise-level\"";
 
-    /// <summary>The error for a key that an old server prevents, in a datacenter that has never recorded one.</summary>
-    private const string KeyUnsupported = WriteId.FeatureName + RpcErrors.NeedNewerServers;
-
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<RpcResult<TReply>> WriteAsync<TRequest, TReply>(
         this RpcServices services, HttpExchange exchange, ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         RpcResult<TReply> result = await services.CallAsync(method, request);
-        bool isUnsupported = result.Error?.Contains(KeyUnsupported, StringComparison.Ordinal) == true;
+        bool isUnsupported = result.Error is { } error && RpcErrors.IsStateLevel(error, WriteId.FeatureName);
         if (isUnsupported && request is IIdentifiedWrite { WriteId.HasKey: true } keyed)
             result = await services.CallAsync(method, (TRequest)keyed.WithWriteId(null));
         WriteNotices notices = result.Meta.Notices;

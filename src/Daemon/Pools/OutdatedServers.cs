@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -9,6 +11,13 @@ namespace Consul.Fast.Daemon.Pools;
 /// </summary>
 internal sealed class OutdatedServers
 {
+    /// <summary>The highest level of any content in an RPC. Level 3 adds only what the leader fills in.</summary>
+    public const int HighestSentLevel = WriteId.Level;
+
+    /// <summary>Has another name than <see cref="WriteId.Feature"/>, so that agents do not send the write again without its key.</summary>
+    private static readonly StateFeature s_recordedKey = WriteId.Feature with { Name = "writes with an idempotency key" };
+
+    private readonly ConcurrentDictionary<string, bool> _datacentersWithKeys = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private volatile ServerTags[] _servers = [];
 
@@ -25,7 +34,8 @@ internal sealed class OutdatedServers
     public void OnMemberEvent(MemberEvent happened)
     {
         if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
-        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && !server.Accepts(StateFeature.SupportedLevel);
+        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && !server.Accepts(HighestSentLevel);
+        if (server.ClusterLevel >= WriteId.Level) _datacentersWithKeys[server.Datacenter] = true;
         lock (_gate)
         {
             IEnumerable<ServerTags> others = _servers.Where(other => other.Name != server.Name);
@@ -48,11 +58,13 @@ internal sealed class OutdatedServers
     /// <param name="safeLevel">A level that the receiving server is known to support.</param>
     public string? Check<TRequest>(TRequest request, RpcEncoder<TRequest> encode, string datacenter, int safeLevel = 0)
     {
-        if (AllAccept(StateFeature.SupportedLevel, datacenter)) return null;
+        if (AllAccept(HighestSentLevel, datacenter)) return null;
         var encoded = new LevelBuffer();
         encode(new(encoded), request);
         StateFeature feature = encoded.Required;
         if (feature.Level <= safeLevel) return null;
+        // An earlier attempt may have been recorded under the key.
+        if (feature == WriteId.Feature && _datacentersWithKeys.ContainsKey(datacenter)) feature = s_recordedKey;
         string[] unable =
         [
             .. _servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature.Level))

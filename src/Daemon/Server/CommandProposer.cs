@@ -79,7 +79,7 @@ internal sealed class CommandProposer(
         return ProposeGatedAsync(request, encode, command, needs, write);
     }
 
-    /// <summary>Proposes a command that asks for a state level. It may go without its describing fields and its idempotency key.</summary>
+    /// <summary>Proposes a command that asks for a state level. If only describing fields need it, it may go without them.</summary>
     private async ValueTask<ProposalResult> ProposeGatedAsync<T>(
         T request, Action<T, IBufferWriter<byte>> encode, byte[] command, LevelRequest needs, Submission write)
     {
@@ -91,13 +91,6 @@ internal sealed class CommandProposer(
             var trimmed = new LevelBuffer(LevelOmission.DescribingFields, decision.Level);
             encode(request, trimmed);
             command = trimmed.WrittenSpan.ToArray();
-        }
-
-        if (needs.HasKey && decision.Level < WriteId.Level)
-        {
-            // A no-op command exists only to record its key.
-            if (CommandCodec.IsNoOp(command)) return default;
-            write = write with { Attempt = default };
         }
 
         if (decision.RaiseFor is not { } feature) return await SubmitAsync(command, write);

@@ -5,7 +5,10 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>The state levels that a write asks for.</summary>
 /// <param name="Required">The content that the write cannot do without.</param>
 /// <param name="Described">The fields that only describe, which are left out if the level is not raised for them.</param>
-/// <param name="HasKey">Whether the write has an idempotency key, which is ignored if the level is not raised for it.</param>
+/// <param name="HasKey">
+/// Whether the write has an idempotency key. If the level is not raised for it, the write is rejected, and the caller's agent sends it
+/// again without the key. The leader cannot drop the key itself, because agents retry a write that has one.
+/// </param>
 /// <param name="IsReplicated">Whether secondary datacenters replicate the content.</param>
 /// <param name="IsUnprivileged">See <see cref="WriteAttempt.IsUnprivileged"/>.</param>
 internal readonly record struct LevelRequest(

@@ -9,7 +9,6 @@ using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
-using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
@@ -71,9 +70,9 @@ internal sealed class ServerContext(
 
     public ValueTask<IReadOnlyList<string>> DatacentersByDistanceAsync() => network.Datacenters.ByDistanceAsync();
 
-    /// <remarks>Once the cluster has the highest level, so does its leader, whichever other servers are in the pool.</remarks>
+    /// <remarks>Once the cluster has the level of every RPC, so does its leader, whichever other servers are in the pool.</remarks>
     public OutdatedServers? FindOutdated(string datacenter) =>
-        datacenter == Datacenter && raft.Storage.Level == StateFeature.SupportedLevel ? null : network.Outdated;
+        datacenter == Datacenter && raft.Storage.Level >= OutdatedServers.HighestSentLevel ? null : network.Outdated;
 
     public ServerIdentity? FindServer(string raftId) => (network.Servers.ById(raftId) ?? FindDeparted(raftId)) is { } server
         ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture), server.Level, server.ReadReplica)

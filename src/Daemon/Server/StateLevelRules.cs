@@ -29,8 +29,14 @@ internal sealed class StateLevelRules(ClusterState state, IReadOnlyList<(string 
         foreach (StateFeature optional in (ReadOnlySpan<StateFeature>)[request.HasKey ? WriteId.Feature : default, request.Described])
         {
             if (optional.Level <= decision.Level) continue;
-            if (CheckOptional(optional, request.IsUnprivileged) is { } reason) omitted(optional, reason);
-            else decision = new LevelDecision(optional.Level, optional);
+            if (CheckOptional(optional, request.IsUnprivileged) is not { } reason)
+            {
+                decision = new LevelDecision(optional.Level, optional);
+                continue;
+            }
+
+            omitted(optional, reason);
+            if (optional == WriteId.Feature) return new LevelDecision(state.Level, Error: reason);
         }
 
         return decision;

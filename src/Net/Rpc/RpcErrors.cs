@@ -123,8 +123,11 @@ public static class RpcErrors
     public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
 
     /// <summary>Returns true if the request's content needs a state level that some server does not support.</summary>
-    public static bool IsStateLevel(string error) =>
-        error.Contains(NeedNewerServers, StringComparison.Ordinal) || error.Contains(NeedStateLevel, StringComparison.Ordinal);
+    public static bool IsStateLevel(string error) => IsStateLevel(error, feature: "");
+
+    /// <summary>Returns whether a write was rejected because the cluster lacks the state level of the named feature.</summary>
+    public static bool IsStateLevel(string error, string feature) => error.Contains(feature + NeedNewerServers, StringComparison.Ordinal)
+        || error.Contains(feature + NeedStateLevel, StringComparison.Ordinal);
 
     public static bool IsKeyReused(string error) => error.EndsWith(KeyReused, StringComparison.Ordinal);
 

@@ -66,8 +66,6 @@ public static class CommandCodec
     /// <summary>Encodes a command that changes nothing, for an envelope that only retains a reply.</summary>
     public static void EncodeNoOp(IBufferWriter<byte> output) => Start(CommandType.NoOp, output, IgnoreUnknown);
 
-    public static bool IsNoOp(ReadOnlySpan<byte> command) => command is [(byte)CommandType.NoOp | IgnoreUnknown, ..];
-
     public static bool TryDecode(ReadOnlySpan<byte> body, [NotNullWhen(true)] out RegisterRequest? request) =>
         TryDecode(body, RegisterRequestCodec.Read, out request);
 

@@ -133,6 +133,20 @@ public sealed class StateLevelGateTests : IAsyncLifetime
         Assert.Null(outdated.Check(s_write, WriteWidget, "dc1"));
     }
 
+    [Fact]
+    public void Key_is_not_dropped_for_an_old_server_once_the_datacenter_records_keys()
+    {
+        var outdated = new OutdatedServers();
+        KvsRequest keyed = s_write with { WriteId = new WriteId { Fingerprint = 1 } };
+        outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember("s2")));
+        Assert.True(RpcErrors.IsStateLevel(outdated.Check(keyed, KvsRequestCodec.Write, "dc1")!, WriteId.FeatureName));
+
+        Member current = TestMembers.ServerMember("s1", (ServerTags.LevelTag, "2"), (ServerTags.ClusterLevelTag, "2"));
+        outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Join, current));
+        string error = outdated.Check(keyed, KvsRequestCodec.Write, "dc1")!;
+        Assert.Equal((true, false), (RpcErrors.IsStateLevel(error), RpcErrors.IsStateLevel(error, WriteId.FeatureName)));
+    }
+
     private static ServerTags Tags(Member member) => ServerTags.TryRead(member, out ServerTags tags) ? tags : throw new ArgumentException(member.Name);
 
     private static void WriteWidget(MsgPackWriter writer, KvsRequest request) => LevelBuffer.Require(writer, s_widgets);

@@ -20,7 +20,7 @@ internal static class StateLevelExamination
         }
         else if (known.Any(static each => each.InRaft && each.MaxStateLevel < StateFeature.SupportedLevel))
         {
-            diagnosis.AddAdvisory(Areas.Versions, $"{summary}. Writes that need a higher level fail until all servers support it");
+            diagnosis.AddAdvisory(Areas.Versions, $"{summary}. The level cannot rise above what all servers support");
         }
         else if (level > 0)
         {

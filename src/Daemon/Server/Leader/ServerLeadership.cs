@@ -26,13 +26,16 @@ internal sealed record ServerLeadership(
         {
             ApiVersion = agent.Config.ApiVersion,
         };
-        var expirer = new KeyExpirer(server, commands, logger);
+        var expiryGrace = new ExpiryGrace(server, () => server.Network.Servers.All, server.Network.Probe.GetStatsAsync);
+        var expirer = new KeyExpirer(server, commands, logger, expiryGrace.WaitAsync);
+        var resultClock = new ResultClockStarter(commands.Envelopes);
         var pruner = new KvHistoryPruner(server.Store, commands, server.Time, logger);
         var marker = new RestoreMarker(server.Store, commands);
         var older = new OlderServerTracker(server.Levels, server.Time, logger);
         var loop = new LeaderLoop(
             raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
-            logger, server.Metrics, [older, marker, clusterId, grace, expirer, pruner, .. routines, autopilot.Loop], server.Readiness);
+            logger, server.Metrics, [older, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, autopilot.Loop],
+            server.Readiness);
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,
             logger);
