@@ -93,6 +93,9 @@ public sealed class RejoinTests : IDisposable
         Agent first = group.Launch("s1", expect: "-bootstrap");
         for (int n = 2; n <= 3; n++) group.Launch($"s{n}");
         await group.AgreesAsync(3);
+        await Until.True(
+            async () => (await ServerGroup.ConfigurationAsync(first)).Values.Count(static peer => peer.GetProperty("Voter").GetBoolean()) == 3,
+            "three voters");
         await ServerGroup.PutAsync(first, "key", "value");
         string members = Path.Combine(first.DataDir, "serf", "local.snapshot");
         await Until.True(() => File.ReadAllText(members).Contains("alive: s2", StringComparison.Ordinal), "a peer in the Serf snapshot");
