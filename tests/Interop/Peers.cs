@@ -25,7 +25,7 @@ internal static class Peers
     {
         PythonConsul.Name => PythonConsul.Missing,
         NodePackages.Name => NodePackages.Missing,
-        GrpcClient.Node or GrpcClient.Python => GrpcClient.Missing(peer),
+        GrpcClient.Node or GrpcClient.Python or GrpcClient.Go => GrpcClient.Missing(peer),
         EnvoyProgram.Name => EnvoyProgram.Missing,
         GoPrograms.Name => GoPrograms.Missing,
         SerfAgent.Name => SerfAgent.Missing,

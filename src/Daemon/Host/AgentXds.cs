@@ -19,6 +19,6 @@ internal static class AgentXds
         var streams = new AdsContext(callers, caches.Cache.Authorizer, timers, context.Logging.CreateLogger("agent.envoy.xds"));
         var ads = new AdsService(router, streams, context.Metrics);
         ads.Add(AdsService.DeltaPath, stream => DeltaSession.RunAsync(stream, mesh));
-        ads.Add(AdsService.StateOfTheWorldPath, new ProxylessService(mesh, () => tokens.User).RunAsync);
+        ads.Add(AdsService.StateOfTheWorldPath, new ProxylessService(mesh, () => tokens.User, timers.Time).RunAsync);
     }
 }

@@ -15,10 +15,11 @@ function credentials(name) {
 
 for (const [name, address] of process.argv.slice(2).map(argument => argument.split('='))) {
   const reply = (call, done) => done(null, Buffer.from(name));
+  const replyInProtobuf = (call, done) => done(null, Buffer.from([0x0a, name.length, ...Buffer.from(name)]));
   const server = new grpc.Server();
   server.addService(
-    { get: method('/test.Echo/Get'), admin: method('/test.Echo/Admin'), hang: method('/test.Echo/Hang') },
-    { get: reply, admin: reply, hang: () => {} });
+    { get: method('/test.Echo/Get'), admin: method('/test.Echo/Admin'), hang: method('/test.Echo/Hang'), name: method('/test.Echo/Name') },
+    { get: reply, admin: reply, hang: () => {}, name: replyInProtobuf });
   server.bindAsync(address, credentials(name), error => {
     if (error) throw error;
     console.log(`${name} is listening`);

@@ -8,6 +8,7 @@ internal sealed class GrpcClient(SecuredCluster cluster, IsolatedApi control)
 {
     public const string Node = "grpc-js";
     public const string Python = "grpcio";
+    public const string Go = PeerProgram.Grpcurl;
     public const string Unavailable = "UNAVAILABLE";
 
     /// <summary>Names a Python interpreter that has grpcio.</summary>
@@ -20,6 +21,7 @@ internal sealed class GrpcClient(SecuredCluster cluster, IsolatedApi control)
     /// <summary>Returns the reason the library's tests cannot run, or null if they can. The backends always run on Node.js.</summary>
     public static string? Missing(string library) =>
         library == Python && !File.Exists(Interpreter) ? $"{Variable} does not name a Python with grpcio"
+        : library == Go && PeerProgram.Missing(Go) is { } reason ? reason
         : NodePackages.Missing ?? (Environment.IsPrivilegedProcess ? null : $"{library} runs in a network namespace, which requires root");
 
     /// <summary>Returns the arguments for <c>env</c> that run the client.</summary>

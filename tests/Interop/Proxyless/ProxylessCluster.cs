@@ -10,6 +10,9 @@ namespace Consul.Fast.Interop.Tests.Proxyless;
 /// </summary>
 public sealed class ProxylessCluster : IDisposable
 {
+    /// <summary>The name of the bootstrap in a client's working directory.</summary>
+    internal const string BootstrapFile = "bootstrap.json";
+
     private static readonly string[] s_backends = ["a", "b", "c", "tls"];
 
     private readonly Lazy<SecuredCluster> _cluster = new(static () => new SecuredCluster());
@@ -21,6 +24,9 @@ public sealed class ProxylessCluster : IDisposable
 
     internal SecuredCluster Cluster => _cluster.Value;
 
+    /// <summary>The folder with the mesh certificate of the service <c>caller</c>.</summary>
+    internal string CertificateFolder => _backends.Folder;
+
     private IsolatedApi Server => Cluster.Servers[0].Api;
 
     /// <summary>Starts the cluster on first use, and returns a client that may read all services except <c>secret</c>.</summary>
@@ -31,13 +37,27 @@ public sealed class ProxylessCluster : IDisposable
         return client;
     }
 
+    /// <summary>Starts the cluster on first use, and returns a program that has a bootstrap file but is not yet running.</summary>
+    internal async Task<RunningProgram> AddClientAsync(string library)
+    {
+        await (_started ??= StartAsync());
+        return AddClient(library, _token, useTls: false);
+    }
+
     internal GrpcClient StartClient(string library, string token, bool useTls = false)
+    {
+        int port = _nextPort++;
+        AddClient(library, token, useTls).Start(["env", $"GRPC_XDS_BOOTSTRAP={BootstrapFile}", .. GrpcClient.Command(library), $"{port}"]);
+        return new GrpcClient(Cluster, Cluster.CreateApi($"http://127.0.0.1:{port}"));
+    }
+
+    private RunningProgram AddClient(string library, string token, bool useTls)
     {
         RunningProgram program = Cluster.AddProgram(library);
         string credentials = useTls
             ? $$"""{"type": "tls", "config": {"ca_certificate_file": "{{Cluster.CaFile}}"} }"""
             : """{"type": "insecure"}""";
-        string bootstrap = program.WriteFile("bootstrap.json", $$"""
+        program.WriteFile(BootstrapFile, $$"""
             {"xds_servers": [{"server_uri": "{{Cluster.Client.Address}}:{{(useTls ? 8503 : 8502)}}", "channel_creds": [{{credentials}}],
                               "server_features": ["xds_v3"]}],
              "node": {"id": "{{library}}", "locality": {}, "metadata": {"x-consul-token": "{{token}}"} },
@@ -45,9 +65,7 @@ public sealed class ProxylessCluster : IDisposable
                "certificate_file": "{{_backends.Folder}}/caller.pem", "private_key_file": "{{_backends.Folder}}/caller-key.pem",
                "ca_certificate_file": "{{_backends.Folder}}/roots.pem", "refresh_interval": "60s"} } } }
             """);
-        int port = _nextPort++;
-        program.Start(["env", $"GRPC_XDS_BOOTSTRAP={bootstrap}", .. GrpcClient.Command(library), $"{port}"]);
-        return new GrpcClient(Cluster, Cluster.CreateApi($"http://127.0.0.1:{port}"));
+        return program;
     }
 
     /// <summary>Registers a backend as an instance of a service, or changes that instance. The backend's name is also its tag.</summary>

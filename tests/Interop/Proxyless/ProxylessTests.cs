@@ -31,6 +31,22 @@ public sealed class ProxylessTests(ProxylessCluster mesh) : IClassFixture<Proxyl
 
     [PeerTheory(GrpcClient.Node)]
     [MemberData(nameof(Libraries))]
+    public async Task Calls_stop_while_the_last_instance_is_critical_and_the_failover_datacenter_is_unknown(string library)
+    {
+        GrpcClient client = await mesh.ConnectAsync(library);
+        string service = $"last-{library}";
+        await mesh.ConfigureAsync("service-resolver", service, """{"Failover": {"*": {"Datacenters": ["dc9"]}}}""");
+        foreach (string backend in (string[])["a", "b"])
+        {
+            await mesh.RegisterAsync(service, backend);
+            await client.WaitForAsync(service, backend);
+            await mesh.RegisterAsync(service, backend, "critical");
+            await client.WaitForAsync(service, GrpcClient.Unavailable);
+        }
+    }
+
+    [PeerTheory(GrpcClient.Node)]
+    [MemberData(nameof(Libraries))]
     public async Task Calls_follow_the_instance_weights(string library)
     {
         GrpcClient client = await mesh.ConnectAsync(library);

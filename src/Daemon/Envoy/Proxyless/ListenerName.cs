@@ -7,15 +7,12 @@ namespace Consul.Fast.Daemon.Envoy.Proxyless;
 /// <param name="Connect">Whether the client uses mutual TLS with the service's proxies and Connect-native instances.</param>
 internal sealed record ListenerName(string Service, string Datacenter, string Tag = "", bool Connect = false)
 {
-    /// <summary>Separates the listener name from the target ID in the name of a cluster.</summary>
-    private const char Separator = '|';
-
     private const int MaxLength = 512;
 
     /// <returns>Null if the name is malformed.</returns>
     public static ListenerName? Parse(string name, MeshAgent agent)
     {
-        if (name.Length > MaxLength || name.Any(static c => c == Separator || char.IsControl(c))) return null;
+        if (name.Length > MaxLength || name.Any(static c => c == ClusterName.Separator || char.IsControl(c))) return null;
         int colon = name.LastIndexOf(':');
         if (colon >= 0 && colon < name.Length - 1 && !name.AsSpan(colon + 1).ContainsAnyExceptInRange('0', '9')) name = name[..colon];
 
@@ -28,12 +25,6 @@ internal sealed record ListenerName(string Service, string Datacenter, string Ta
         if (labels.Contains("")) return null;
         return FromLabels(labels, agent.Datacenter) ?? FromLabels(labels[..^1], labels[^1].ToLowerInvariant());
     }
-
-    public static string JoinCluster(string listener, string targetId) => $"{listener}{Separator}{targetId}";
-
-    /// <returns>An empty target ID if the name has none.</returns>
-    public static (string Listener, string TargetId) SplitCluster(string cluster) =>
-        cluster.Split(Separator, 2) is [string listener, string targetId] ? (listener, targetId) : (cluster, "");
 
     private static string? RemoveDomain(string name, string domain)
     {

@@ -16,31 +16,35 @@ namespace Consul.Fast.Daemon.Envoy.Proxyless;
 internal static class ProxylessEndpoints
 {
     /// <param name="node">Null if the destination has no such target.</param>
-    /// <returns>Null while the assignment would be empty only because instances have not been loaded.</returns>
+    /// <returns>Null while the instances of the primary target have not been loaded.</returns>
     public static ProxylessResource? Create(IMeshSnapshot snapshot, string cluster, Destination destination, DiscoveryGraphNode? node)
     {
         var addresses = new HashSet<IPEndPoint>();
         var localities = new List<JsonObject>();
-        bool isLoading = false, isPrimaryLoading = false, hasUnknownDatacenter = false;
+        var pending = new List<string>();
+        bool isAnyLoaded = false;
         foreach ((int priority, DiscoveryTarget target) in destination.GetTargets(node).Index())
         {
             ListenerName name = destination.Name!;
             IReadOnlyList<CheckServiceNode>? instances =
                 snapshot.Get(new InstancesQuery(target.Service, target.Datacenter, name.Connect, target.Subset.Filter, name.Tag));
-            if (instances is null && IsUnknown(snapshot, target.Datacenter)) hasUnknownDatacenter = true;
-            else if (instances is null) (isLoading, isPrimaryLoading) = (true, isPrimaryLoading || priority == 0);
+            if (instances is not null) isAnyLoaded = true;
+            else if (!IsUnknown(snapshot, target.Datacenter)) pending.Add(target.Id);
 
             LbEndpoint[] endpoints = [.. SelectUsable(snapshot, target, instances ?? [], addresses)];
             localities.AddRange(CreateLocalities(target, priority, endpoints, Destination.UsesRingHash(node)));
         }
 
         // An unreachable failover datacenter must not hold back the instances of the other targets.
-        if (isPrimaryLoading || (isLoading && addresses.Count == 0)) return null;
+        if (pending.Count > 0 && pending[0] == destination.GetTargets(node).First().Id) return null;
         var assignment = new JsonObject { ["cluster_name"] = cluster, ["endpoints"] = localities.ToJsonArray() };
 
         // A datacenter is also unknown while a restarted server has not rejoined the WAN pool, so clients keep their endpoints.
-        bool isPlaceholder = node is null || (hasUnknownDatacenter && addresses.Count == 0);
-        return new ProxylessResource(XdsResource.Create(ResourceType.Endpoints, assignment), isPlaceholder);
+        return new ProxylessResource(XdsResource.Create(ResourceType.Endpoints, assignment), IsPlaceholder: !isAnyLoaded)
+        {
+            IsEmpty = addresses.Count == 0,
+            PendingTargets = new(pending),
+        };
     }
 
     private static bool IsUnknown(IMeshSnapshot snapshot, string datacenter) =>

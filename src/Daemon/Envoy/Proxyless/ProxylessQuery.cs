@@ -8,13 +8,6 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Envoy.Proxyless;
 
-/// <summary>A resource for gRPC clients.</summary>
-/// <param name="IsPlaceholder">
-/// The name refers to nothing, and the resource makes calls fail immediately. A client that has an earlier version keeps that version,
-/// so that its calls succeed until it has applied the route that no longer uses the name.
-/// </param>
-internal sealed record ProxylessResource(XdsResource Resource, bool IsPlaceholder = false);
-
 /// <summary>The resource that a gRPC client gets for a name. Every name has one, because a missing resource blocks calls.</summary>
 internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQuery<ProxylessResource>
 {
@@ -24,20 +17,23 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     /// <summary>An identity that no certificate has. An empty list of identities would accept every certificate.</summary>
     private const string NoIdentity = "spiffe://invalid";
 
+    /// <summary>The Go and Java clients reject a cluster whose transport socket has another name.</summary>
+    private const string TransportSocketName = "envoy.transport_sockets.tls";
+
+    private const ulong DefaultMinimumRingSize = 1024;
+    private const ulong LargestRingSize = 8 * 1024 * 1024;
+
     public override ProxylessResource? Compute(IMeshSnapshot snapshot)
     {
         if (Type == ResourceType.Listener) return Encode(CreateListener());
         if (Type == ResourceType.Route)
         {
             if (Destination.Load(snapshot, Name) is not { } routed) return null;
-            return Encode(new JsonObject
-            {
-                ["name"] = Name,
-                ["virtual_hosts"] = new JsonArray(Routes.VirtualHost(Name, ProxylessRoutes.Create(snapshot, Name, routed.Chain))),
-            });
+            var routes = new ClientRoutes(Name, ProxylessRoutes.Create(snapshot, Name, routed.Chain));
+            return new ProxylessResource(routes.Resource) { Routes = routes };
         }
 
-        (string listener, string targetId) = ListenerName.SplitCluster(Name);
+        (string listener, string targetId, _) = ClusterName.Parse(Name);
         if (Destination.Load(snapshot, listener) is not { } destination) return null;
         DiscoveryGraphNode? node = destination.FindResolver(targetId);
         return Type == ResourceType.Cluster
@@ -60,6 +56,14 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
         },
         sni: "");
 
+    /// <summary>Clients fail every call unless the minimum, which has a default, is at most the maximum, and both are in range.</summary>
+    private static JsonObject CreateRingConfig(RingHashConfig ring)
+    {
+        ulong maximum = ring.MaximumRingSize is > 0 and < LargestRingSize ? ring.MaximumRingSize : LargestRingSize;
+        ulong minimum = Math.Min(ring.MinimumRingSize > 0 ? ring.MinimumRingSize : DefaultMinimumRingSize, maximum);
+        return new JsonObject { ["minimum_ring_size"] = minimum, ["maximum_ring_size"] = maximum };
+    }
+
     private ProxylessResource Encode(JsonObject json, bool isPlaceholder = false) => new(XdsResource.Create(Type, json), isPlaceholder);
 
     private JsonObject CreateListener() => new()
@@ -80,12 +84,18 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     {
         JsonObject cluster = Clusters.Create(Name, "EDS", node?.Resolver?.ConnectTimeoutNs ?? 0);
         cluster["eds_cluster_config"] = new JsonObject { ["eds_config"] = CreateConfigSource() };
-        if (Destination.UsesRingHash(node)) Clusters.SetLoadBalancer(cluster, node!.LoadBalancer! with { Policy = "ring_hash" });
+        if (Destination.UsesRingHash(node))
+        {
+            cluster["lb_policy"] = "RING_HASH";
+            cluster["ring_hash_lb_config"] = node!.LoadBalancer!.RingHashConfig is { } ring ? CreateRingConfig(ring) : null;
+        }
+
         if (destination.Name is { Connect: true })
         {
             if ((node is null ? "" : snapshot.Get(new RootsQuery())?.TrustDomain) is not { } trustDomain) return null;
             cluster["transport_socket"] = CreateTransportSocket(destination.GetTargets(node).Select(
                 target => new SpiffeService(trustDomain, target.Namespace, target.Datacenter, target.Service).ToString()));
+            cluster["transport_socket"]!["name"] = TransportSocketName;
         }
 
         return Encode(cluster, isPlaceholder: node is null);

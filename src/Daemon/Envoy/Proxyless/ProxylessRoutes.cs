@@ -13,7 +13,7 @@ internal static class ProxylessRoutes
     /// <param name="chain">Null for a name that cannot have instances.</param>
     public static JsonArray Create(IMeshSnapshot snapshot, string listener, CompiledDiscoveryChain? chain)
     {
-        if (chain is null) return new JsonArray(Routes.Route(new JsonObject { ["cluster"] = ListenerName.JoinCluster(listener, "") }));
+        if (chain is null) return new JsonArray(Routes.Route(new JsonObject { ["cluster"] = new ClusterName(listener, "").ToString() }));
         if (chain.Nodes.Any(static pair => HasIgnoredSettings(pair.Value)))
         {
             snapshot.Warn($"service {chain.ServiceName}: proxyless gRPC clients ignore PrefixRewrite, RetryOnStatusCodes, IdleTimeout " +
@@ -21,7 +21,7 @@ internal static class ProxylessRoutes
         }
 
         // Older clients reject the matchers that replaced the deprecated ones.
-        var routes = new ChainRoutes(chain, EnvoyVersion.OldestSupported, target => ListenerName.JoinCluster(listener, target.Id));
+        var routes = new ChainRoutes(chain, EnvoyVersion.OldestSupported, target => new ClusterName(listener, target.Id).ToString());
         return routes.Definitions.Where(route => CanMatch(route) && HasValidPatterns(snapshot, chain.ServiceName, route))
             .Select(route => AdaptAction(routes.Create(AdaptDefinition(route)))).ToJsonArray();
     }
@@ -77,6 +77,9 @@ internal static class ProxylessRoutes
         JsonObject action = route["route"]!.AsObject();
         if (action["timeout"] is { } timeout && action.Remove("timeout"))
             action["max_stream_duration"] = new JsonObject { ["max_stream_duration"] = timeout };
+
+        // Some clients do not load a cluster without weight, so it must count as new once it gets a weight.
+        action["weighted_clusters"]?["clusters"]!.AsArray().RemoveAll(static split => (int)split!["weight"]! == 0);
         action["hash_policy"]?.AsArray().RemoveAll(static policy => policy!["header"] is null);
         foreach (JsonNode header in ListenerJson.GetItems(action, "hash_policy").Select(static policy => policy["header"]!))
             header["header_name"] = ((string)header["header_name"]!).ToLowerInvariant();

@@ -7,11 +7,16 @@ namespace Consul.Fast.Daemon.Xds.Proxyless;
 
 /// <summary>Serves <c>StreamAggregatedResources</c>, the state-of-the-world protocol, to gRPC clients. Thread safe.</summary>
 /// <param name="defaultToken">Returns the agent's default token, for clients that send none.</param>
-internal sealed class ProxylessService(MeshWatcher watcher, Func<string> defaultToken)
+internal sealed class ProxylessService(MeshWatcher watcher, Func<string> defaultToken, TimeProvider time)
 {
     public async Task RunAsync(AdsStream stream)
     {
-        WatchedSubscription[] subscriptions = [.. ResourceType.All.Select(type => new WatchedSubscription(type, watcher, stream.Wake))];
+        WatchedSubscription Subscribe(ResourceType type) => new(type, watcher, stream.Wake);
+        WatchedSubscription assignments = Subscribe(ResourceType.Endpoints), routes = Subscribe(ResourceType.Route);
+
+        // Routes come last, because they depend on the assignments that have been sent.
+        WatchedSubscription[] subscriptions = [Subscribe(ResourceType.Cluster), assignments, Subscribe(ResourceType.Listener), routes];
+        using var rollouts = new RouteRollouts(routes.State, assignments.State, time, stream.Wake);
         try
         {
             string? token = null;
@@ -26,7 +31,10 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
                 await stream.AuthorizeAsync(token);
                 foreach (WatchedSubscription subscription in subscriptions)
                 {
-                    if (subscription.TakeResponse(token) is { } response) await stream.WriteAsync(response);
+                    subscription.UpdateWatches(token);
+                    DiscoveryResponse? response = subscription == routes
+                        ? rollouts.TakeResponse(routes.Read) : subscription.State.TakeResponse(subscription.Read);
+                    if (response is not null) await stream.WriteAsync(response);
                 }
             }
         }
@@ -44,7 +52,7 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
         {
             if (stream.Node?.Envoy is not null)
                 throw new AdsException(GrpcCode.Unimplemented, "Envoy must use the delta protocol; set api_type to DELTA_GRPC");
-            Array.Find(subscriptions, subscription => subscription.Type == request.Type)?.ReplaceNames(request.Names);
+            Array.Find(subscriptions, subscription => subscription.Type == request.Type)?.ReplaceNames(request);
             hasRequests = true;
         }
 

@@ -9,31 +9,35 @@ namespace Consul.Fast.Daemon.Xds.Proxyless;
 /// <summary>Watches the resources that one stream has requested of one type. Not thread safe.</summary>
 internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher, Action changed) : IDisposable
 {
-    private readonly Subscription _subscription = new(type);
     private readonly Dictionary<string, MeshWatch<ProxylessResource>> _watches = [];
 
     public ResourceType Type => type;
 
-    /// <exception cref="AdsException">There are too many names.</exception>
-    public void ReplaceNames(List<string> names)
+    public Subscription State { get; } = new(type);
+
+    /// <exception cref="AdsException">The names exceed a limit.</exception>
+    public void ReplaceNames(DiscoveryRequest request)
     {
-        if (_subscription.TryReplaceNames(names)) return;
-        throw new AdsException(GrpcCode.ResourceExhausted, $"a stream may request at most {Subscription.MaxNames} resources per type");
+        if (State.TryReplaceNames(request.Names, hasVersion: request.Version.Length > 0)) return;
+        throw new AdsException(
+            GrpcCode.ResourceExhausted,
+            $"a stream may request at most {Subscription.MaxNames} resources per type, "
+                + $"whose names have at most {Subscription.MaxCharacters} characters in total");
     }
 
-    /// <summary>Watches exactly the requested names, and returns the response that is due, if any.</summary>
+    /// <summary>Watches exactly the requested names.</summary>
     /// <param name="token">The same for every call.</param>
     /// <exception cref="AdsException">A resource cannot be generated.</exception>
-    public DiscoveryResponse? TakeResponse(string token)
+    public void UpdateWatches(string token)
     {
-        foreach (string name in _subscription.Names)
+        foreach (string name in State.Names)
         {
             if (!_watches.ContainsKey(name)) _watches[name] = watcher.Watch(new ProxylessQuery(type, name), token, changed);
         }
 
         foreach ((string name, MeshWatch<ProxylessResource> watch) in _watches)
         {
-            if (!_subscription.Names.Contains(name))
+            if (!State.Names.Contains(name))
             {
                 _watches.Remove(name);
                 watch.Dispose();
@@ -43,9 +47,10 @@ internal sealed class WatchedSubscription(ResourceType type, MeshWatcher watcher
                 throw new AdsException(GrpcCode.Unavailable, $"failed to generate the resource {name}: {error}");
             }
         }
-
-        return _subscription.TakeResponse(name => _watches[name].Value);
     }
+
+    /// <summary>Returns the current resource for a watched name, or null if it is not loaded.</summary>
+    public ProxylessResource? Read(string name) => _watches[name].Value;
 
     public void Dispose()
     {

@@ -48,7 +48,8 @@ public sealed class ListenerNameTests
                     if (ListenerName.Parse(text, s_agent) is not { } name) return;
                     Assert.NotEmpty(name.Service);
                     Assert.NotEmpty(name.Datacenter);
-                    Assert.Equal((text, "a|b"), ListenerName.SplitCluster(ListenerName.JoinCluster(text, "a|b")));
+                    ClusterName[] clusters = [new(text, "a|b"), new(text, "a|b", 7), new(text, "")];
+                    Assert.Equal(clusters, clusters.Select(static cluster => ClusterName.Parse(cluster.ToString())));
                 },
                 rounds: 2000);
 

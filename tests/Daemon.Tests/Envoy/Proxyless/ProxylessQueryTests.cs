@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Proxyless;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Envoy.Proxyless;
@@ -48,11 +49,11 @@ public sealed class ProxylessQueryTests : IDisposable
     }
 
     [Fact]
-    public void Missing_data_never_becomes_an_empty_assignment()
+    public void An_assignment_waits_for_its_primary_target_and_names_other_missing_targets()
     {
         _snapshot.Write(Failover);
         SetInstances("dc2", null);
-        Assert.Null(Get(ResourceType.Endpoints, Web));
+        Assert.Equal("web.default.dc2", Assert.Single(Get(ResourceType.Endpoints, Web)!.PendingTargets));
 
         SetInstances("dc1", Instance("10.0.0.1"));
         Assert.Equal(["0 x1 10.0.0.1", "1 x1 ", "2 x1 "], Localities(Web));
@@ -64,6 +65,47 @@ public sealed class ProxylessQueryTests : IDisposable
         _snapshot.Set(new ChainQuery("web", "dc1"), null);
         Assert.Null(Get(ResourceType.Route, "web"));
         Assert.Null(Get(ResourceType.Cluster, Web));
+    }
+
+    [Fact]
+    public void An_unknown_failover_datacenter_does_not_retain_instances()
+    {
+        _snapshot.Write("""{"Kind": "service-resolver", "Name": "web", "Failover": {"*": {"Datacenters": ["dc9"]}}}""");
+        SetInstances("dc9", null);
+        Assert.True(Get(ResourceType.Endpoints, Web) is { IsEmpty: true, IsPlaceholder: false, PendingTargets.Count: 0 });
+    }
+
+    [Fact]
+    public void Every_generation_of_a_cluster_has_the_instances()
+    {
+        SetInstances("dc1", Instance("10.0.0.1"));
+        Assert.Equal(["0 x1 10.0.0.1"], Localities(Web + "|2"));
+        Assert.False(Get(ResourceType.Cluster, Web + "|2")!.IsPlaceholder);
+    }
+
+    [Theory]
+    [InlineData(256, 512, "256 512")]
+    [InlineData(0, 512, "512 512")]
+    [InlineData(4096, 0, "4096 8388608")]
+    [InlineData(0, 16 << 20, "1024 8388608")]
+    [InlineData(16 << 20, 0, "8388608 8388608")]
+    public void Ring_sizes_are_in_the_range_that_clients_accept(ulong minimum, ulong maximum, string expected)
+    {
+        var balancer = new LoadBalancer("ring_hash", new RingHashConfig(minimum, maximum), LeastRequestConfig: null, HashPolicies: null);
+        var query = new ChainQuery("web", "dc1");
+        CompiledDiscoveryChain chain = _snapshot.Get(query)!;
+        DiscoveryGraphNode node = chain.Nodes.Single().Value with { LoadBalancer = balancer };
+        _snapshot.Set(query, chain with { Nodes = SortedMap<DiscoveryGraphNode>.Create([new(chain.StartNode, node)]) });
+        JsonNode ring = Read(ResourceType.Cluster, Web)["ring_hash_lb_config"]!;
+        Assert.Equal(expected, $"{ring["minimum_ring_size"]} {ring["maximum_ring_size"]}");
+    }
+
+    [Fact]
+    public void A_split_without_weight_names_no_cluster()
+    {
+        _snapshot.Write(
+            Grpc, """{"Kind": "service-splitter", "Name": "web", "Splits": [{"Weight": 100}, {"Weight": 0, "Service": "db"}]}""");
+        Assert.Equal([Web], Get(ResourceType.Route, "web")!.Routes!.Clusters);
     }
 
     [Fact]
@@ -101,6 +143,8 @@ public sealed class ProxylessQueryTests : IDisposable
             Identities("web.connect.consul|web.default.dc1"));
         Assert.Equal(["spiffe://invalid"], Identities("web.connect.consul|other.default.dc1"));
         Assert.Null(Read(ResourceType.Cluster, Web)["transport_socket"]);
+        JsonNode socket = Read(ResourceType.Cluster, "web.connect.consul|web.default.dc1")["transport_socket"]!;
+        Assert.Equal("envoy.transport_sockets.tls", (string?)socket["name"]);
 
         IEnumerable<string> Identities(string cluster) =>
             Read(ResourceType.Cluster, cluster)["transport_socket"]!["typed_config"]!["common_tls_context"]!["validation_context"]!

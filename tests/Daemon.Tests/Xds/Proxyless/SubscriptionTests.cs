@@ -71,6 +71,30 @@ public sealed class SubscriptionTests
     }
 
     [Fact]
+    public void An_empty_assignment_waits_only_for_failover_targets_whose_instances_the_client_may_have()
+    {
+        SetEmpty("a0", "dc2");
+        Assert.Null(Request(_endpoints, "a"));
+        Set("a1");
+        Assert.Equal("a1", Take(_endpoints));
+        SetEmpty("a2", "dc2");
+        Assert.Null(Take(_endpoints));
+
+        // The client's endpoints are all from loaded targets, so they are known to be gone.
+        _current["a"] = _current["a"] with { IsEmpty = false };
+        Assert.Equal("a2", Take(_endpoints));
+        SetEmpty("a3", "dc2");
+        Assert.Equal("a3", Take(_endpoints));
+        Assert.True(_endpoints.WasEmptied("a"));
+
+        void SetEmpty(string content, string pending)
+        {
+            Set(content);
+            _current["a"] = _current["a"] with { IsEmpty = true, PendingTargets = new([pending]) };
+        }
+    }
+
+    [Fact]
     public void The_version_depends_on_the_content_and_the_nonce_does_not()
     {
         Assert.True(_clusters.TryReplaceNames(["a"]));
@@ -87,11 +111,12 @@ public sealed class SubscriptionTests
     }
 
     [Fact]
-    public void The_number_of_names_is_limited()
+    public void The_number_and_length_of_names_are_limited()
     {
         string[] names = [.. Enumerable.Range(0, Subscription.MaxNames).Select(static n => $"name-{n}")];
         Assert.True(_clusters.TryReplaceNames(names));
         Assert.False(_clusters.TryReplaceNames([.. names, "a"]));
+        Assert.False(_clusters.TryReplaceNames(["a", new string('b', Subscription.MaxCharacters)]));
         Assert.Equal(Subscription.MaxNames, _clusters.Names.Count);
     }
 
