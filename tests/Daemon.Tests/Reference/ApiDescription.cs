@@ -49,6 +49,9 @@ internal sealed partial record ApiOperation(DataBlock Block)
 
     public IEnumerable<(string Code, string Text)> Statuses => Block.GetAll("status").Select(static line => (line[..3], line[4..]));
 
+    /// <summary>The content type of a successful response, unless a parameter selects another format.</summary>
+    public string MediaType => Block["media"] is { Length: > 0 } media ? media : GetDefaultMediaType(Block["returns"]);
+
     /// <summary>The Markdown sentence that states the required permissions.</summary>
     public string PermissionText
     {
@@ -70,6 +73,9 @@ internal sealed partial record ApiOperation(DataBlock Block)
         "newer-consul" => "**From a Consul version after 1.10.**",
         var other => throw new InvalidDataException($"{this}: unknown origin {other}"),
     };
+
+    public static string GetDefaultMediaType(string shape) =>
+        shape switch { "binary" => "application/octet-stream", "text" => "text/plain", _ => "application/json" };
 
     public override string ToString() => $"{Method} {Path}";
 

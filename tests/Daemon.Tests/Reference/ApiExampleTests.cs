@@ -47,6 +47,8 @@ public sealed class ApiExampleTests
         }
 
         foreach (string problem in CheckBody(operation.Block["returns"], permitted)) yield return problem;
+        if (permitted.Body.Length > 0 && operation.MediaType != "*/*" && permitted.MediaType != operation.MediaType)
+            yield return $"the content type is {permitted.MediaType}, not {operation.MediaType}";
         if (operation.Method != "GET" || operation.SuccessStatus != 200) yield break;
         await foreach (string problem in CheckFeaturesAsync(runner, operation, permitted)) yield return problem;
     }

@@ -71,7 +71,7 @@ internal sealed class ApiTypes(IReadOnlyList<DataBlock> declared)
     {
         "string" or "time" => kind == JsonValueKind.String,
         "base64" => kind is JsonValueKind.String or JsonValueKind.Null,
-        "integer" or "number" => kind == JsonValueKind.Number,
+        "integer" or "unsigned" or "number" => kind == JsonValueKind.Number,
         "duration" => kind is JsonValueKind.String or JsonValueKind.Number,
         "boolean" => kind is JsonValueKind.True or JsonValueKind.False,
         "object" => kind is JsonValueKind.Object or JsonValueKind.Null,

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Tests.Reference;
 
 /// <param name="Headers">The names of the response headers.</param>
-internal sealed record ExampleResponse(int Status, byte[] Body, IReadOnlySet<string> Headers)
+internal sealed record ExampleResponse(int Status, byte[] Body, IReadOnlySet<string> Headers, string? MediaType)
 {
     public string Text => Encoding.UTF8.GetString(Body);
 
@@ -66,7 +66,8 @@ internal sealed class ExampleAgent : IAsyncDisposable
         using HttpResponseMessage response = await _client.SendAsync(request);
         return new ExampleResponse(
             (int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(),
-            response.Headers.Select(static header => header.Key).ToHashSet(StringComparer.OrdinalIgnoreCase));
+            response.Headers.Select(static header => header.Key).ToHashSet(StringComparer.OrdinalIgnoreCase),
+            response.Content.Headers.ContentType?.MediaType);
     }
 
     public async ValueTask DisposeAsync()

@@ -94,9 +94,10 @@ internal sealed partial class OpenApiFile(ApiDescription api)
         if (block["body"].Length > 0) result["requestBody"] = new JsonObject { ["content"] = CreateContent(block["body"], block["send"]) };
 
         var success = new JsonObject { ["description"] = "Success." };
-        if (block["returns"].Length > 0) success["content"] = CreateContent(block["returns"], block["result"]);
+        if (block["returns"].Length > 0) success["content"] = CreateResponseContent(operation, block["result"]);
         var responses = new JsonObject { [operation.SuccessStatus.ToString(CultureInfo.InvariantCulture)] = success };
         foreach ((string code, string text) in operation.Statuses) Describe((responses[code] ??= new JsonObject()).AsObject(), text);
+        foreach (string code in block.GetWords("same-body")) responses[code]!["content"] = CreateResponseContent(operation, example: "");
         responses["default"] = CreateReference("responses", "Error");
         result["responses"] = responses;
         return result;
@@ -130,13 +131,23 @@ internal sealed partial class OpenApiFile(ApiDescription api)
         return Describe(result, $"{field.Text} {PresenceWarning}");
     }
 
-    private static JsonObject CreateContent(string shape, string example)
+    private static JsonObject CreateResponseContent(ApiOperation operation, string example)
     {
-        if (shape == "binary") return new JsonObject { ["application/octet-stream"] = new JsonObject() };
-        if (shape == "text") return new JsonObject { ["text/plain"] = new JsonObject { ["schema"] = CreateSchema("string") } };
+        var content = new JsonObject { [operation.MediaType] = CreateMedia(operation.Block["returns"], example) };
+        foreach (string other in operation.Block.GetWords("other-media")) content[other] = CreateMedia("text", example: "");
+        return content;
+    }
+
+    private static JsonObject CreateContent(string shape, string example) =>
+        new() { [ApiOperation.GetDefaultMediaType(shape)] = CreateMedia(shape, example) };
+
+    private static JsonObject CreateMedia(string shape, string example)
+    {
+        if (shape == "binary") return [];
+        if (shape == "text") return new JsonObject { ["schema"] = CreateSchema("string") };
         var media = new JsonObject { ["schema"] = CreateSchema(shape) };
         if (example.Length > 0) media["example"] = JsonNode.Parse(example);
-        return new JsonObject { ["application/json"] = media };
+        return media;
     }
 
     private static JsonObject CreateSchema(ApiType type) => Describe(
@@ -153,12 +164,14 @@ internal sealed partial class OpenApiFile(ApiDescription api)
     private static JsonObject CreateSchema(Shape shape) => shape switch
     {
         Shape.Named named => CreateReference("schemas", named.Name),
-        Shape.Optional optional => new() { ["anyOf"] = new JsonArray(CreateSchema(optional.Value), new JsonObject { ["type"] = "null" }) },
-        Shape.Union union => new() { ["anyOf"] = new JsonArray([.. union.Cases.Select(CreateSchema)]) },
+        Shape.Optional optional => CreateAnyOf([CreateSchema(optional.Value), new JsonObject { ["type"] = "null" }]),
+        Shape.Union union => CreateAnyOf(union.Cases.Select(CreateSchema)),
         Shape.ArrayOf array => new() { ["type"] = new JsonArray("array", "null"), ["items"] = CreateSchema(array.Item) },
         Shape.MapOf map => new() { ["type"] = new JsonArray("object", "null"), ["additionalProperties"] = CreateSchema(map.Value) },
         Shape.Primitive { Name: "string" or "number" or "boolean" } primitive => new() { ["type"] = primitive.Name },
         Shape.Primitive { Name: "integer" } => new() { ["type"] = "integer", ["format"] = "int64" },
+        Shape.Primitive { Name: "unsigned" } =>
+            new() { ["type"] = "integer", ["format"] = "uint64", ["minimum"] = 0, ["maximum"] = ulong.MaxValue },
         Shape.Primitive { Name: "flag" } => new() { ["type"] = "boolean" },
         Shape.Primitive { Name: "time" } => new() { ["type"] = "string", ["format"] = "date-time" },
         Shape.Primitive { Name: "duration" } => new() { ["type"] = new JsonArray("string", "integer") },
@@ -167,6 +180,18 @@ internal sealed partial class OpenApiFile(ApiDescription api)
         Shape.Primitive { Name: "any" } => [],
         _ => throw new InvalidDataException($"unknown type: {shape}"),
     };
+
+    /// <summary>Gives each alternative a single type, because some tools crash on a list of types inside <c>anyOf</c>.</summary>
+    private static JsonObject CreateAnyOf(IEnumerable<JsonObject> alternatives) =>
+        new() { ["anyOf"] = new JsonArray([.. alternatives.SelectMany(SplitByType).DistinctBy(static schema => schema.ToJsonString())]) };
+
+    private static IEnumerable<JsonNode> SplitByType(JsonObject schema) => schema["type"] is not JsonArray types ? [schema]
+        : types.Select(type =>
+        {
+            JsonNode single = (string?)type == "null" ? new JsonObject() : schema.DeepClone();
+            single["type"] = (string?)type;
+            return single;
+        });
 
     private static JsonObject CreateReference(string kind, string name) => new() { ["$ref"] = $"#/components/{kind}/{name}" };
 

@@ -35,8 +35,9 @@ internal sealed partial class RecordTypes
                 continue;
             }
 
-            string shape = property.Name.EndsWith("Ns", StringComparison.Ordinal)
-                ? "duration" : GetShape(new NullabilityInfoContext().Create(property));
+            // Unlike indexes, the flags of a key use all 64 bits.
+            string shape = property.Name.EndsWith("Ns", StringComparison.Ordinal) ? "duration"
+                : property.Name == "Flags" ? "unsigned" : GetShape(new NullabilityInfoContext().Create(property));
             yield return new ApiField(
                 options.Name ?? property.Name, shape, GetSummary($"P:{property.DeclaringType!.FullName}.{property.Name}"));
         }
