@@ -3,7 +3,7 @@ using Consul.Fast.Interop.Tests.Programs;
 namespace Consul.Fast.Interop.Tests.Proxyless;
 
 /// <summary>grpc-go, as built into grpcurl, resolves <c>xds:///</c> targets. Each run of grpcurl makes one call.</summary>
-public sealed class GoClientTests(ProxylessCluster mesh) : IClassFixture<ProxylessCluster>
+public sealed class GrpcurlTests(ProxylessCluster mesh) : IClassFixture<ProxylessCluster>
 {
     private const string Schema = """
         syntax = "proto3";
