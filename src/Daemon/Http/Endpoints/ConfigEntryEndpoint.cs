@@ -70,7 +70,9 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             entry = entry.WithIndexes(0, index);
         }
 
-        RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Apply, Request(exchange, op, entry));
+        RpcResult<bool> result = await services.WriteAsync(exchange, ConfigEntryMethods.Apply, Request(exchange, op, entry));
+        if (result is { Error: null, Value: true } && InactiveSettings.Describe(ConfigEntryRules.Normalize(entry)) is { } inactive)
+            exchange.Warn(inactive);
         if (result.Error is { } refused) RespondError(exchange, refused);
         else exchange.JsonBool(result.Value);
     }
@@ -130,7 +132,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             entry = entry.WithIndexes(0, index);
         }
 
-        RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Delete, Request(exchange, op, entry));
+        RpcResult<bool> result = await services.WriteAsync(exchange, ConfigEntryMethods.Delete, Request(exchange, op, entry));
         if (result.Error is { } error) RespondError(exchange, error);
         else if (op == ConfigEntryRequest.DeleteCas) exchange.JsonBool(result.Value);
         else exchange.Json(0, static (writer, _) => WriteNothing(writer));

@@ -1,0 +1,32 @@
+using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Tests.Server;
+
+namespace Consul.Fast.Daemon.Tests.Mesh;
+
+/// <summary>The writer of a config entry is told about settings that have no effect.</summary>
+public sealed class EntryWarningTests
+{
+    [Theory]
+    [InlineData(
+        """{"Kind":"tcp-route","Name":"a"}""", "config entry tcp-route/a is stored but has no effect, because its kind is not supported")]
+    [InlineData(
+        """{"Kind":"proxy-defaults","Name":"global","AccessLogs":{"Enabled":true}}""",
+        "config entry proxy-defaults/global has fields that are stored but have no effect, because they are not supported: AccessLogs")]
+    [InlineData("""{"Kind":"service-defaults","Name":"a","MaxInboundConnections":5}""", null)]
+    public async Task Only_a_successful_write_of_an_inactive_setting_has_a_warning(string entry, string? expected)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await server.PutAsync("/v1/config", """{"Kind":"tcp-route","Name":"raises-the-state-level"}""");
+        Assert.Equal(("false", null), await WriteAsync("?cas=999"));
+        Assert.Equal(("true", expected), await WriteAsync(""));
+
+        // An unchanged entry causes no Raft write, but has the same warning.
+        Assert.Equal(("true", expected), await WriteAsync(""));
+
+        async Task<(string Body, string? Warning)> WriteAsync(string query)
+        {
+            Reply reply = await server.PutAsync("/v1/config" + query, entry);
+            return (reply.Body.Trim(), reply.Header(HttpExchange.WarningHeader));
+        }
+    }
+}
