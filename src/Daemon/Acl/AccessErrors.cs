@@ -16,6 +16,9 @@ internal static class AccessErrors
     public const string NotBootstrapped =
         "ACL system must be bootstrapped before making any requests that require authorization: " + NotFound;
 
+    /// <summary>A token was read by an accessor ID that does not exist.</summary>
+    public const string MissingToken = "token does not exist: " + NotFound;
+
     /// <summary>The secret is the name of a built-in authorizer.</summary>
     public const string ReservedSecret = "Cannot resolve root ACL";
 

@@ -188,12 +188,15 @@ internal sealed partial class LocalAgent
         return renamed;
     }
 
+    /// <summary>Returns the error for a check whose service is not registered.</summary>
+    public static string DescribeMissingService(string serviceId) => $"ServiceID {GoText.Quote(serviceId)} does not exist";
+
     /// <param name="definition">How to run the check; null for a check with a fixed status.</param>
     private string? RegisterCheck(HealthCheck check, CheckType? definition, string token, DefinitionSource source, bool persist)
     {
         if (check.ServiceId.Length > 0)
         {
-            if (state.Service(check.ServiceId) is not { } service) return $"ServiceID {GoText.Quote(check.ServiceId)} does not exist";
+            if (state.Service(check.ServiceId) is not { } service) return DescribeMissingService(check.ServiceId);
             check = check with { ServiceId = service.Id, ServiceName = service.Service, ServiceTags = service.Tags };
         }
 

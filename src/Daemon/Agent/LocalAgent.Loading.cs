@@ -160,7 +160,7 @@ internal sealed partial class LocalAgent
         string serviceId = saved.Check.ServiceId;
         if (serviceId.Length > 0 && !state.ServiceExists(serviceId))
         {
-            logger.CheckNotRestored(id, $"ServiceID {GoText.Quote(serviceId)} does not exist");
+            logger.CheckNotRestored(id, DescribeMissingService(serviceId));
             if (!store!.HasLostServices) store.DeleteCheck(id);
             return;
         }

@@ -11,4 +11,7 @@ internal enum JsonForm
 
     /// <summary>The format for the agent's local services, which omits more empty fields.</summary>
     Api,
+
+    /// <summary>The catalog format with the field names of newer Consul versions, some of which are lowercase.</summary>
+    Newer,
 }

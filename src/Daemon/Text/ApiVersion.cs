@@ -73,7 +73,7 @@ internal sealed class ApiVersion
     /// <summary>Whether the text of a 400 response starts with <c>Bad request: </c>.</summary>
     public bool PrefixesBadRequests => !_is121;
 
-    /// <summary>Whether a change to a local service or check that does not exist gets a 404 response.</summary>
+    /// <summary>Whether a change that names a local service or check that does not exist gets a 404 response.</summary>
     public bool ReportsUnknownLocalIds => _is121;
 
     /// <summary>Whether nodes have the metadata key <c>consul-version</c>.</summary>
@@ -94,7 +94,7 @@ internal sealed class ApiVersion
     /// <summary>Whether the error for an unknown token says so if ACLs have not been bootstrapped.</summary>
     public bool ReportsMissingAclBootstrap => _is121;
 
-    /// <summary>Whether reading or deleting a missing ACL object yields a 404 with a message.</summary>
+    /// <summary>Whether the response to reading or deleting a missing ACL object says that the object is missing.</summary>
     public bool ReportsMissingAclObjects => _is121;
 
     /// <summary>Whether the token list rejects <c>servicename</c> together with another filter.</summary>
@@ -105,6 +105,18 @@ internal sealed class ApiVersion
 
     /// <summary>Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</summary>
     public bool RestrictsByMeshRead => _is121;
+
+    /// <summary>Whether JSON responses spell the variable of a templated policy or binding rule <c>name</c>, not <c>Name</c>.</summary>
+    public bool LowercasesTemplateVariables => _is121;
+
+    /// <summary>The description that the leader gives to the token from <c>acl.tokens.initial_management</c>.</summary>
+    public string InitialTokenDescription => _is121 ? "Initial Management Token" : "Master Token";
+
+    /// <summary>Whether renewing a session whose ID is not a UUID gets a 404 response.</summary>
+    public bool RenewsMalformedSessionAsMissing => _is121;
+
+    /// <summary>Whether the services of a gateway that has none are an empty list instead of null.</summary>
+    public bool ListsNoGatewayServicesAsEmpty => _is121;
 
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;

@@ -34,6 +34,6 @@ public sealed record AclTemplatedPolicy
 [ConsulStruct("ACLTemplatedPolicyVariables")]
 public sealed record AclTemplateVariables
 {
-    [Field(OmitEmpty = true)]
+    [Field(OmitEmpty = true, LowercaseInNewerJson = true)]
     public string Name { get; init; } = "";
 }

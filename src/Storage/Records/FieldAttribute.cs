@@ -23,6 +23,9 @@ public sealed class FieldAttribute(string? name = null) : Attribute
     /// <summary>Like <c>OmitEmpty</c>, but only in responses that list an agent's local services.</summary>
     public bool OmitEmptyInApi { get; set; }
 
+    /// <summary>Writes the field's name in lowercase in the JSON form of newer Consul versions.</summary>
+    public bool LowercaseInNewerJson { get; set; }
+
     /// <summary>Writes a null list as an empty list in JSON, except in transactions and files.</summary>
     public bool NullAsEmpty { get; set; }
 

@@ -17,17 +17,47 @@ public sealed class AclVersionTests
     [InlineData("role", 404, "")]
     [InlineData("binding rule", 404, "")]
     [InlineData("auth method", 404, "")]
-    public async Task A_missing_object_is_a_404_only_in_1_21(string kind, int oldStatus, string oldBody)
+    public async Task A_missing_object_is_named_only_in_1_21(string kind, int oldStatus, string oldBody)
     {
         string path = $"acl/{kind.Replace(' ', '-')}/{Missing}";
         await using VersionedAclServer old = await VersionedAclServer.StartAsync();
         Assert.Equal((oldStatus, oldBody), Summarize(await old.SendAsync("GET", path)));
         Assert.Equal((200, "true"), Summarize(await old.SendAsync("DELETE", path)));
         await using VersionedAclServer current = await VersionedAclServer.StartAsync("1.21");
-        Assert.Equal((404, $"Requested {kind} does not exist: ACL not found"), Summarize(await current.SendAsync("GET", path)));
+        Assert.Equal(
+            kind == "token" ? (403, "token does not exist: ACL not found") : (404, $"Requested {kind} does not exist: ACL not found"),
+            Summarize(await current.SendAsync("GET", path)));
         Assert.Equal((404, $"Cannot find {kind} to delete"), Summarize(await current.SendAsync("DELETE", path)));
         Assert.Equal((403, "ACL not found"), Summarize(await current.SendAsync("DELETE", path, token: Missing)));
         Assert.Equal((403, "ACL not found"), Summarize(await current.SendAsync("GET", "acl/token/self", token: Missing)));
+    }
+
+    [Theory]
+    [InlineData("1.10", "Master Token")]
+    [InlineData("1.21", "Initial Management Token")]
+    public async Task The_description_of_the_initial_token_follows_the_version(string version, string description)
+    {
+        await using VersionedAclServer acl = await VersionedAclServer.StartAsync(version);
+        Assert.Equal(description, (await acl.CallAsync("GET", "acl/token/self")).GetProperty("Description").GetString());
+    }
+
+    [Theory]
+    [InlineData("1.10", "Name")]
+    [InlineData("1.21", "name")]
+    public async Task Template_variables_are_lowercase_only_in_1_21(string version, string spelling)
+    {
+        const string Policies = "'TemplatedPolicies':[{'TemplateName':'builtin/service','TemplateVariables':{'name':'web'}}]";
+        await using VersionedAclServer acl = await VersionedAclServer.StartAsync(version);
+        string token = "acl/token/" + AclFixture.Accessor;
+        Reply[] replies =
+        [
+            await acl.SendAsync("PUT", "acl/token", $"{{'AccessorID':'{AclFixture.Accessor}',{Policies}}}"),
+            await acl.SendAsync("GET", token), await acl.SendAsync("GET", token + "?expanded=true"),
+            await acl.SendAsync("PUT", token + "/clone", "{}"), await acl.SendAsync("GET", "acl/tokens"),
+            await acl.SendAsync("PUT", "acl/role", $"{{'Name':'r',{Policies}}}"),
+            await acl.SendAsync("GET", "acl/role/name/r"), await acl.SendAsync("GET", "acl/roles"),
+        ];
+        Assert.All(replies, reply => Assert.Contains($"Variables\":{{\"{spelling}\":\"web\"}}", reply.Body, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -33,6 +33,17 @@ public sealed class ApiVersionEndpointTests
         }
     }
 
+    [Theory]
+    [InlineData("1.10", 500)]
+    [InlineData("1.21", 404)]
+    public async Task Status_of_a_check_for_an_unknown_service_depends_on_the_version(string version, int status)
+    {
+        await using AgentApi api = await StartAsync(ApiVersion.Find(version)!);
+        RawAnswer response =
+            await api.Server.SendRawAsync("PUT", "/v1/agent/check/register", """{"Name":"c","TTL":"1m","ServiceID":"x"}""");
+        Assert.Equal((status, "ServiceID \"x\" does not exist"), (response.Status, response.Body));
+    }
+
     [Fact]
     public async Task Content_hash_equals_that_of_Consul_1_21()
     {

@@ -24,8 +24,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         Reply nodes = await _server.GetAsync("/v1/coordinate/nodes");
         Assert.Equal((200, "[]", 1UL), (nodes.Status, nodes.Body, nodes.Index));
         Reply node = await _server.GetAsync("/v1/coordinate/node/n1");
-        Assert.Equal((404, ""), (node.Status, node.Body));
-        Assert.False(node.Headers.Contains("X-Consul-Index"));
+        Assert.Equal((404, "", 1UL), (node.Status, node.Body, node.Index));
         Assert.Equal((200, "[]"), Of(await _server.GetAsync("/v1/coordinate/datacenters")));
     }
 

@@ -44,7 +44,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         Reply deleted = await _server.DeleteAsync("/v1/query/" + id);
         Assert.Equal((200, ""), (deleted.Status, deleted.Body));
         Reply missing = await _server.GetAsync("/v1/query/" + id);
-        Assert.Equal((404, "Query not found", null), (missing.Status, missing.Body, missing.Header("X-Consul-Index")));
+        Assert.Equal((404, "Query not found", "1"), (missing.Status, missing.Body, missing.Header("X-Consul-Index")));
         Assert.Equal("[]", (await _server.GetAsync("/v1/query")).Body);
     }
 

@@ -14,7 +14,11 @@ public sealed class UsageTests
     {
         await using TestServer server = await StartAsync();
         Reply first = await server.GetAsync("/v1/operator/usage");
-        Assert.Equal(Usage.ReplaceLineEndings(""), first.Body.Trim());
+        string metadata = $$"""
+            ,"Index":{{first.Index}},"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0
+            ,"ResultsFilteredByACLs":false}
+            """;
+        Assert.Equal((Usage[..^1] + metadata).ReplaceLineEndings(""), first.Body.Trim());
         Task<Reply> blocked = server.GetAsync($"/v1/operator/usage?index={first.Index}");
         await RegisterAsync(server, """{"Service":"db"}""");
         Assert.Contains("\"BillableServiceInstances\":3", (await blocked).Body, StringComparison.Ordinal);
@@ -25,7 +29,8 @@ public sealed class UsageTests
     {
         await using TestServer server = await StartAsync();
         server.KnownDatacenters = ["dc1", "dc2"];
-        Assert.Equal(Usage.ReplaceLineEndings(""), (await server.GetAsync("/v1/operator/usage?global")).Body.Trim());
+        Reply usage = await server.GetAsync("/v1/operator/usage?global");
+        Assert.StartsWith(Usage[..^1].ReplaceLineEndings("") + ",", usage.Body, StringComparison.Ordinal);
     }
 
     [Fact]

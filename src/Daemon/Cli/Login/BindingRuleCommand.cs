@@ -43,7 +43,8 @@ internal abstract class BindingRuleCommand : ObjectCommand
         output.WriteLine($"{indent}Description:  {TerminalText.Escape(rule.Text("Description"))}");
         output.WriteLine($"{indent}BindType:     {rule.Text("BindType")}");
         output.WriteLine($"{indent}BindName:     {TerminalText.Escape(rule.Text("BindName"))}");
-        if (rule.Field("BindVars").Text("Name") is { Length: > 0 } variable)
+        // The spelling depends on the agent's API version.
+        if (rule.Field("BindVars").Text("Name") + rule.Field("BindVars").Text("name") is { Length: > 0 } variable)
             output.WriteLine($"{indent}BindVars:     name={TerminalText.Escape(variable)}");
         output.WriteLine($"{indent}Selector:     {TerminalText.Escape(rule.Text("Selector"))}");
         if (hasIndexes) WriteIndexes(output, rule, indent);

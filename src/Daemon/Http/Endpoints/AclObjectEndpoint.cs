@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Storage.Records;
@@ -43,30 +44,32 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
     /// <summary>Creates a handler that reads a list.</summary>
     /// <param name="create">Creates the request from the route's own parameters.</param>
     protected HttpHandler ListHandler<TRequest, T>(
-        ServiceMethod<TRequest, IReadOnlyList<T>> method, Func<QueryParameters, TRequest> create, Action<Utf8JsonWriter, T> write)
+        ServiceMethod<TRequest, IReadOnlyList<T>> method, Func<QueryParameters, TRequest> create,
+        Action<Utf8JsonWriter, T, JsonForm> write)
         where TRequest : QueryRequest, new()
     {
-        Action<Utf8JsonWriter, IReadOnlyList<T>> writeList = JsonLists.Writer(write);
         var read = ReadRoute.Create(
-            services.Fetch(method), ReadStyle.Acl, render: (response, _, list) => response.JsonListAsync(list, writeList));
+            services.Fetch(method), ReadStyle.Acl,
+            render: (response, _, list) => response.JsonListAsync(list, JsonLists.Writer(AclJson.CreateWriter(response.Options, write))));
         return exchange => read.HandleAsync(exchange, create(exchange.Query));
     }
 
     /// <summary>Creates a handler that reads a single object, and responds 404 if it does not exist.</summary>
     /// <param name="create">Creates the request from the ID or name in the path.</param>
     protected HttpHandler ObjectHandler<TRequest, T>(
-        ServiceMethod<TRequest, T?> method, Func<string, TRequest> create, Action<Utf8JsonWriter, T> write)
+        ServiceMethod<TRequest, T?> method, Func<string, TRequest> create, Action<Utf8JsonWriter, T, JsonForm> write)
         where TRequest : QueryRequest, new()
         where T : class
     {
         var read = ReadRoute.Create(
-            services.Fetch(method), ReadStyle.Acl with { Headers = MetaHeaders.OnError },
+            services.Fetch(method), ReadStyle.Acl,
             render: (response, _, found) => found is null && response.Options.ApiVersion.ReportsMissingAclObjects
-                ? response.WithMeta().NotFoundAsync(AccessErrors.DescribeMissingObject(kind)) : response.JsonOrNotFoundAsync(found, write));
+                ? response.NotFoundAsync(AccessErrors.DescribeMissingObject(kind))
+                : response.JsonOrNotFoundAsync(found, AclJson.CreateWriter(response.Options, write)));
         return exchange => read.HandleAsync(exchange, create(exchange.Argument));
     }
 
-    /// <summary>Responds to the read of a missing token or policy, which Consul 1.10 treats like an unknown secret.</summary>
+    /// <summary>Responds to the read of a missing policy, which Consul 1.10 treats like an unknown secret.</summary>
     protected static ValueTask RespondMissingAsync(ReadResponse response, string kind) =>
         response.Options.ApiVersion.ReportsMissingAclObjects
             ? response.NotFoundAsync(AccessErrors.DescribeMissingObject(kind)) : response.ErrorAsync(AccessErrors.NotFound);

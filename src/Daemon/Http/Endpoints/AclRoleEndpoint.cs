@@ -42,7 +42,7 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.Respond(await Services.WriteAsync(exchange, AclRoleMethods.Set, request), RecordJson.Write);
+        exchange.RespondAcl(await Services.WriteAsync(exchange, AclRoleMethods.Set, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)

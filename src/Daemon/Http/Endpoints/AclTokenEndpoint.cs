@@ -18,9 +18,6 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private const string DecodeFault = "Token decoding failed";
     private const string TypeName = "structs.ACLToken";
 
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<TokenStub>> s_writeList =
-        JsonLists.Writer<TokenStub>(RecordJson.Write);
-
     private readonly ReadRoute<TokenGetRequest, TokenResponse> _read = ReadRoute.Create(
         services.Fetch(AclTokenMethods.Read), ReadStyle.Acl, render: RenderAsync);
 
@@ -47,11 +44,12 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     {
         if (found.Token is not { } token)
         {
-            return request.TokenIdType == TokenGetRequest.Accessor
-                ? RespondMissingAsync(response, "token") : response.ErrorAsync(AccessErrors.NotFound);
+            bool explains = request.TokenIdType == TokenGetRequest.Accessor && response.Options.ApiVersion.ReportsMissingAclObjects;
+            return response.ErrorAsync(explains ? AccessErrors.MissingToken : AccessErrors.NotFound);
         }
 
-        if (found.ResolvedByAgent.Length == 0) return response.JsonAsync(token, RecordJson.Write);
+        if (found.ResolvedByAgent.Length == 0)
+            return response.JsonAsync(token, AclJson.CreateWriter<AclToken>(response.Options, RecordJson.Write));
         var expanded = new ExpandedToken
         {
             Token = token,
@@ -61,7 +59,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
             AgentAclDownPolicy = found.AgentAclDownPolicy,
             ResolvedByAgent = found.ResolvedByAgent,
         };
-        return response.JsonAsync(expanded, RecordJson.Write);
+        return response.JsonAsync(expanded, AclJson.CreateWriter<ExpandedToken>(response.Options, RecordJson.Write));
     }
 
     private static bool ParseList(HttpExchange exchange, TokenListRequest request)
@@ -82,7 +80,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     {
         // Older servers ignore the service filter.
         if (request.ServiceName.Length > 0) tokens = [.. tokens.Where(token => token.RepresentsService(request.ServiceName))];
-        return response.JsonListAsync(tokens, s_writeList);
+        return response.JsonListAsync(tokens, JsonLists.Writer(AclJson.CreateWriter<TokenStub>(response.Options, RecordJson.Write)));
     }
 
     private async ValueTask BootstrapAsync(HttpExchange exchange)
@@ -133,7 +131,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
 
         if (id is not null) token = token with { AccessorId = id };
         TokenSetRequest request = Request(exchange, token, create: id is null);
-        exchange.Respond(await Services.WriteAsync(exchange, AclTokenMethods.Set, request), RecordJson.Write);
+        exchange.RespondAcl(await Services.WriteAsync(exchange, AclTokenMethods.Set, request), RecordJson.Write);
     }
 
     private async ValueTask CloneAsync(HttpExchange exchange, string accessor)
@@ -142,7 +140,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
         if (!isRead) return;
         TokenSetRequest request = Request(exchange, token with { AccessorId = accessor }, create: false);
-        exchange.Respond(await Services.WriteAsync(exchange, AclTokenMethods.Clone, request), RecordJson.Write);
+        exchange.RespondAcl(await Services.WriteAsync(exchange, AclTokenMethods.Clone, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)

@@ -89,7 +89,9 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
             LocalEntryAuthorization.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
             ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(refusal);
+        if (exchange.Options.ApiVersion.ReportsUnknownLocalIds && refusal == LocalAgent.DescribeMissingService(check.ServiceId))
+            exchange.NotFound(refusal);
+        else exchange.Finish(refusal);
     }
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)

@@ -36,7 +36,7 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Token = exchange.Token(),
             WriteId = exchange.IdentifyWrite(),
         };
-        exchange.Respond(await Services.WriteAsync(exchange, LoginCalls.SetRule, request), RecordJson.Write);
+        exchange.RespondAcl(await Services.WriteAsync(exchange, LoginCalls.SetRule, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)

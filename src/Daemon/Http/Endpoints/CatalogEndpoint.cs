@@ -65,7 +65,8 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         routes.Read(
             "/v1/catalog/gateway-services/", services.Fetch(MeshViewMethods.GatewayServices), ReadStyle.Discovery,
             parse: DiscoveryParameters.ParseGateway,
-            render: static (response, _, links) => response.JsonAsync(links, WriteLinks));
+            render: static (response, _, links) =>
+                response.JsonAsync(links, response.Options.ApiVersion.ListsNoGatewayServicesAsEmpty ? s_writeLinks : WriteLinks));
 
         // For an unknown node, the first route responds with null, and the second with an object whose fields are null.
         routes.Read(

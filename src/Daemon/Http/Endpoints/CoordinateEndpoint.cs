@@ -22,7 +22,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
             services.Fetch(CoordinateMethods.ListNodes), ReadStyle.Global,
             render: static (response, _, found) => response.JsonAsync(OfSegment(response.Query, found), s_writeList));
         var node = ReadRoute.Create(
-            services.Fetch(CoordinateMethods.Node), ReadStyle.Global with { Headers = MetaHeaders.OnError },
+            services.Fetch(CoordinateMethods.Node), ReadStyle.Global,
             parse: static (exchange, request) =>
             {
                 request.Node = exchange.Argument;

@@ -28,7 +28,7 @@ internal sealed class LoginEndpoint(RpcServices services)
             Auth = login,
             WriteId = exchange.IdentifyWrite(exchange.DecodedBody.Span, login.BearerToken),
         };
-        exchange.Respond(await services.WriteAsync(exchange, LoginCalls.Login, request), RecordJson.Write);
+        exchange.RespondAcl(await services.WriteAsync(exchange, LoginCalls.Login, request), RecordJson.Write);
     }
 
     private async ValueTask LogoutAsync(HttpExchange exchange)

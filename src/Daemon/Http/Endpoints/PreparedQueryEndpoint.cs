@@ -27,11 +27,11 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<PreparedQuery>> s_writeList =
         JsonLists.Writer<PreparedQuery>(RecordJson.Write);
 
-    /// <summary>Unlike other failures, a missing query yields a 404 without query metadata.</summary>
+    /// <summary>Unlike other failures, a missing query yields a 404.</summary>
     private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess | MetaHeaders.Consistency)
     {
         RenderError = static (response, error) => PreparedQueryMethods.IsNotFound(error)
-            ? response.TextAsync(StatusCodes.Status404NotFound, error) : response.WithMeta().ErrorAsync(error),
+            ? response.WithMeta().TextAsync(StatusCodes.Status404NotFound, error) : response.WithMeta().ErrorAsync(error),
     };
 
     private readonly ReadRoute<PreparedQuerySpecificRequest, PreparedQuery?> _get = ReadRoute.Create(

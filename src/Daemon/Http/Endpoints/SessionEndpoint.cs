@@ -67,7 +67,9 @@ internal sealed class SessionEndpoint(RpcServices services)
     {
         var request = new SessionSpecificRequest();
         if (!ReadStyle.Namespaced.TryParseOptions(exchange, request) || !ParseId(exchange, request)) return;
-        RpcResult<Session?> result = await services.CallAsync(SessionMethods.Renew, request);
+        RpcResult<Session?> result =
+            exchange.Options.ApiVersion.RenewsMalformedSessionAsMissing && UuidText.Check(request.SessionId) is not null
+                ? RpcResult<Session?>.Ok(null) : await services.CallAsync(SessionMethods.Renew, request);
         if (result.Error is { } error) exchange.Error(error);
         else if (result.Value is { } session) exchange.Json([session], s_writeList);
         else exchange.Text(StatusCodes.Status404NotFound, $"Session id '{request.SessionId}' not found");

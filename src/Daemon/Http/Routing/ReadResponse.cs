@@ -62,9 +62,9 @@ internal readonly struct ReadResponse(HttpExchange exchange, QueryMeta meta)
         return default;
     }
 
-    /// <summary>Responds with the value and the query metadata headers, or with a bare 404 if there is no value.</summary>
+    /// <summary>Responds with the value, or with an empty 404 if there is no value.</summary>
     public ValueTask JsonOrNotFoundAsync<T>(T? value, Action<Utf8JsonWriter, T> write)
-        where T : class => value is null ? NotFoundAsync() : WithMeta().JsonAsync(value, write);
+        where T : class => value is null ? NotFoundAsync() : JsonAsync(value, write);
 
     /// <inheritdoc cref="HttpExchange.JsonListAsync"/>
     public ValueTask JsonListAsync<T>(IReadOnlyList<T> items, Action<Utf8JsonWriter, IReadOnlyList<T>> write) =>

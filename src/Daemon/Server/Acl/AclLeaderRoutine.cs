@@ -67,7 +67,8 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     {
         if (UuidText.CheckStrict(master) is not null) AclLog.MasterIsNoUuid(logger);
         if (acl.State.AclTokenBySecret(master, null).Value is not null) return null;
-        AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, "Master Token", acl.Now);
+        string description = acl.Server.Config.ApiVersion.InitialTokenDescription;
+        AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, description, acl.Now);
         // Store the master token as the bootstrap token, so that ACLs cannot be bootstrapped afterwards.
         if (acl.State.AclBootstrapIndex == 0
             && await acl.ApplyAsync(new AclBootstrapRequest(token, ResetIndex: 0), AclCommandCodec.Encode) is null)

@@ -56,3 +56,6 @@ export async function users(dc, kind, id, signal) {
   const ask = at => call(at, { query: { dc, [kind.of]: id }, signal }).then(reply => bare(reply.data));
   return Promise.all([ask('acl/tokens'), kind.of === 'policy' ? ask('acl/roles') : []]);
 }
+
+/** Returns the variable of a templated policy, whose spelling depends on the agent's API version. */
+export const templateVariable = ({ TemplateVariables: variables }) => variables?.Name ?? variables?.name ?? '';

@@ -1,4 +1,5 @@
 // Finds the resource names that a token's rules mention. The agent decides the access to each name, so the UI never evaluates rules.
+import { templateVariable } from './access.js';
 import { call, path } from './api.js';
 
 const tokens = /#.*|\/\/.*|\/\*[^]*?\*\/|("(?:[^"\\]|\\.)*"|[\w.-]+)|([{}[\]=:])/g;
@@ -48,7 +49,7 @@ export async function loadScopes(dc, token, signal) {
     ...scopesIn(token.Rules ?? '', true),
     ...linked('ServiceIdentities').flatMap(({ ServiceName }) => [ServiceName, `${ServiceName}-sidecar-proxy`]).map(name => ({ resource: 'service', name, isPrefix: false })),
     ...linked('NodeIdentities').map(({ NodeName }) => ({ resource: 'node', name: NodeName, isPrefix: false })),
-    ...linked('TemplatedPolicies').filter(each => each.TemplateVariables?.Name).flatMap(({ TemplateName, TemplateVariables: { Name } }) =>
+    ...linked('TemplatedPolicies').map(each => [each.TemplateName, templateVariable(each)]).filter(([, Name]) => Name).flatMap(([TemplateName, Name]) =>
       (TemplateName === 'builtin/service' ? [Name, `${Name}-sidecar-proxy`] : [Name]).map(name => ({ resource: TemplateName === 'builtin/node' ? 'node' : 'service', name, isPrefix: false }))),
   ];
   return { scopes: [...new Map(scopes.map(scope => [JSON.stringify(scope), scope])).values()], isComplete };

@@ -1,5 +1,6 @@
 // The read-only views and edit forms for tokens, policies and roles.
 import { h } from '../core/view.js';
+import { templateVariable } from '../core/access.js';
 import { call } from '../core/api.js';
 import { link } from '../core/place.js';
 import { facts } from '../parts/checks.js';
@@ -16,7 +17,7 @@ const linked = (dc, item) => [
   ['Roles', item.Roles?.length > 0 && links(dc, 'roles', item.Roles)],
   ['Service identities', (item.ServiceIdentities ?? []).map(each => withPlaces(each.ServiceName, each.Datacenters)).join(', ')],
   ['Node identities', (item.NodeIdentities ?? []).map(each => withPlaces(each.NodeName, [each.Datacenter])).join(', ')],
-  ['Templated policies', (item.TemplatedPolicies ?? []).map(each => withPlaces(`${each.TemplateName} ${each.TemplateVariables?.Name ?? ''}`.trim(), each.Datacenters)).join(', ')],
+  ['Templated policies', (item.TemplatedPolicies ?? []).map(each => withPlaces(`${each.TemplateName} ${templateVariable(each)}`.trim(), each.Datacenters)).join(', ')],
 ];
 
 /** Loads the names to choose from. ACLs may hide some of them from this token. */

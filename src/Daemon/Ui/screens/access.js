@@ -1,6 +1,6 @@
 // ACLs: the lists of tokens, policies, roles and auth methods, and routing to their detail screens.
 import { h, render } from '../core/view.js';
-import { bare, kinds } from '../core/access.js';
+import { bare, kinds, templateVariable } from '../core/access.js';
 import { settings } from '../core/api.js';
 import { go, here, link, note } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
@@ -63,7 +63,7 @@ export async function show(host, context) {
 const grants = item => [
   ...(item.Policies ?? []).map(each => each.Name || each.ID), ...(item.Roles ?? []).map(each => `role ${each.Name || each.ID}`),
   ...(item.ServiceIdentities ?? []).map(each => `service ${each.ServiceName}`), ...(item.NodeIdentities ?? []).map(each => `node ${each.NodeName}`),
-  ...(item.TemplatedPolicies ?? []).map(each => `${each.TemplateName} ${each.TemplateVariables?.Name ?? ''}`.trim())];
+  ...(item.TemplatedPolicies ?? []).map(each => `${each.TemplateName} ${templateVariable(each)}`.trim())];
 
 const cells = ([name, ...others]) => [h('span', { class: 'name' }, name), others.map(value => h('span', { class: 'cell' }, value || '–'))];
 const tables = {

@@ -19,6 +19,7 @@ internal enum FieldFlags
     NotInFiles = 2048,
     NameInFiles = 4096,
     Describes = 8192,
+    LowercaseInNewerJson = 16384,
 }
 
 /// <param name="GoType">The Go type name used in error messages, for named types.</param>

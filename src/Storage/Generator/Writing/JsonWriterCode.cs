@@ -33,7 +33,9 @@ internal static class JsonWriterCode
         ];
         foreach (FieldModel field in fields)
         {
-            string write = Value(field, $"{model.Name}Names.{field.Identifier}", field.Of("value"));
+            string name = $"{model.Name}Names.{field.Identifier}";
+            if (field.Options.Has(FieldFlags.LowercaseInNewerJson)) name = $"form == JsonForm.Newer ? {name}Lowercase : {name}";
+            string write = Value(field, name, field.Of("value"));
             code.Line(Condition(field, field.Of("value")) is { } condition ? $"if ({condition}) {{ {write} }}" : write);
         }
 
@@ -42,6 +44,9 @@ internal static class JsonWriterCode
         foreach (FieldModel field in fields)
         {
             code.Line($"public static readonly JsonEncodedText {field.Identifier} = GoJsonEncoder.Name(\"{field.Key}\");");
+            if (!field.Options.Has(FieldFlags.LowercaseInNewerJson)) continue;
+            string lowercase = field.Key.ToLowerInvariant();
+            code.Line($"public static readonly JsonEncodedText {field.Identifier}Lowercase = GoJsonEncoder.Name(\"{lowercase}\");");
         }
 
         code.Close();
