@@ -93,6 +93,55 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
     }
 
     [Fact]
+    public async Task Deny_arrives_after_the_token_of_the_registration_is_deleted()
+    {
+        string deployer = await mesh.CreateTokenAsync("orphan");
+        (await mesh.Client.Api.Put($"/v1/agent/service/register?token={deployer}", """
+            {"Kind":"connect-proxy","ID":"orphan-proxy","Name":"orphan-sidecar-proxy","Port":21000,"Proxy":{"DestinationServiceName":"orphan"}}
+            """)).Expect(200);
+        await mesh.AllowAsync("shop", "orphan");
+        using DeltaClient proxy = mesh.Connect("orphan", await mesh.CreateTokenAsync("orphan"));
+        await proxy.FollowAsync(() => PublicListener(proxy).Contains("svc/shop$", StringComparison.Ordinal));
+
+        await mesh.DeleteTokenAsync(deployer);
+        await LoggedAsync("proxy orphan-proxy: reading the mesh with Envoy's token");
+        (await mesh.Server.Api.Delete($"/v1/connect/intentions/exact?source=shop&destination=orphan&{ClosedCluster.Manager}")).Expect(200);
+        await proxy.FollowAsync(() => !PublicListener(proxy).Contains("svc/shop$", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Requests_are_not_read_before_the_stream_is_authorized()
+    {
+        using DeltaClient anonymous = mesh.Connect("absent", ""), early = mesh.Connect("early", await mesh.CreateTokenAsync("early"));
+        Assert.Equal(Denied, await anonymous.FollowToEndAsync());
+
+        early.Send("type.googleapis.com/first");
+        early.Send("type.googleapis.com/second");
+        await LoggedAsync("type.googleapis.com/first: node_id=early-proxy");
+        await mesh.AddEndpointAsync("early", 1);
+        Assert.DoesNotContain("type.googleapis.com/second", mesh.Client.Output.Text, StringComparison.Ordinal);
+        await mesh.RegisterProxyAsync("early");
+        await LoggedAsync("type.googleapis.com/second: node_id=early-proxy");
+    }
+
+    [Fact]
+    public async Task Values_that_Envoy_rejects_are_not_stored()
+    {
+        const string Permissions = """ "Permissions":[{"Action":"deny","HTTP":{"PathRegex":"/(?!public).*"}}] """;
+        (await WriteAsync("config", """{"Kind":"service-defaults","Name":"strict","Protocol":"http"}""")).Expect(200);
+        Answer[] writes =
+        [
+            await WriteAsync("config", $$"""{"Kind":"service-intentions","Name":"strict","Sources":[{"Name":"shop",{{Permissions}}}]}"""),
+            await WriteAsync("connect/intentions/exact", $$"""{ {{Permissions}} }""", "&source=shop&destination=strict"),
+        ];
+        Assert.All(writes, static write => Assert.Contains("is not a regular expression in RE2 syntax", write.Text, StringComparison.Ordinal));
+        (await mesh.Client.Api.Get($"/v1/config/service-intentions/strict?{ClosedCluster.Manager}")).Expect(404);
+
+        async Task<Answer> WriteAsync(string path, string body, string query = "") =>
+            await mesh.Client.Api.Put($"/v1/{path}?{ClosedCluster.Manager}{query}", body);
+    }
+
+    [Fact]
     public async Task Rejection_and_stale_nonce_are_logged_and_cause_no_response()
     {
         using DeltaClient proxy = await StartAsync(mesh, "picky");
@@ -101,11 +150,19 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         for (int repeat = 0; repeat < 100; repeat++) proxy.Send(Endpoints, nonce: rejected.Nonce, error: "cannot use this");
         await LoggedAsync($"the client rejected a response of type {Endpoints}: cannot use this: node_id=picky-proxy");
         await LoggedAsync($"ignoring the stale nonce {rejected.Nonce} of type {Endpoints}: node_id=picky-proxy");
+        await CountsAsync(1);
 
         await mesh.AddEndpointAsync("picky", 3);
         DeltaUpdate next = (await proxy.ReceiveAsync())!;
         Assert.Equal([1, 2, 3], DeltaClient.PortsOf(next.Resources.Single()));
         Assert.InRange(mesh.Client.Output.Text.Split("node_id=picky-proxy").Length - 1, 2, 20);
+        proxy.Accept(next);
+        await CountsAsync(0);
+
+        Task CountsAsync(int rejected) => Until.True(
+            async () => (await mesh.Client.Api.Get($"/v1/agent/metrics?format=prometheus&{ClosedCluster.Manager}")).Text
+                .Contains($"xds_server_rejected_resources{{proxy=\"picky-proxy\"}} {rejected}", StringComparison.Ordinal),
+            $"the gauge is {rejected}");
     }
 
     [Fact]
@@ -130,6 +187,54 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         using DeltaClient proxy = mesh.Connect("custom", await mesh.CreateTokenAsync("custom"));
         Assert.Matches("^14: failed to generate all xDS resources from the snapshot: .*envoy_public_listener_json", await proxy.FollowToEndAsync());
         Assert.Empty(proxy[Listeners]);
+    }
+
+    [Fact]
+    public async Task Running_sidecar_with_an_invalid_escape_hatch_loses_its_public_listener_only_for_a_deny()
+    {
+        await mesh.AllowAsync("shop", "typo");
+        using DeltaClient proxy = await StartAsync(mesh, "typo");
+        await proxy.FollowAsync(() => PublicListener(proxy).Contains("svc/shop$", StringComparison.Ordinal));
+        await mesh.RegisterProxyAsync("typo", config: """{"envoy_local_cluster_json":"{"}""");
+        await LoggedAsync("keeping the last resources, because the configuration is invalid: envoy_local_cluster_json");
+
+        (await mesh.Server.Api.Delete($"/v1/connect/intentions/exact?source=shop&destination=typo&{ClosedCluster.Manager}")).Expect(200);
+        await proxy.FollowAsync(() => proxy[Listeners].Count == 1);
+        Assert.StartsWith("typo-db", Assert.Single(proxy[Listeners].Keys), StringComparison.Ordinal);
+        await mesh.RegisterProxyAsync("typo");
+        await proxy.FollowAsync(() => proxy[Listeners].Count == 2);
+    }
+
+    [Fact]
+    public async Task Dynamic_updates_deliver_secrets_and_rules_separately_and_drain_only_for_a_deny()
+    {
+        const string Secrets = "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret";
+        const string Filters = "type.googleapis.com/envoy.config.core.v3.TypedExtensionConfig";
+        await mesh.RegisterProxyAsync("agile", config: """{"envoy_dynamic_updates":true}""");
+        using DeltaClient proxy = mesh.Connect("agile", await mesh.CreateTokenAsync("agile"));
+        await proxy.FollowAsync();
+        Assert.DoesNotContain("BEGIN", PublicListener(proxy), StringComparison.Ordinal);
+        proxy.Send(Secrets, ["leaf", "roots"]);
+        await ExpectAsync(Secrets, "", "BEGIN CERTIFICATE");
+        await ExpectAsync(Secrets, "", "BEGIN EC PRIVATE KEY");
+        proxy.Send(Filters, ["intentions"]);
+        await ExpectAsync(Filters, "0-", "connect_authz");
+
+        await mesh.AllowAsync("shop", "agile");
+        await ExpectAsync(Filters, "0-", "svc/shop$");
+        (await mesh.Server.Api.Delete($"/v1/connect/intentions/exact?source=shop&destination=agile&{ClosedCluster.Manager}")).Expect(200);
+        await ExpectAsync(Filters, "1-", "connect_authz");
+        await ExpectAsync(Listeners, "1-", "intentions-1");
+
+        async Task ExpectAsync(string type, string version, string content)
+        {
+            DeltaUpdate update;
+            while ((update = (await proxy.ReceiveAsync())!).Type is Clusters or Endpoints) proxy.Accept(update);
+            proxy.Send(update.Type, nonce: update.Nonce);
+            Assert.Equal(type, update.Type);
+            Assert.StartsWith(version, Assert.Single(update.Resources).Version, StringComparison.Ordinal);
+            Assert.Contains(content, Encoding.UTF8.GetString(update.Resources[0].Encoded), StringComparison.Ordinal);
+        }
     }
 
     [Fact]
