@@ -34,7 +34,7 @@ internal sealed class StateLevelGate(
     public void Dispose() => _turn.Dispose();
 
     /// <summary>Decides at which level a write is applied. Changes nothing, and completes synchronously if the level suffices.</summary>
-    /// <returns>The decision. <see cref="RpcErrors.IsStateLevel"/> matches its error, unless that comes from Raft.</returns>
+    /// <returns>The decision. <see cref="RpcErrors.IsStateLevel(string)"/> matches its error, unless that comes from Raft.</returns>
     public async ValueTask<LevelDecision> DecideAsync(LevelRequest request)
     {
         int level = Level;
