@@ -117,6 +117,9 @@ internal static partial class Log
     [LoggerMessage(3108, LogLevel.Error, "rejected a server from another cluster: remote={Remote} error={Error}")]
     public static partial void ForeignPeer(ILogger logger, EndPoint remote, string error);
 
+    [LoggerMessage(3151, LogLevel.Warning, "rejected a Raft request: remote={Remote} error=\"{Error}\"")]
+    public static partial void PeerVersionRejected(ILogger logger, EndPoint remote, string error);
+
     [LoggerMessage(3107, LogLevel.Debug, "accepted connection: remote={Remote}")]
     public static partial void RaftConnectionAccepted(ILogger logger, EndPoint remote);
 }

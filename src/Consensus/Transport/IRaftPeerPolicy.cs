@@ -22,6 +22,13 @@ public interface IRaftPeerPolicy
     /// <returns>Null to accept the peer, otherwise the reason for rejecting it.</returns>
     string? CheckUnidentifiedPeer(string address);
 
+    /// <summary>
+    /// Checks the version of a peer that sent neither a cluster ID nor a state level. Called for every request, because the version may
+    /// become known only after the peer has connected.
+    /// </summary>
+    /// <returns>Null to accept the request, otherwise the reason for rejecting it.</returns>
+    string? CheckPeerVersion(string address) => null;
+
     /// <summary>Called when a peer rejects this server because the peer belongs to the cluster with this ID.</summary>
     void OnOtherCluster(string id);
 }

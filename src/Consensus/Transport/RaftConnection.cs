@@ -30,6 +30,10 @@ internal sealed class RaftConnection
     /// <summary>True once the peer has sent this cluster's ID, or its address has passed the peer policy.</summary>
     private bool _isPeerAccepted;
 
+    /// <summary>True once the peer has sent a cluster ID or a state level, which Consul never does.</summary>
+    private bool _hasGreeted;
+    private string? _loggedVersionError;
+
     public RaftConnection(TcpConnection connection, IRaftInbox inbox, RaftTransportSettings settings)
     {
         _connection = connection;
@@ -130,11 +134,17 @@ internal sealed class RaftConnection
     {
         if (_peers.FenceReason is { } fenced) return fenced;
         if (RaftWire.CheckLevel(_peerLevel, _peers.RequiredLevel) is { } outdated) return outdated;
-        if (_isPeerAccepted || RaftWire.SenderOf(request) is not { } sender) return null;
-        string? error = _peers.CheckUnidentifiedPeer(sender);
-        if (error is null) _isPeerAccepted = true;
-        else Log.ForeignPeer(_logger, _connection.RemoteEndPoint, error);
-        return error;
+        if (RaftWire.SenderOf(request) is not { } sender) return null;
+        if (!_isPeerAccepted && _peers.CheckUnidentifiedPeer(sender) is { } foreign)
+        {
+            Log.ForeignPeer(_logger, _connection.RemoteEndPoint, foreign);
+            return foreign;
+        }
+
+        _isPeerAccepted = true;
+        if (_hasGreeted || _peers.CheckPeerVersion(sender) is not { } error) return null;
+        if (error != _loggedVersionError) Log.PeerVersionRejected(_logger, _connection.RemoteEndPoint, error);
+        return _loggedVersionError = error;
     }
 
     /// <summary>Returns the error for a request with an unsupported protocol version, which is how a peer sends its cluster ID.</summary>
@@ -143,6 +153,7 @@ internal sealed class RaftConnection
         (string own, string? named) = (_peers.Cluster, greeting.Cluster);
         // A probe looks like a greeting without a level.
         _peerLevel = Math.Max(_peerLevel, greeting.Level);
+        _hasGreeted |= greeting.Level > 0 || !string.IsNullOrEmpty(named);
         string accepted = RaftWire.AcceptGreeting(_peers.Level, greeting.Level);
         if (string.IsNullOrEmpty(named) || own.Length == 0) return accepted;
         _isPeerAccepted = named == own;

@@ -90,6 +90,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _server = new ServerNode(
                 config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
                 context.Time, context.Metrics, context.Logging, _audit);
+            _server.LeaveWhenExcluded(LeaveAsync);
         }
         else
         {

@@ -249,6 +249,13 @@ internal sealed class ServerNode : IAsyncDisposable
         if (!Config.Acl.Enabled && member.Tag("acls") is ("1" or "2")) ServerLog.AccessNotControlled(Logger, server.ToString());
     }
 
+    /// <summary>Makes the agent leave its pools if a newer Consul cluster adds this server, which could serve none of its RPCs.</summary>
+    public void LeaveWhenExcluded(Func<Task> leave) => Raft.Peers.Excluded += () =>
+    {
+        AdmissionLog.Excluded(Logger);
+        _ = Task.Run(leave);
+    };
+
     /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
     {

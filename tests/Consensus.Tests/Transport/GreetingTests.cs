@@ -68,6 +68,34 @@ public sealed class GreetingTests : IDisposable
         Assert.Single(answering.Requests);
     }
 
+    [Theory]
+    [InlineData("", 0, false)]
+    [InlineData("a", 0, true)]
+    [InlineData("", 1, true)]
+    public Task Version_is_checked_only_for_a_peer_without_a_greeting(string cluster, int level, bool passes) =>
+        SendAsync(new TestPeerPolicy(cluster) { Level = level }, new TestPeerPolicy("") { VersionError = "too new" }, passes);
+
+    [Fact]
+    public async Task Open_connection_carries_no_entries_after_its_peer_turns_out_to_be_incompatible()
+    {
+        var receiver = new TestPeerPolicy("");
+        CollectingInbox asking = new(), answering = new() { Answer = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
+        await using RaftPort port = new(_timers);
+        await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
+        await using RaftTransport sending = Transports.New(_timers, peers: new TestPeerPolicy(""));
+        ((IRaftTransport)receiving).Start(answering);
+        port.Serve = receiving.ServeAsync;
+        ((IRaftTransport)sending).Start(asking);
+        var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
+        ((IRaftTransport)sending).Send(append);
+        await Until.True(() => asking.Responses.Count == 1, "the first reply");
+
+        receiver.VersionError = "too new";
+        ((IRaftTransport)sending).Send(append);
+        await Until.True(() => asking.Failures.Count == 1, "the second request fails");
+        Assert.Single(answering.Requests);
+    }
+
     [Fact]
     public async Task Rejected_sender_learns_the_cluster_of_the_receiver()
     {

@@ -22,9 +22,16 @@ internal sealed class RaftPeerPolicy(
     /// <summary>The addresses that other members last reported as their peers.</summary>
     private volatile string[] _confirmed = [];
     private int _hasUnknownPeer;
+    private int _isExcluded;
 
     /// <summary>Raised when <see cref="ConfirmPeersAsync"/> has work to do.</summary>
     public event Action? UnknownPeerSeen;
+
+    /// <summary>
+    /// Raised once if a newer Consul cluster has added this server, which has neither Raft data nor a snapshot to restore. The server can
+    /// never serve there, but client agents send it RPCs while it is in the gossip pool. Handlers must not block.
+    /// </summary>
+    public event Action? Excluded;
 
     public string Cluster => cluster.Id;
 
@@ -37,7 +44,6 @@ internal sealed class RaftPeerPolicy(
     public string? CheckUnidentifiedPeer(string address)
     {
         ServerTags? peer = servers.ByAddress(address);
-        if (NewerConsul.Check(peer) is { } incompatible) return incompatible;
         IReadOnlyList<RaftServer> members = consensus().Configuration.Configuration.Servers;
         bool isOpen = cluster.Id.Length == 0 && !(isRestored && members.Count > 0);
         if (isOpen || _confirmed.Contains(address)) return null;
@@ -45,6 +51,16 @@ internal sealed class RaftPeerPolicy(
         // While this server has a leader, its configuration is current.
         if (consensus().Status.LeaderAddress.Length == 0 && Interlocked.Exchange(ref _hasUnknownPeer, 1) == 0) UnknownPeerSeen?.Invoke();
         return $"{address} is not a known member of this cluster";
+    }
+
+    /// <remarks>Only gossip reports a Consul server's version, and a leader usually connects before it has.</remarks>
+    public string? CheckPeerVersion(string address)
+    {
+        if (servers.ByAddress(address) is not { } peer) return $"the version of {address} is unknown until it is in the gossip pool";
+        if (NewerConsul.Check(peer) is not { } incompatible) return null;
+        bool isEmpty = !isRestored && consensus().Status is { LastLogIndex: 0, LastSnapshotIndex: 0 };
+        if (isEmpty && Interlocked.Exchange(ref _isExcluded, 1) == 0) Excluded?.Invoke();
+        return incompatible;
     }
 
     public void OnOtherCluster(string id) => cluster.Known.Observe(id);

@@ -117,9 +117,29 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         servers.Refresh(_fixture);
         var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
         Assert.True(ServerTags.TryRead(member, out ServerTags tags));
-        string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckUnidentifiedPeer(AddressOf(2))];
+        string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckPeerVersion(AddressOf(2))];
         if (isAccepted) Assert.All(errors, Assert.Null);
         else Assert.All(errors, static error => Assert.Contains("start the new ones with -restore", error, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void Consul_leader_is_rejected_before_and_after_gossip_reports_a_newer_version(bool isRestored, int expectedExclusions)
+    {
+        var servers = new ServerLookup("dc1");
+        var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System, isRestored);
+        int exclusions = 0;
+        policy.Excluded += () => exclusions++;
+        Assert.Contains("is unknown until it is in the gossip pool", policy.CheckPeerVersion(AddressOf(2)), StringComparison.Ordinal);
+        Assert.Equal(0, exclusions);
+
+        Member member = ServerOf(2);
+        _fixture.Join(member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", "1.16.3:")] });
+        servers.Refresh(_fixture);
+        string?[] errors = [policy.CheckPeerVersion(AddressOf(2)), policy.CheckPeerVersion(AddressOf(2))];
+        Assert.All(errors, static error => Assert.Contains("runs Consul 1.16.3", error, StringComparison.Ordinal));
+        Assert.Equal(expectedExclusions, exclusions);
     }
 
     [Fact]
