@@ -34,7 +34,7 @@ internal sealed class OutdatedServers
     public void OnMemberEvent(MemberEvent happened)
     {
         if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
-        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && !server.Accepts(HighestSentLevel);
+        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && server.Level < HighestSentLevel;
         if (server.ClusterLevel >= WriteId.Level) _datacentersWithKeys[server.Datacenter] = true;
         lock (_gate)
         {
@@ -48,7 +48,7 @@ internal sealed class OutdatedServers
     {
         foreach (ServerTags server in _servers)
         {
-            if (server.Datacenter == datacenter && !server.Accepts(level)) return false;
+            if (server.Datacenter == datacenter && server.Level < level) return false;
         }
 
         return true;
@@ -67,7 +67,7 @@ internal sealed class OutdatedServers
         if (feature == WriteId.Feature && _datacentersWithKeys.ContainsKey(datacenter)) feature = s_recordedKey;
         string[] unable =
         [
-            .. _servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature.Level))
+            .. _servers.Where(server => server.Datacenter == datacenter && !server.Accepts(feature))
                 .Select(static server => server.NameAndVersion),
         ];
         return unable.Length == 0 ? null : FormatError(feature, unable);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Pools;
 
@@ -29,8 +30,6 @@ internal sealed record ServerTags
 
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
-
-    private static readonly Version s_consulWithLevel1 = new(1, 17, 0);
 
     /// <summary>The member name. In the WAN pool it has a datacenter suffix.</summary>
     public required string Name { get; init; }
@@ -105,8 +104,9 @@ internal sealed record ServerTags
     /// <summary>The address for sending RPCs to the server.</summary>
     public RpcServerAddress RpcAddress => new(Datacenter, ShortName, Address, Version);
 
-    /// <summary>Returns whether the server keeps content of this state level when it receives it in an RPC or by replication.</summary>
-    public bool Accepts(int level) => level <= Level || (level == 1 && BuildVersion.IsAtLeast(Build, s_consulWithLevel1));
+    /// <summary>Returns whether the server keeps this content when it receives it in an RPC or by replication.</summary>
+    public bool Accepts(StateFeature feature) =>
+        feature.Level <= Level || (!IsConsulFast && ConsulVersionTable.Find(feature) is { } first && BuildVersion.IsAtLeast(Build, first));
 
     /// <summary>Formats the server for log messages.</summary>
     public override string ToString() => $"{Name} (Addr: tcp/{Address}) (DC: {Datacenter})";

@@ -38,7 +38,7 @@ internal sealed class StateLevelGate(
     public async ValueTask<LevelDecision> DecideAsync(LevelRequest request)
     {
         int level = Level;
-        if (request.IsReplicated && FindOldSecondaries(request.Required.Level).ToArray() is { Length: > 0 } secondaries)
+        if (request.IsReplicated && FindOldSecondaries(request.Required).ToArray() is { Length: > 0 } secondaries)
             return new LevelDecision(level, Error: OutdatedServers.FormatError(request.Required, secondaries));
         if (request.Required.Max(request.Described).Level <= level && (!request.HasKey || WriteId.Level <= level))
             return new LevelDecision(level);
@@ -149,11 +149,11 @@ internal sealed class StateLevelGate(
         await new CommandProposer(consensus).ProposeAsync(
             new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new SystemMetadataEntry(key, value) }));
 
-    private IEnumerable<string> FindOldSecondaries(int level)
+    private IEnumerable<string> FindOldSecondaries(StateFeature feature)
     {
         foreach (Member member in secondaryMembers())
         {
-            if (member.Status != MemberStatus.Left && ServerTags.TryRead(member, out ServerTags server) && !server.Accepts(level))
+            if (member.Status != MemberStatus.Left && ServerTags.TryRead(member, out ServerTags server) && !server.Accepts(feature))
                 yield return server.NameAndVersion;
         }
     }

@@ -86,12 +86,14 @@ public sealed record MeshHttpConfig : IOptionalBlock
 }
 
 [ConsulStruct("MeshDirectionalHTTPConfig")]
-public sealed record MeshDirectionalHttpConfig : IOptionalBlock
+public sealed record MeshDirectionalHttpConfig : IOptionalBlock, ILeveled
 {
     [Field(OmitEmpty = true)]
     public RequestNormalizationMeshConfig? RequestNormalization { get; init => field = OptionalBlock.OrNull(value); }
 
     bool IOptionalBlock.IsEmpty => RequestNormalization is null;
+
+    StateFeature? ILeveled.RequiredFeature => RequestNormalization is null ? null : new(1, "request normalization settings");
 }
 
 [ConsulStruct]

@@ -6,7 +6,7 @@ public sealed record HealthCheckDefinition
 {
     public static readonly HealthCheckDefinition None = new();
 
-    private const string NewerFields = "check definitions with UDP, TCPUseTLS, OSService, H2PingUseTLS or SessionName";
+    internal const string NewerFields = "check definitions with UDP, TCPUseTLS, OSService, H2PingUseTLS or SessionName";
 
     [Field("Interval", OmitEmpty = true, DurationText = true, Number = 6)]
     public long IntervalNs { get; init; }

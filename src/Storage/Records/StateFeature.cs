@@ -17,8 +17,12 @@ public readonly record struct StateFeature(int Level, string Name)
     public static string DescribeRaise(int level) =>
         FormattableString.Invariant($"{RaisedPrefix}{level}; versions that do not support this level cannot run as servers any more");
 
-    /// <summary>Returns the feature with the higher level. At equal levels, content that older servers did not store wins.</summary>
-    public StateFeature Max(StateFeature other) => other.Level > Level || (other.Level == Level && IsStoredByOlderServers) ? other : this;
+    /// <summary>
+    /// Returns the feature with the higher level. At equal levels, content that older servers did not store wins, and then the content
+    /// that Consul introduced later.
+    /// </summary>
+    public StateFeature Max(StateFeature other) => other.Level != Level ? (other.Level > Level ? other : this)
+        : IsStoredByOlderServers || (!other.IsStoredByOlderServers && ConsulVersionTable.IsLater(other, this)) ? other : this;
 }
 
 /// <summary>A struct whose state level depends on a value, such as a verb or a kind. Its generated codec reports the level.</summary>

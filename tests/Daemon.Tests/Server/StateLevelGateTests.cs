@@ -63,7 +63,7 @@ public sealed class StateLevelGateTests : IAsyncLifetime
     [Theory]
     [InlineData("1.10.12:", true, false)]
     [InlineData("1.10.12:", false, true)]
-    [InlineData("1.17.0:", true, true)]
+    [InlineData("1.21.4:", true, false)]
     public async Task Replicated_content_also_needs_the_secondary_servers(string build, bool isReplicated, bool passes)
     {
         Assert.Equal((1, null), await _server.Levels.RaiseAsync(s_widgets, RaiseCause.Operator));
@@ -119,7 +119,7 @@ public sealed class StateLevelGateTests : IAsyncLifetime
     {
         var outdated = new OutdatedServers();
         Member old = TestMembers.ServerMember("s2", ("build", "1.10.12:")), older = TestMembers.ServerMember("s1", ("build", "1.9.0:"));
-        Member[] able = [TestMembers.ServerMember("s3", ("build", "1.17.0:")), TestMembers.ServerMember("s4", (ServerTags.LevelTag, "1"))];
+        Member[] able = [TestMembers.ServerMember("s4", (ServerTags.LevelTag, "1"))];
         foreach (Member member in able.Append(old).Append(older)) outdated.OnMemberEvent(new MemberEvent(MemberEventKind.Join, member));
 
         Assert.Equal(

@@ -119,7 +119,7 @@ public sealed record LocalJwks
 
 /// <summary>A key set that proxies download. Servers never fetch it.</summary>
 [ConsulStruct("RemoteJWKS")]
-public sealed record RemoteJwks
+public sealed record RemoteJwks : ILeveled
 {
     [Field("URI", OmitEmpty = true)]
     public string Uri { get; init; } = "";
@@ -141,6 +141,9 @@ public sealed record RemoteJwks
 
     [Field("JWKSCluster", OmitEmpty = true)]
     public JwksCluster? Cluster { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature => UseSni ? new(1, "SNI settings of JWT key sets")
+        : Cluster is null ? null : new(1, "cluster settings of JWT key sets");
 }
 
 [ConsulStruct("JWKSRetryPolicy")]

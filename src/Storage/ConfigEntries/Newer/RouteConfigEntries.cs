@@ -120,7 +120,7 @@ public sealed record HttpRoutePathMatch
 }
 
 [ConsulStruct("HTTPFilters")]
-public sealed record HttpRouteFilters
+public sealed record HttpRouteFilters : ILeveled
 {
     public IReadOnlyList<HttpRouteHeaderFilter>? Headers { get; init; }
 
@@ -133,12 +133,17 @@ public sealed record HttpRouteFilters
 
     [Field("JWT", InputOnly = true)]
     public GatewayJwtRequirement? Jwt { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature =>
+        RetryFilter is null && TimeoutFilter is null ? null : new(1, "retry and timeout filters in HTTP routes");
 }
 
 [ConsulStruct("HTTPResponseFilters")]
-public sealed record HttpRouteResponseFilters
+public sealed record HttpRouteResponseFilters : ILeveled
 {
     public IReadOnlyList<HttpRouteHeaderFilter>? Headers { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature => Headers is { Count: > 0 } ? new(1, "response filters in HTTP routes") : null;
 }
 
 [ConsulStruct("HTTPHeaderFilter")]
