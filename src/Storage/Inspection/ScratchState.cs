@@ -24,10 +24,11 @@ public sealed class ScratchState
 
     internal IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> Chunks => _restored.Chunks;
 
+    /// <param name="observer">Receives the decoded records, as for <see cref="DowngradedState"/>.</param>
     /// <exception cref="InvalidDataException">The stream cannot be restored; the message says why and where.</exception>
-    public static ScratchState Restore(Stream state)
+    public static ScratchState Restore(Stream state, Action<object>? observer = null)
     {
-        using var downgraded = new DowngradedState(state);
+        using var downgraded = new DowngradedState(state, observer: observer);
         RestoredState restored = SnapshotReader.Read(downgraded);
         return new ScratchState(restored, downgraded);
     }

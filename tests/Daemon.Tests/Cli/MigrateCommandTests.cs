@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Tests.Newer;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
@@ -84,6 +85,33 @@ public sealed class MigrateCommandTests : IDisposable
             text => Assert.Contains(text, run.Out, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Server_of_a_newer_Consul_is_told_to_move_by_snapshot(bool hasMetadata)
+    {
+        Write("old/serf/local.snapshot", "alive: s2 10.0.0.2:8301\n");
+        if (hasMetadata) Write("old/server_metadata.json", """{"last_seen_unix":1}""");
+        CliRun run = await CheckAsync(Server + " connect { enabled = true }", copyTo: null, hasMetadata ? null : "full.snap");
+        Assert.Equal(0, run.Exit);
+        Assert.Contains("start the new ones with -restore", run.Out, StringComparison.Ordinal);
+        Assert.Contains(hasMetadata ? "was not inspected" : "aws-iam", run.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("consul leave", run.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("connect { enabled = true }", "vault-ca.snap", "its provider \"vault\" is not supported")]
+    [InlineData("connect { ca_provider = \"aws-pca\" }", null, "connect.ca_provider = \"aws-pca\"")]
+    [InlineData("", "full.snap", "set connect.enabled = true")]
+    [InlineData("", "missing.snap", "no such file")]
+    public async Task Check_fails_unless_the_CA_can_sign(string config, string? snapshot, string problem)
+    {
+        Write("old/server_metadata.json", "{}");
+        CliRun run = await CheckAsync($"{Server} {config}", copyTo: null, snapshot);
+        Assert.Equal(2, run.Exit);
+        Assert.Contains(problem, Assert.Single(run.Out.Split('\n'), static line => line.StartsWith("problem", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
     /// <param name="agents">Each agent's name, Serf status, Raft role or "client", and Consul version or "fast".</param>
     [Theory]
     [InlineData("a 1 leader 1.10.12,b 1 voter 1.10.12,c 1 client 1.10.12", 2, "0 of 2 servers, 0 of 1 clients.\nNext: Move the client c.")]
@@ -140,11 +168,12 @@ public sealed class MigrateCommandTests : IDisposable
             .Answer("GET /v1/operator/raft/configuration", JsonSerializer.Serialize(new { Servers = peers }));
     }
 
-    private Task<CliRun> CheckAsync(string config, string? copyTo)
+    private Task<CliRun> CheckAsync(string config, string? copyTo, string? snapshot = null)
     {
         Write("etc/consul.hcl", $"bind_addr = \"127.0.0.1\"\n{config}");
         string[] copy = copyTo is null ? [] : [$"-copy-to={_folder}/{copyTo}"];
-        return CliRun.Of(["migrate", "check", $"-config-dir={_folder}/etc", $"-data-dir={_folder}/old", .. copy]);
+        string[] state = snapshot is null ? [] : [$"-snapshot={NewerRecording.PathOf(snapshot)}"];
+        return CliRun.Of(["migrate", "check", $"-config-dir={_folder}/etc", $"-data-dir={_folder}/old", .. copy, .. state]);
     }
 
     private void Write(string name, string text)

@@ -11,6 +11,7 @@ internal sealed class ConsulData
     public const string WanKeyringFile = "serf/remote.keyring";
 
     private const string SerfSnapshotFile = "serf/local.snapshot";
+    private const string ServerMetadataFile = "server_metadata.json";
 
     private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
 
@@ -23,6 +24,9 @@ internal sealed class ConsulData
 
     /// <summary>Whether the agent has not left its cluster, according to its Serf snapshot.</summary>
     public bool IsMember { get; private set; }
+
+    /// <summary>Whether the directory has a file that only servers of Consul 1.15.3 and later write.</summary>
+    public bool HasServerMetadata { get; private set; }
 
     /// <exception cref="CommandException">The directory or one of its files cannot be read.</exception>
     public static ConsulData Read(string root)
@@ -71,6 +75,7 @@ internal sealed class ConsulData
             string name = Path.Combine(directory, Path.GetFileName(path));
             if (name is "serf" or "services" or "services/configs" or "checks" or "checks/state") ReadDirectory(name);
             else if (name == SerfSnapshotFile) IsMember = HasMembers(Access(path, File.ReadAllLines));
+            else if (name == ServerMetadataFile) HasServerMetadata = true;
             else if (IsPortable(name) && !Directory.Exists(path)) _files[name] = Access(path, File.ReadAllBytes);
         }
     }

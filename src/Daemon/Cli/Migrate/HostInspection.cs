@@ -3,8 +3,11 @@ using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -23,6 +26,9 @@ internal sealed class HostInspection
 
     private readonly List<string[]> _rows = [];
 
+    /// <summary>The configuration as written; null if it is not known.</summary>
+    private ConfigObject? _source;
+
     /// <summary>One row per result: its level, its topic and its text.</summary>
     public IReadOnlyList<string[]> Rows => _rows;
 
@@ -30,6 +36,9 @@ internal sealed class HostInspection
 
     /// <summary>Whether the data directory has Consul's Raft data, which Consul.Fast cannot open.</summary>
     public bool HasRaftData { get; private set; }
+
+    /// <summary>Whether the host is known to be a server of Consul 1.11 or later, which cannot be replaced while the others run.</summary>
+    public bool NeedsSnapshot { get; private set; }
 
     /// <summary>Loads the configuration as an agent would. Returns null if it cannot be loaded.</summary>
     public AgentConfig? InspectConfig(ConfigInput input)
@@ -39,7 +48,7 @@ internal sealed class HostInspection
         try
         {
             LoadedConfig loaded = ConfigLoader.Load(input, ConfigEnvironment.ForHost());
-            config = loaded.Config;
+            (config, _source) = (loaded.Config, loaded.Source);
             var preflight = ConfigPreflight.Of(config);
             foreach (string note in EffectNotes.Of(loaded).Concat(preflight.Warnings)) Add(Note, Topic, note);
             if (preflight.Errors.Count > 0) throw new ConfigException(string.Join("; ", preflight.Errors));
@@ -69,7 +78,44 @@ internal sealed class HostInspection
         HasRaftData = ForeignData.Find(Path.Combine(data.Root, "raft")) is not null;
         if (!HasRaftData) return;
         Add(Note, "Raft data", "is not carried over: the server needs a new data directory, which other servers or a snapshot fill");
-        if (data.IsMember) Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move");
+    }
+
+    /// <summary>Reports what will stop working, and how a server moves. Call after <see cref="InspectData"/>.</summary>
+    /// <param name="config">Null if it is not known.</param>
+    public void InspectState(ClusterInspection state, ConsulData data, AgentConfig? config)
+    {
+        const string Topic = "cluster state";
+        if (state.Problem is { } problem) Add(Problem, Topic, problem);
+        foreach (string note in state.Notes) Add(Note, Topic, note);
+        if (!HasRaftData) return;
+        NeedsSnapshot = data.HasServerMetadata || state.Compatibility.IsFromNewerConsul;
+        if (NeedsSnapshot)
+        {
+            Add(Note, "version", "this server runs Consul 1.11 or later, which cannot share a Raft cluster with Consul.Fast");
+            if (config is not null) InspectMeshDefault(config, state.Compatibility.UsesMesh);
+        }
+        else if (data.IsMember)
+        {
+            Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move, "
+                + "unless it runs Consul 1.11 or later, which moves by snapshot");
+        }
+    }
+
+    /// <summary>Consul 1.14 and later enable the mesh by default, so their files need not mention it.</summary>
+    private void InspectMeshDefault(AgentConfig config, bool isInUse)
+    {
+        const string Topic = "service mesh";
+        if (config.Connect.Enabled || (_source?["connect"] as ConfigObject)?["enabled"] is not null) return;
+        if (config.Connect.CaProvider is not ("" or BuiltInProvider.Name))
+        {
+            Add(Problem, Topic, $"the CA could not sign certificates: connect.ca_provider = {GoText.Quote(config.Connect.CaProvider)} is "
+                + $"not supported; first rotate the cluster to the provider \"{BuiltInProvider.Name}\"");
+        }
+        else
+        {
+            Add(isInUse ? Problem : Note, Topic, "Consul 1.14 and later enable it by default, but Consul.Fast's CA would sign no "
+                + "certificates with these files; set connect.enabled = true");
+        }
     }
 
     private void InspectJoin(AgentConfig config)

@@ -15,6 +15,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
     private readonly Flag<List<string>> _configFiles;
     private readonly Flag<List<string>> _hcl;
     private readonly Flag<string> _dataDirectory;
+    private readonly Flag<string> _snapshot;
     private readonly Flag<string> _copyTo;
 
     public MigrateCheckCommand()
@@ -24,6 +25,8 @@ internal sealed class MigrateCheckCommand : FlagCommand
         _configFiles = Flags.Strings("config-file", "A configuration `file` of Consul, read after the directories. May be repeated.");
         _hcl = Flags.Strings("hcl", "A `setting` that Consul gets from its command line, such as server=true. May be repeated.");
         _dataDirectory = Flags.String("data-dir", "Consul's data `directory`. Defaults to data_dir in the configuration.");
+        _snapshot = Flags.String("snapshot", "A snapshot `file` of the cluster, in which to look for features that will stop working. "
+            + "Defaults to a server's latest Raft snapshot.");
         _copyTo = Flags.String("copy-to", "A new data `directory` that receives the node ID, the persisted tokens, the gossip "
             + "keyrings, and the services and checks registered through the API. Stop Consul first.");
     }
@@ -42,7 +45,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
               $ consul-fast migrate check
 
           A client agent can keep its data directory. A server needs a new one. After
-          "consul leave" and "mv /opt/consul /opt/consul.old":
+          stopping Consul and "mv /opt/consul /opt/consul.old":
 
               $ consul-fast migrate check -data-dir=/opt/consul.old \
                   -copy-to=/opt/consul
@@ -50,28 +53,36 @@ internal sealed class MigrateCheckCommand : FlagCommand
           Exits with 0 if the host is ready, 2 if it has problems, and 1 on an error.
         """;
 
-    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
+    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         try
         {
-            return Task.FromResult(Execute(arguments, context));
+            return await CheckAsync(arguments, context);
         }
         catch (CommandException ex)
         {
-            return Task.FromResult(context.Fail(ex.Message));
+            return context.Fail(ex.Message);
         }
     }
 
-    private int Execute(string[] arguments, CommandContext context)
+    private async Task<int> CheckAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length > 0)
             return context.Fail($"Unexpected argument {GoText.Quote(arguments[0])}. Name directories with -config-dir and -data-dir.");
         if (_copyTo is { IsSet: true, Value: "" }) return context.Fail("-copy-to must not be empty.");
+        if (_snapshot is { IsSet: true, Value: "" }) return context.Fail("-snapshot must not be empty.");
         var inspection = new HostInspection();
         AgentConfig? config = FindConfig() is { } input ? inspection.InspectConfig(input) : null;
         string directory = _dataDirectory.Value.Length > 0 ? _dataDirectory.Value : config?.Node.DataDir ?? "";
         ConsulData? data = directory.Length > 0 ? ConsulData.Read(directory) : null;
-        if (data is not null) inspection.InspectData(data, config);
+        if (data is not null)
+        {
+            inspection.InspectData(data, config);
+            ClusterInspection state = _snapshot.IsSet || inspection.HasRaftData
+                ? await ClusterInspection.ReadAsync(_snapshot.IsSet ? _snapshot.Value : directory, !_snapshot.IsSet, context.Cancellation)
+                : ClusterInspection.None;
+            inspection.InspectState(state, data, config);
+        }
 
         context.Out.WriteLine(TextTable.Columns(inspection.Rows));
         context.Out.WriteLine();
@@ -82,7 +93,7 @@ internal sealed class MigrateCheckCommand : FlagCommand
         }
 
         if (_copyTo.IsSet) Copy(data, context.Out);
-        else if (inspection.HasRaftData) PrintServerSteps(Path.TrimEndingDirectorySeparator(directory), context.Out);
+        else if (inspection.HasRaftData) PrintServerSteps(directory, inspection.NeedsSnapshot, context.Out);
         else context.Out.WriteLine("Ready. Stop Consul, and start consul-fast as the same user with the same files.");
         return ExitCode.Success;
     }
@@ -115,9 +126,16 @@ internal sealed class MigrateCheckCommand : FlagCommand
         output.WriteLine(ShellText.Command($"    chown -R --reference={data.Root} {_copyTo.Value}"));
     }
 
-    private static void PrintServerSteps(string directory, TextWriter output)
+    private static void PrintServerSteps(string directory, bool needsSnapshot, TextWriter output)
     {
+        directory = Path.TrimEndingDirectorySeparator(directory);
         string old = directory + ".old";
+        if (needsSnapshot)
+        {
+            output.WriteLine("Do not replace this server alone. Save a snapshot, stop all servers without letting them leave,");
+            output.WriteLine("and start the new ones with -restore: see \"Migrate by snapshot\" in docs/operate/migrate.md.");
+        }
+
         output.WriteLine("Ready. Once Consul has stopped, give the server a new data directory:");
         output.WriteLine(ShellText.Command($"    mv -T {directory} {old}"));
         output.WriteLine(ShellText.Command($"Then repeat this command with -data-dir={old} -copy-to={directory}"));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
@@ -24,8 +25,11 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
           Consul servers are supported. FILE may also be a server's data directory, in
           which case the latest snapshot is used.
 
-          The exit code is 0 if the snapshot is intact, 1 if it cannot be restored, and
-          2 if it can be restored but some data would be missing or incorrect.
+          For a snapshot from Consul, it also names the features that will stop working.
+
+          The exit code is 0 if the snapshot is intact, 1 if it cannot be restored or
+          its CA could not sign certificates, and 2 if it can be restored but some data
+          would be missing, incorrect or without effect.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -35,7 +39,13 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         try
         {
             using ReadSnapshot snapshot = await SavedState.OpenAsync(arguments[0], Path.GetTempPath(), context.Cancellation);
-            return Report(snapshot.Meta, ScratchState.Restore(snapshot.State), context.Out);
+            var compatibility = new SnapshotCompatibility();
+            bool isClean = Report(snapshot.Meta, ScratchState.Restore(snapshot.State, compatibility.Observe), compatibility, context.Out);
+            if (compatibility.Error is { } error) return context.Fail($"Error verifying snapshot: {error}");
+            context.Out.WriteLine(isClean
+                ? "The snapshot is intact and can be restored"
+                : "The snapshot can be restored, but the restored state will differ from the original");
+            return isClean ? ExitCode.Success : ExitCode.Findings;
         }
         catch (Exception damage) when (damage is InvalidDataException or SnapshotFileException)
         {
@@ -47,7 +57,8 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         }
     }
 
-    private static int Report(SnapshotMeta meta, ScratchState state, TextWriter output)
+    /// <returns>Whether there are no warnings.</returns>
+    private static bool Report(SnapshotMeta meta, ScratchState state, SnapshotCompatibility compatibility, TextWriter output)
     {
         output.WriteLine(SnapshotReport.Block([
             ["ID", meta.Id], ["Size", Text(meta.Size)], ["Index", Text(meta.Index)], ["Term", Text(meta.Term)],
@@ -62,13 +73,10 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
 
         if (state.Level is { Level: > 0 } feature) output.WriteLine($"The snapshot has state level {feature.Level}: {feature.Name}");
         IReadOnlyList<string> faults = state.FindFaults(meta.Index);
-        foreach (string warning in state.Warnings.Concat(faults.Take(ShownFaults))) output.WriteLine($"Warning: {warning}");
+        string[] warnings = [.. state.Warnings, .. compatibility.Warnings, .. faults.Take(ShownFaults)];
+        foreach (string warning in warnings) output.WriteLine($"Warning: {warning}");
         if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more warnings are not shown");
-        bool isClean = state.Warnings.Count + faults.Count == 0;
-        output.WriteLine(isClean
-            ? "The snapshot is intact and can be restored"
-            : "The snapshot can be restored, but the restored state will differ from the original");
-        return isClean ? ExitCode.Success : ExitCode.Findings;
+        return warnings.Length == 0;
     }
 
     private static string Text<T>(T number)

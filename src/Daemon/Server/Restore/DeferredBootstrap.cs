@@ -55,6 +55,7 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
 
         RestoreLog.Verified(server.Logger, path, snapshot.Checksum);
         foreach (string warning in snapshot.Warnings) SnapshotLog.Downgraded(server.Logger, warning);
+        if (snapshot.UsesMesh && !server.Config.Connect.Enabled) SnapshotLog.Downgraded(server.Logger, SnapshotCompatibility.MeshDisabled);
         return new DeferredBootstrap(server, snapshot);
     }
 

@@ -26,7 +26,11 @@ internal sealed class InitialSnapshot : IDisposable
     private InitialSnapshot(ReadSnapshot read, WorkQueue files)
     {
         (_read, _files) = (read, files);
-        Warnings = ScratchState.Restore(read.State).Warnings;
+        var compatibility = new SnapshotCompatibility();
+        ScratchState trial = ScratchState.Restore(read.State, compatibility.Observe);
+        if (compatibility.Error is { } error) throw new InvalidDataException(error);
+        Warnings = [.. trial.Warnings, .. compatibility.Warnings];
+        UsesMesh = compatibility.UsesMesh;
         using DowngradedState state = OpenState();
         Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
         Content = state.Level.Highest;
@@ -38,8 +42,11 @@ internal sealed class InitialSnapshot : IDisposable
     /// <summary>The content with the highest state level, at which the cluster starts.</summary>
     public StateFeature Content { get; }
 
-    /// <inheritdoc cref="DowngradedState.Warnings"/>
+    /// <summary>Describes everything that is dropped, is changed or stops working.</summary>
     public IReadOnlyList<string> Warnings { get; }
+
+    /// <inheritdoc cref="SnapshotCompatibility.UsesMesh"/>
+    public bool UsesMesh { get; }
 
     /// <summary>The Raft index of the restored state, which is above every index in the file.</summary>
     public ulong Index => _read.Meta.Index + 1;

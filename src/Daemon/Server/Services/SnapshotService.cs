@@ -2,6 +2,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
@@ -111,7 +112,8 @@ internal sealed class SnapshotService(
         RpcResult<int> level = await RequireLevelAsync(read.State);
         if (level.Error is { } rejection) return RpcResult<IReadOnlyList<string>>.Fail(rejection);
         read.State.Position = 0;
-        await using var state = new DowngradedState(read.State, level.Value);
+        var compatibility = new SnapshotCompatibility();
+        await using var state = new DowngradedState(read.State, level.Value, compatibility.Observe);
         // The level never falls. It is read while Raft installs the state, when no other write can raise it.
         await using var leveled = new StateWithMetadata(state, StateWithMetadata.CreateLevelEntries(() => levels.Level));
         await using var complete = new StateWithMetadata(leveled,
@@ -124,7 +126,7 @@ internal sealed class SnapshotService(
         {
             if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(complete) ?? complete, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
-            foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
+            foreach (string warning in ListWarnings()) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
             // The marker's commit proves that a quorum has the restored state. It is needed even if the caller has cancelled.
             var marker = new RestoreMarker(server.Store, new CommandProposer(server.Consensus));
@@ -137,7 +139,9 @@ internal sealed class SnapshotService(
 
         if (await retakeLeadership(cancellation) is { } fault) return RpcResult<IReadOnlyList<string>>.Fail(fault);
         return RpcResult<IReadOnlyList<string>>.Ok(
-            levels.Level > levelBefore ? [.. state.Warnings, StateFeature.DescribeRaise(levels.Level)] : state.Warnings);
+            levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
+
+        IReadOnlyList<string> ListWarnings() => [.. state.Warnings, .. compatibility.Findings];
     }
 
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>

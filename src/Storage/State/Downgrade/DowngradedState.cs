@@ -16,13 +16,14 @@ namespace Consul.Fast.Storage.State.Downgrade;
 /// </remarks>
 /// <param name="state">The original stream. The caller disposes it.</param>
 /// <param name="level">The highest state level to keep.</param>
-public sealed class DowngradedState(Stream state, int level = StateFeature.SupportedLevel) : ForwardStream
+/// <param name="observer">Receives each record that is kept, except keys and indexes, which are not decoded.</param>
+public sealed class DowngradedState(Stream state, int level = StateFeature.SupportedLevel, Action<object>? observer = null) : ForwardStream
 {
     /// <summary>Records are converted in batches of about this size.</summary>
     private const int BatchBytes = 64 * 1024;
 
     private readonly RecordStream _records = new(state);
-    private readonly RecordDowngrade _downgrade = new(level);
+    private readonly RecordDowngrade _downgrade = new(level, observer);
     private readonly ArrayBufferWriter<byte> _batch = new();
     private int _consumed;
 

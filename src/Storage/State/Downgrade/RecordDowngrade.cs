@@ -11,7 +11,8 @@ namespace Consul.Fast.Storage.State.Downgrade;
 /// like an unknown field, because the codecs leave both out.
 /// </summary>
 /// <param name="level">The highest state level to keep.</param>
-internal sealed class RecordDowngrade(int level)
+/// <param name="observer">Receives each decoded record that is kept.</param>
+internal sealed class RecordDowngrade(int level, Action<object>? observer)
 {
     /// <summary>Has every field of a KV entry, so that checking an entry does not need to decode it.</summary>
     private static readonly byte[] s_emptyKvEntry =
@@ -97,6 +98,7 @@ internal sealed class RecordDowngrade(int level)
     private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> record, object value)
     {
         Level = Level.Add(_scratch.Described, _scratch.Required, value is AclToken or AclRole or AclPolicy or IConfigEntry);
+        observer?.Invoke(value);
         return record;
     }
 

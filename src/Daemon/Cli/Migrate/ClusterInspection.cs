@@ -1,0 +1,40 @@
+using Consul.Fast.Daemon.Server.Restore;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State.Downgrade;
+
+namespace Consul.Fast.Daemon.Cli.Migrate;
+
+/// <summary>What a snapshot shows to stop working. The state is streamed, so that a running server's host needs no spare memory.</summary>
+/// <param name="Problem">Why the cluster must not move; null if it may.</param>
+internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, string? Problem, IReadOnlyList<string> Notes)
+{
+    private const string Hint = "save a current snapshot and pass it with -snapshot";
+
+    /// <summary>The result for a host that has no snapshot to inspect.</summary>
+    public static ClusterInspection None => new(new(), Problem: null, Notes: []);
+
+    /// <param name="isDataDirectory">
+    /// Whether to read a server's latest Raft snapshot, which may be outdated or missing, instead of a file that the user has named.
+    /// </param>
+    public static async Task<ClusterInspection> ReadAsync(string path, bool isDataDirectory, CancellationToken cancellation)
+    {
+        try
+        {
+            using ReadSnapshot snapshot = await SavedState.OpenAsync(path, Path.GetTempPath(), cancellation);
+            var compatibility = new SnapshotCompatibility();
+            await using var state = new DowngradedState(snapshot.State, observer: compatibility.Observe);
+            await state.CopyToAsync(Stream.Null, cancellation);
+            List<string> notes = [.. state.Warnings, .. compatibility.Warnings];
+            if (isDataDirectory) notes.Add($"is taken from the server's latest Raft snapshot; to include later changes, {Hint}");
+            return new(compatibility, compatibility.Error, notes);
+        }
+        catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException || GoErrors.IsFileFault(ex))
+        {
+            string reason = ex is InvalidDataException or SnapshotFileException ? ex.Message : GoErrors.Reason(ex, path);
+            return isDataDirectory
+                ? None with { Notes = [$"was not inspected ({reason}); {Hint}"] }
+                : None with { Problem = $"cannot read {path}: {reason}" };
+        }
+    }
+}

@@ -1,0 +1,110 @@
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Login;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Restore;
+
+/// <summary>
+/// Finds the content of a Consul snapshot that is restored unchanged but stops working. It observes the records while the snapshot is read,
+/// so its results are complete only afterwards. Not thread safe.
+/// </summary>
+internal sealed class SnapshotCompatibility
+{
+    /// <summary>The warning for a server without <c>connect.enabled</c> if <see cref="UsesMesh"/> is true.</summary>
+    public const string MeshDisabled = "the snapshot has mesh services, but the CA will sign no certificates until connect.enabled is true";
+
+    private readonly SortedSet<string> _unsupported = new(StringComparer.Ordinal);
+    private string? _caProblem;
+    private bool _hasCa;
+    private bool _hasMeshServices;
+    private bool _hasVirtualIps;
+
+    /// <summary>A Consul.Fast snapshot is a backup, whose restore takes nothing away and must always succeed.</summary>
+    private bool _isFromConsulFast;
+
+    /// <summary>Why a cluster must not move with this snapshot; null if it may.</summary>
+    public string? Error => _isFromConsulFast ? null : _caProblem;
+
+    /// <summary>One sentence for each thing that stops working, apart from <see cref="Error"/>.</summary>
+    public IReadOnlyList<string> Warnings => !_isFromConsulFast ? [.. _unsupported] : _caProblem is null ? [] : [_caProblem];
+
+    /// <summary>The error and the warnings, for a restore that proceeds regardless.</summary>
+    public IReadOnlyList<string> Findings => Error is { } error ? [error, .. Warnings] : Warnings;
+
+    /// <summary>Whether services depend on the CA, and therefore on <c>connect.enabled</c>.</summary>
+    public bool UsesMesh => _hasCa && _hasMeshServices;
+
+    /// <summary>Whether the snapshot is known to be from Consul 1.11 or later, whose leader turns on virtual IPs.</summary>
+    public bool IsFromNewerConsul => _hasVirtualIps && !_isFromConsulFast;
+
+    public void Observe(object record)
+    {
+        switch (record)
+        {
+            case SystemMetadataEntry entry:
+                _isFromConsulFast |= entry.Key == SystemMetadataEntry.ClusterId;
+                _hasVirtualIps |= entry.Key == SystemMetadataEntry.VirtualIps;
+                break;
+            case CAConfiguration { Provider.Length: > 0 } ca:
+                (_hasCa, _caProblem) = (true, CheckCa(ca));
+                break;
+            case AclAuthMethod method when LoginMethods.CheckType(method.Type) is not null:
+                Add($"logins with auth method {GoText.Quote(method.Name)} will fail, because its type {method.Type} is not supported");
+                break;
+            case PreparedQuery query when (query.Service.Failover.Targets ?? []).Any(static target => target.Peer.Length > 0):
+                Add($"prepared query {GoText.Quote(query.Name.Length > 0 ? query.Name : query.Id)} will not fail over to cluster peers");
+                break;
+            case RegisterRequest { Service: { } service }:
+                ObserveService(service);
+                break;
+            case IConfigEntry entry:
+                ObserveConfigEntry(entry);
+                break;
+        }
+    }
+
+    private static string? CheckCa(CAConfiguration ca)
+    {
+        const string Effect = "the CA could not sign certificates, so the mesh would fail as they expire";
+        if (ca.Provider != BuiltInProvider.Name)
+        {
+            return $"{Effect}: its provider {GoText.Quote(ca.Provider)} is not supported; first rotate the Consul cluster to the provider "
+                + $"\"{BuiltInProvider.Name}\" with \"consul connect ca set-config\", then save a new snapshot";
+        }
+
+        return ProviderSettings.Read(ca.Config).Error is { } invalid
+            ? $"{Effect}: {invalid}; first correct that with \"consul connect ca set-config\", then save a new snapshot" : null;
+    }
+
+    private void ObserveService(NodeService service)
+    {
+        _hasMeshServices |= service.Kind.Length > 0 || service.Connect is { Native: true };
+        if (service.Kind == ConfigEntryKinds.ApiGateway)
+            Add($"API gateway {GoText.Quote(service.Service)} will get no configuration, because API gateways are not supported");
+        else if (service is { Kind.Length: > 0, Proxy: { } proxy })
+            Add(InactiveSettings.DescribeProxy($"service {GoText.Quote(service.Service)}", proxy));
+    }
+
+    private void ObserveConfigEntry(IConfigEntry entry)
+    {
+        Add(InactiveSettings.Describe(entry));
+        string name = GoText.Quote(entry.Name);
+        if (entry is ServiceConfigEntry { Destination: not null })
+            Add($"destination {name} will be unreachable, because gateways do not route to destinations outside the catalog");
+        if (entry is ServiceIntentionsConfigEntry intentions && RequiresJwt(intentions))
+            Add($"callers of service {name} that need a JWT will be denied on Consul.Fast agents; Consul's agents still verify them");
+    }
+
+    private static bool RequiresJwt(ServiceIntentionsConfigEntry entry) => entry.Jwt is not null
+        || (entry.Sources ?? []).SelectMany(static source => source.Permissions ?? []).Any(static permission => permission.Jwt is not null);
+
+    private void Add(string? sentence)
+    {
+        if (sentence is not null) _unsupported.Add(sentence);
+    }
+}

@@ -1,0 +1,75 @@
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Server.Restore;
+using Consul.Fast.Daemon.Tests.Cli;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Records;
+using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;
+
+namespace Consul.Fast.Daemon.Tests.Newer;
+
+/// <summary>Every way to read a Consul snapshot names what will stop working.</summary>
+public sealed class NewerSnapshotTests
+{
+    private const string CaError = "the CA could not sign certificates, so the mesh would fail as they expire: its provider \"vault\"";
+
+    private static readonly string[] s_unsupported =
+    [
+        "auth method \"iam\" will fail, because its type aws-iam", "API gateway \"edge\"", "destination \"outside\"",
+        "callers of service \"secured\"", "prepared query \"targets\"", "cluster peerings", "exported-services/default", "AccessLogs",
+    ];
+
+    [Fact]
+    public async Task Verify_names_what_stops_working()
+    {
+        CliRun run = await CliRun.Of("snapshot", "verify", PathOf("full.snap"));
+        Assert.Equal((2, ""), (run.Exit, run.Error));
+        AssertNamesAll(run.Out);
+    }
+
+    [Fact]
+    public async Task Verify_fails_if_the_CA_could_not_sign()
+    {
+        CliRun run = await CliRun.Of("snapshot", "verify", PathOf("vault-ca.snap"));
+        Assert.Equal(1, run.Exit);
+        Assert.Contains(CaError, run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("can be restored", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Restore_at_start_names_what_stops_working_and_fails_if_the_CA_could_not_sign()
+    {
+        using InitialSnapshot snapshot = await OpenAsync("full.snap");
+        AssertNamesAll(string.Join('\n', snapshot.Warnings));
+        Assert.True(snapshot.UsesMesh);
+        var error = await Assert.ThrowsAsync<ConfigException>(static () => OpenAsync("vault-ca.snap"));
+        Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
+
+        static Task<InitialSnapshot> OpenAsync(string name) =>
+            InitialSnapshot.OpenAsync(PathOf(name), Path.GetTempPath(), CancellationToken.None);
+    }
+
+    [Theory]
+    [InlineData("full.snap", "aws-iam")]
+    [InlineData("vault-ca.snap", CaError)]
+    public async Task Restore_into_a_running_cluster_warns(string name, string warning)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(PathOf(name)));
+        Assert.Equal(200, response.Status);
+        Assert.Contains(warning, response.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Backup_of_a_Consul_Fast_cluster_can_always_be_restored()
+    {
+        var compatibility = new SnapshotCompatibility();
+        compatibility.Observe(new CAConfiguration { Provider = "vault" });
+        compatibility.Observe(new AclAuthMethod { Name = "iam", Type = "aws-iam" });
+        compatibility.Observe(new SystemMetadataEntry(SystemMetadataEntry.ClusterId, "a"));
+        Assert.Null(compatibility.Error);
+        Assert.StartsWith(CaError, Assert.Single(compatibility.Warnings), StringComparison.Ordinal);
+    }
+
+    private static void AssertNamesAll(string report) =>
+        Assert.All(s_unsupported, text => Assert.Contains(text, report, StringComparison.Ordinal));
+}
