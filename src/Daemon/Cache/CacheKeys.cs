@@ -64,6 +64,7 @@ internal static class CacheKeys
     {
         StringBuilder? text = null;
         Add(ref text, 'd', request.EvaluateInDatacenter);
+        Add(ref text, 'i', request.EvaluateInPartition == PartitionName.None ? "" : "default");
         Add(ref text, 'g', request.OverrideMeshGateway.Mode);
         Add(ref text, 'p', request.OverrideProtocol);
         var timeout = request.OverrideConnectTimeoutNs;

@@ -49,7 +49,7 @@ internal sealed class ClientNode : IAsyncDisposable
         _replicas = new ReplicaSelector(
             Servers, config.Node.Name, server => MeasureLagAsync(server, time), time, metrics, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
-            new RemoteMethods(_caller, Outdated, config.Node.Datacenter),
+            new GrpcLeaderTransfer(new RemoteMethods(_caller, Outdated, config.Node.Datacenter), Servers, OwnDialer.CreateTcp(config, tls)),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (!config.Acl.Enabled) return;
         var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);

@@ -29,7 +29,8 @@ internal static class NewerEntryJson
                 RecordJson.Write(writer, typed);
                 break;
             case ExportedServicesConfigEntry typed:
-                RecordJson.Write(writer, typed);
+                // Consul stores this kind of entry without the field.
+                RecordJson.Write(writer, typed with { Kind = ConfigEntryKinds.ExportedServices });
                 break;
             default:
                 throw new ArgumentException($"There is no kind of configuration entry for {entry.GetType().Name}.", nameof(entry));

@@ -190,12 +190,13 @@ internal sealed class CentralSettings(
     private async ValueTask<RpcResult<ServiceConfigResponse>> CallAsync(Followed followed, ulong index)
     {
         ServiceConfigRequest query = followed.Query;
-        return await services.CallAsync(ConfigEntryMethods.ResolveServiceConfig, new ServiceConfigRequest
+        RpcResult<ServiceConfigResponse> reply = await services.CallAsync(ConfigEntryMethods.ResolveServiceConfig, new ServiceConfigRequest
         {
             Name = query.Name,
             Mode = query.Mode,
             MeshGateway = query.MeshGateway,
             UpstreamIds = query.UpstreamIds,
+            UpstreamServiceNames = UpstreamFormats.ToNames(query.UpstreamIds),
             Datacenter = datacenter,
             Token = followed.Token.Length > 0 ? followed.Token : agentToken(),
             AllowStale = true,
@@ -203,6 +204,7 @@ internal sealed class CentralSettings(
             MaxQueryTime = s_wait,
             Cancellation = followed.Stop.Token,
         });
+        return reply.Error is null ? RpcResult<ServiceConfigResponse>.Ok(UpstreamFormats.ToIds(reply.Value), reply.Meta) : reply;
     }
 
     private void Keep(Followed followed) => Try(() => store?.SaveSettings(followed.ServiceId, followed.Settings!), followed.ServiceId);

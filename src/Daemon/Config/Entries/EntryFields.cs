@@ -210,17 +210,28 @@ internal sealed class EntryFields
     /// <summary>Reports a key that no reader requested. Keys of Enterprise features are accepted if they request nothing.</summary>
     private void AddUnread(string key, object? value)
     {
+        const string FailoverPolicies = "failover policies";
         string? feature = key.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant() switch
         {
             "SAMENESSGROUP" => "sameness groups",
-            "FAILOVERPOLICY" => "failover policies",
-            "POLICY" when _path.StartsWith("Failover[", StringComparison.Ordinal) => "failover policies",
+            "FAILOVERPOLICY" => FailoverPolicies,
+            "POLICY" when _path.StartsWith("Failover[", StringComparison.Ordinal) => FailoverPolicies,
             "PRIORITIZEBYLOCALITY" => "locality priorities",
             "RATELIMITS" => "rate limits",
             _ => null,
         };
-        if (feature is null || !IsEmpty(value)) _faults.AddUnknown(PathOf(key), feature);
+        bool isDefault = IsEmpty(value) || (feature == FailoverPolicies && IsSequential(value));
+        if (feature is null || !isDefault) _faults.AddUnknown(PathOf(key), feature);
     }
+
+    /// <summary>Whether a failover policy only names the default mode, in which the targets are tried in their order.</summary>
+    private static bool IsSequential(object? policy) => policy switch
+    {
+        ConfigObject map => map.Pairs.All(static pair =>
+            IsEmpty(pair.Value) || (pair.Key.Equals("Mode", StringComparison.OrdinalIgnoreCase) && pair.Value is "sequential")),
+        List<object?> blocks => blocks.TrueForAll(IsSequential),
+        _ => false,
+    };
 
     private static bool IsEmpty(object? value) => value switch
     {

@@ -21,6 +21,7 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
         {
             request.Name = exchange.Argument;
             request.EvaluateInDatacenter = exchange.Query.Get("compile-dc") ?? "";
+            request.EvaluateInPartition = exchange.Options.ApiVersion.HasPartitionsInChains ? PartitionName.Present : PartitionName.None;
             return exchange.RequireArgumentOrBadRequest("Missing chain name") && !exchange.RejectsNamespace();
         },
         render: static (response, _, chain) => response.JsonAsync(chain, WriteChain));

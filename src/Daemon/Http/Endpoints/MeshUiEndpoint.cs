@@ -45,7 +45,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
 
     private string DatacenterOf(QueryRequest request) => request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
 
-    private static bool ParseTopology(HttpExchange exchange, ServiceSpecificRequest request)
+    private bool ParseTopology(HttpExchange exchange, ServiceSpecificRequest request)
     {
         if (!exchange.RequireArgument(DiscoveryParameters.MissingService)) return false;
         string? kind = exchange.Query.Get("kind");
@@ -57,6 +57,8 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
         }
 
         (request.ServiceName, request.ServiceKind) = (exchange.Argument, kind);
+        // Consul's servers compile discovery chains for the request's datacenter, and fail if it is empty.
+        request.Datacenter = DatacenterOf(request);
         return true;
     }
 

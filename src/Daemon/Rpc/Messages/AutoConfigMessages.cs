@@ -140,7 +140,8 @@ public sealed class AutoConfigTls
     [Field(Number = 4)]
     public string MinVersion { get; init; } = "";
 
-    [Field(Number = 5)]
+    /// <summary>Consul 1.16 knows this field by another name, and does not start with a persisted file that contains this one.</summary>
+    [Field(Number = 5, OmitEmpty = true)]
     public bool PreferServerCipherSuites { get; init; }
 }
 

@@ -15,6 +15,13 @@ public sealed class DiscoveryChainRequest : QueryRequest
     /// <summary>Ignored, because namespaces are an Enterprise feature.</summary>
     public string EvaluateInNamespace { get; set; } = "";
 
+    /// <summary>
+    /// Present if the caller expects the partition in the chain's IDs, as agents of Consul 1.11 and later do. They split each ID at its
+    /// dots, and configure no proxy if a part is missing.
+    /// </summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public PartitionName EvaluateInPartition { get; set; } = PartitionName.None;
+
     /// <summary>Like the other <c>Override</c> fields, takes precedence over the config entries.</summary>
     public MeshGatewayConfig OverrideMeshGateway { get; set; } = MeshGatewayConfig.None;
 

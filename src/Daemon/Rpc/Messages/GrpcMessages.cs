@@ -41,4 +41,7 @@ public sealed record GrpcLogoutRequest([property: Field(Number = 1)] string Toke
 
 /// <param name="Id">The ID of the target server; empty to choose the most up-to-date server.</param>
 [ConsulStruct]
-public sealed record GrpcTransferLeaderRequest([property: Field(Number = 1)] string Id);
+public sealed record GrpcTransferLeaderRequest([property: Field(Number = 1)] string Id)
+{
+    public const string Path = "/hashicorp.consul.internal.operator.OperatorService/TransferLeader";
+}

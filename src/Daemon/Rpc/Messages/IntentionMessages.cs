@@ -31,6 +31,10 @@ public sealed record IntentionQueryMatch(string Type, IReadOnlyList<IntentionMat
     public const string Source = "source";
     public const string Destination = "destination";
 
+    /// <summary>Sent by agents of Consul 1.16 and later, which enforce JWT requirements themselves. Only its presence matters.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public bool? WithSamenessGroups { get; init; }
+
     public bool IsSource => Type == Source;
 }
 

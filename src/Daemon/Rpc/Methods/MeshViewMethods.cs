@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -64,6 +65,32 @@ internal static class MeshViewMethods
         Access = new("service:write") { Allows = static (rights, _) => rights.MayWriteAny(AccessResource.Service) },
         Place = PrimaryRouting.Mesh,
     };
+
+    /// <summary>
+    /// Lists the exported services by cluster peer. There are none, but an agent of a newer Consul configures no mesh gateway until it has
+    /// this reply.
+    /// </summary>
+    public static readonly ServiceMethod<DcSpecificRequest, bool> ExportedPeeredServices =
+        NoExports("Internal.ExportedPeeredServices", ReplyForm.NoItems("Services", isMap: true));
+
+    /// <summary>Lists the services that are exported to one cluster peer. There are none.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, bool> ExportedServicesForPeer =
+        NoExports("Internal.ExportedServicesForPeer", ReplyForm.NoItems("Services", isMap: false));
+
+    /// <summary>Declares a method whose list is always empty, and therefore discloses nothing.</summary>
+    private static ServiceMethod<DcSpecificRequest, bool> NoExports(string name, ReplyForm<bool> reply) => new(
+        name, MethodRoute.Read, RpcScheduling.ThreadPool, DcSpecificRequestCodec.Write, ReadExportsRequest, reply)
+    {
+        Access = new("any valid token") { Allows = static (_, _) => true },
+    };
+
+    /// <summary>Here a peer's name selects local services, not the peer's catalog, so it is no reason to reject the request.</summary>
+    private static DcSpecificRequest ReadExportsRequest(ref MsgPackReader reader)
+    {
+        DcSpecificRequest request = DcSpecificRequestCodec.Read(ref reader);
+        request.NamesPeer = false;
+        return request;
+    }
 
     private static ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> AllowedUpstreams(string name) => new(
         name, MethodRoute.Read, RpcScheduling.ThreadPool,

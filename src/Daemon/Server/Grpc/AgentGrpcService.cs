@@ -24,7 +24,7 @@ internal sealed class AgentGrpcService(RpcServices services, BlockingQuery queri
         new HeaderField("lastcontact", "0s"));
 
     public void AddTo(GrpcRouter router) => router
-        .Add("/hashicorp.consul.internal.operator.OperatorService/TransferLeader", GrpcTransferLeaderRequestProtobuf.Read, TransferAsync)
+        .Add(GrpcTransferLeaderRequest.Path, GrpcTransferLeaderRequestProtobuf.Read, TransferAsync)
         .Add(Peering + "PeeringList", (stream, _) => ListNothingAsync(stream, indexField: 2))
         .Add(Peering + "TrustBundleListByService", (stream, _) => ListNothingAsync(stream, indexField: 1));
 

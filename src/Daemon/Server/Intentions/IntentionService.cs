@@ -113,7 +113,8 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (foreign is not null) return new(RpcResult<IndexedIntentionMatches>.Fail(foreign));
         return queries.RunAsync(
             request,
-            (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions),
+            (Entries: entries, request.Match?.IsSource, request.KnowsNewerConditions,
+                KnowsJwt: request.Match?.WithSamenessGroups is not null),
             static (state, a, watches) =>
             {
                 ulong index = 1;
@@ -123,7 +124,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
                     QueryResult<IReadOnlyList<Intention>> found = state.IntentionsFor(entry.Name, a.IsSource == true, watches);
                     index = Math.Max(index, found.Index);
                     IReadOnlyList<Intention> shown = a.KnowsNewerConditions
-                        ? found.Value : [.. found.Value.Select(IntentionList.ForOlderAgents)];
+                        ? found.Value : [.. found.Value.Select(intention => IntentionList.ForOlderAgents(intention, a.KnowsJwt))];
                     matches.Add(shown.Count == 0 ? null : shown);
                 }
 

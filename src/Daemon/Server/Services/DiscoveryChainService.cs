@@ -27,12 +27,12 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
     private ValueTask<RpcResult<CompiledDiscoveryChain?>> GetAsync(DiscoveryChainRequest request)
     {
         if (request.Name.Length == 0) return new(RpcResult<CompiledDiscoveryChain?>.Fail("Must provide service name"));
-        var query = new Reading(request, server.Datacenter, server.Config.ApiVersion.HasPartitionsInChains);
+        var query = new Reading(request, server.Datacenter);
         return queries.RunAsync(request, query, static (state, reading, watches) => reading.Run(state, watches));
     }
 
     /// <summary>One blocking query, which may be evaluated repeatedly until its result changes.</summary>
-    private sealed class Reading(DiscoveryChainRequest request, string datacenter, bool hasPartitions)
+    private sealed class Reading(DiscoveryChainRequest request, string datacenter)
     {
         private static readonly Func<CompiledDiscoveryChain?, CompiledDiscoveryChain?, bool> s_isSame =
             static (before, now) => before is not null && now is not null && ServiceChain.Same(before, now);
@@ -47,7 +47,7 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
                     OverrideMeshGateway = request.OverrideMeshGateway.Mode,
                     OverrideProtocol = request.OverrideProtocol,
                     OverrideConnectTimeoutNs = request.OverrideConnectTimeoutNs,
-                    HasPartitions = hasPartitions,
+                    HasPartitions = request.EvaluateInPartition != PartitionName.None,
                 },
                 watches);
             if (found.Value.Chain is not { } chain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(found.Value.Fault!);

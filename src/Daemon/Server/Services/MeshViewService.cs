@@ -22,7 +22,9 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
         .Serve(MeshViewMethods.ServiceTopology, TopologyAsync)
         .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync)
         .Serve(MeshViewMethods.IntentionUpstreamsDestination, DestinationsAsync)
-        .Serve(MeshViewMethods.PeeredUpstreams, PeeredUpstreamsAsync);
+        .Serve(MeshViewMethods.PeeredUpstreams, ListNothingAsync)
+        .Serve(MeshViewMethods.ExportedPeeredServices, ListNothingAsync)
+        .Serve(MeshViewMethods.ExportedServicesForPeer, ListNothingAsync);
 
     private ValueTask<RpcResult<IReadOnlyList<GatewayService>>> GatewayServicesAsync(ServiceSpecificRequest request) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<GatewayService>>(GatewayMissing) : queries.RunAsync(
@@ -128,8 +130,8 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                     IsSame: static (before, after) => before.SequenceEqual(after));
             });
 
-    /// <summary>The list never changes, so a blocking query waits until its timeout.</summary>
-    private ValueTask<RpcResult<bool>> PeeredUpstreamsAsync(DcSpecificRequest request) =>
+    /// <summary>There are no peerings. The list never changes, so a blocking query waits until its timeout.</summary>
+    private ValueTask<RpcResult<bool>> ListNothingAsync(DcSpecificRequest request) =>
         queries.RunAsync(request, 0, static (_, _, _) => new QueryOutcome<bool>(1, true));
 
     private static ValueTask<RpcResult<T>> Fail<T>(string error) => new(RpcResult<T>.Fail(error));

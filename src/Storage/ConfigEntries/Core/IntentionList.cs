@@ -62,16 +62,21 @@ public static class IntentionList
     public static bool HasNewerConditions(Intention intention)
     {
         ArgumentNullException.ThrowIfNull(intention);
-        return intention.Jwt is not null || (intention.Permissions ?? []).Any(static permission => permission.Jwt is not null
-            || (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
+        return intention.Jwt is not null || (intention.Permissions ?? []).Any(static permission => permission.Jwt is not null)
+            || HasNewerHeaderMatches(intention);
     }
 
     /// <summary>
     /// Returns the intention for an agent that drops unknown conditions, which could widen an allow rule or narrow a deny rule. An
     /// intention with such conditions becomes a deny; omitting it would hand its connections to a wildcard or to the default policy.
     /// </summary>
-    public static Intention ForOlderAgents(Intention intention) =>
-        HasNewerConditions(intention) ? intention with { Action = SourceIntention.Deny, Permissions = null, Jwt = null } : intention;
+    /// <param name="knowsJwt">Whether the agent enforces JWT requirements.</param>
+    public static Intention ForOlderAgents(Intention intention, bool knowsJwt = false) =>
+        (knowsJwt ? HasNewerHeaderMatches(intention) : HasNewerConditions(intention))
+            ? intention with { Action = SourceIntention.Deny, Permissions = null, Jwt = null } : intention;
+
+    private static bool HasNewerHeaderMatches(Intention intention) => (intention.Permissions ?? []).Any(
+        static permission => (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
 
     private static Intention Of(ServiceIntentionsConfigEntry entry, SourceIntention source)
     {

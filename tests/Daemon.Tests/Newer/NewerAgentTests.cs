@@ -1,0 +1,126 @@
+using System.Text;
+using Consul.Fast.Daemon.Agent.Persistence;
+using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Storage.ConfigEntries;
+using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;
+
+namespace Consul.Fast.Daemon.Tests.Newer;
+
+/// <summary>Replays the RPCs of Consul 1.16 client agents against a server that has restored their cluster's snapshot.</summary>
+public sealed class NewerAgentTests
+{
+    [Theory]
+    [InlineData("1.10", "api.default.dc1")]
+    [InlineData("1.21", "api.default.default.dc1")]
+    public async Task Chain_IDs_follow_the_request(string apiVersion, string httpId)
+    {
+        await using TestServer server = await RestoreAsync(apiVersion);
+        Assert.Equal(ReadReply(DiscoveryChainMethods.Get)!.StartNode, (await ReplayAsync(server, DiscoveryChainMethods.Get))!.StartNode);
+        var older = await server.PortServices.CallAsync(DiscoveryChainMethods.Get, new DiscoveryChainRequest { Name = "api" });
+        Assert.Equal("resolver:api.default.dc1", older.Value!.StartNode);
+        Reply response = await server.GetAsync("/v1/discovery-chain/api?cached");
+        Assert.Equal("resolver:" + httpId, response.Json.GetProperty("Chain").GetProperty("StartNode").GetString());
+    }
+
+    [Fact]
+    public async Task Only_an_agent_that_enforces_JWT_requirements_gets_them()
+    {
+        await using TestServer server = await RestoreAsync();
+        Intention expected = Assert.Single(ReadReply(IntentionMethods.Match).Matches![0]!);
+        Intention actual = Assert.Single((await ReplayAsync(server, IntentionMethods.Match)).Matches![0]!);
+        Assert.NotNull(actual.Jwt);
+        Assert.Equal(Encode(expected, IntentionCodec.Write), Encode(actual, IntentionCodec.Write));
+
+        IntentionQueryRequest older = ReadRequest(IntentionMethods.Match);
+        older.Match = older.Match! with { WithSamenessGroups = null };
+        actual = Assert.Single((await server.PortServices.CallAsync(IntentionMethods.Match, older)).Value.Matches![0]!);
+        Assert.Equal((SourceIntention.Deny, null), (actual.Action, actual.Jwt));
+    }
+
+    [Fact]
+    public async Task Header_match_that_the_agent_would_drop_still_denies()
+    {
+        await using TestServer server = await RestoreAsync();
+        Reply written = await server.PutAsync("/v1/config", """
+            {"Kind":"service-intentions","Name":"secured",
+             "Sources":[{"Name":"web","Permissions":[{"Action":"allow","HTTP":{"Header":[{"Name":"a","Exact":"b","IgnoreCase":true}]}}]}]}
+            """);
+        Assert.Equal(200, written.Status);
+        Intention actual = Assert.Single((await ReplayAsync(server, IntentionMethods.Match)).Matches![0]!);
+        Assert.Equal((SourceIntention.Deny, null), (actual.Action, actual.Permissions));
+    }
+
+    [Theory]
+    [InlineData(false, (byte)0x80)]
+    [InlineData(true, (byte)0x90)]
+    public async Task Lists_of_exported_services_are_empty(bool isForPeer, byte emptyValue)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        var method = isForPeer ? MeshViewMethods.ExportedServicesForPeer : MeshViewMethods.ExportedPeeredServices;
+        DcSpecificRequest request = ReadRequest(method);
+        request.MinQueryIndex = 0;
+        RpcResult<bool> reply = await server.PortServices.CallAsync(method, request);
+        Assert.Equal((null, 1UL), (reply.Error, reply.Meta.Index));
+        Assert.True(Encode(reply, method.WriteReply).AsSpan().IndexOf((ReadOnlySpan<byte>)[.. "Services"u8, emptyValue]) > 0);
+    }
+
+    [Fact]
+    public async Task Service_with_only_a_virtual_IP_is_an_upstream_and_a_destination_is_not()
+    {
+        await using TestServer server = await RestoreAsync();
+        string[] names = [.. (await ReplayAsync(server, MeshViewMethods.IntentionUpstreams)).Select(static service => service.Name)];
+        Assert.Contains(Assert.Single(ReadReply(MeshViewMethods.IntentionUpstreams)).Name, names);
+        Assert.DoesNotContain("outside", names);
+    }
+
+    [Fact]
+    public async Task Exported_services_entry_has_its_kind()
+    {
+        await using TestServer server = await RestoreAsync();
+        Reply response = await server.GetAsync("/v1/config/exported-services/default");
+        Assert.Equal("exported-services", response.Json.GetProperty("Kind").GetString());
+    }
+
+    [Theory]
+    [InlineData("""{"Mode":"sequential"}""", true)]
+    [InlineData("""{"Mode":"order-by-locality"}""", false)]
+    [InlineData("""{"Mode":"sequential","Regions":["a"]}""", false)]
+    public async Task Only_the_default_failover_policy_is_accepted(string policy, bool isAccepted)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        Reply response = await server.PutAsync("/v1/config", $$"""{"Kind":"proxy-defaults","Name":"global","FailoverPolicy":{{policy}}}""");
+        Assert.Equal(isAccepted ? 200 : 400, response.Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Persisted_auto_config_names_the_cipher_preference_only_if_it_is_set(bool isSet)
+    {
+        var response = new AutoConfigResponse { Config = new() { Tls = new() { PreferServerCipherSuites = isSet } } };
+        string file = Encoding.UTF8.GetString(AutoConfigJson.Encode(response));
+        Assert.Equal(isSet, file.Contains("PreferServerCipherSuites", StringComparison.Ordinal));
+    }
+
+    private static async Task<TestServer> RestoreAsync(string apiVersion = "1.10")
+    {
+        TestServer server = await TestServer.StartAsync(new HttpOptions { ApiVersion = ApiVersion.Find(apiVersion)! });
+        Assert.Equal(200, (await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(PathOf("full.snap")))).Status);
+        return server;
+    }
+
+    private static async Task<TReply> ReplayAsync<TRequest, TReply>(TestServer server, ServiceMethod<TRequest, TReply> method)
+        where TRequest : QueryRequest
+    {
+        TRequest request = ReadRequest(method);
+        request.MinQueryIndex = 0;
+        RpcResult<TReply> reply = await server.PortServices.CallAsync(method, request);
+        Assert.Null(reply.Error);
+        return reply.Value;
+    }
+}
