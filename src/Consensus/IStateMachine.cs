@@ -20,6 +20,14 @@ public interface IStateMachine
 
     /// <summary>Rolls back, in constant time, to a state returned by this machine's <see cref="Capture"/>.</summary>
     void Revert(IStateCapture capture);
+
+    /// <summary>
+    /// Called when a recovery with <c>peers.json</c> has applied the whole log, before it captures the state. Later indexes may already
+    /// have been used by servers that are lost.
+    /// </summary>
+    void MarkRecovery(ulong lastIndex)
+    {
+    }
 }
 
 /// <summary>An immutable state that can be written while newer entries are applied.</summary>

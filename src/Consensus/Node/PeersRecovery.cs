@@ -82,6 +82,7 @@ internal static class PeersRecovery
             if (entry.Type == EntryType.Command) machine.Apply([entry], new object?[1]);
         }
 
+        machine.MarkRecovery(state.LastIndex);
         ISnapshotSink sink = snapshots.Create(state.LastIndex, term, configuration, configurationIndex: 1);
         await using (sink.ConfigureAwait(false))
         {

@@ -89,6 +89,12 @@ public sealed class StateStore(
         Replace(earlier.Tables, earlier.Chunks);
     }
 
+    public void MarkRecovery(ulong lastIndex)
+    {
+        SystemMetadataCommands.Set(_edit, lastIndex, new SystemMetadataEntry(ClusterState.LastRecoveryKey, ""));
+        Publish(lastIndex, lastIndex);
+    }
+
     private void Replace(StateTables tables, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks)
     {
         _edit.Reset(tables);

@@ -32,4 +32,12 @@ public sealed class KvWatchCommandTests
             new CliRun(1, "", "Error! The agent does not support change streams: it runs Consul or an earlier release\n"),
             await agent.Run("kv", "watch", "a"));
     }
+
+    [Fact]
+    public async Task Terminal_controls_are_escaped_in_redirected_output()
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Answer(
+            "GET /v1/kv/a?changes=&wait=1ms", """{"Index":5,"View":"all","Resync":true,"Entries":[{"Key":"a\u202e","Value":"G8Kb"}]}""");
+        Assert.Equal("5 resync\n5 set \"a\\u202e\" \"\\x1b\\u009b\"\n", (await agent.Run("kv", "watch", "a")).Out);
+    }
 }

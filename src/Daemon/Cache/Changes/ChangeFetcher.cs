@@ -14,6 +14,7 @@ internal static class ChangeFetcher
         where TRequest : ChangesRequest
         where TSet : IChangeSet
     {
+        request.TracksHistory = true;
         RpcResult<TSet> result = await services.CallAsync(method, request);
         if (result.Error is { } error) return RpcErrors.IsUnknownMethod(error) ? RpcResult<TSet>.Fail(NotSupported) : result;
         bool isTooStale = request.IsTooStale(result.Meta.LastContact);

@@ -52,7 +52,7 @@ internal sealed class KvChangeFeeds(
     public int Waiting => _hub.Sleeping;
 
     /// <summary>
-    /// Returns what <c>KVS.Changes</c> would. Consumers at the same position get the same object. The request is not modified.
+    /// Returns what <c>KVS.Changes</c> would. Consumers at the same position get the same object. The position is not modified.
     /// </summary>
     public async ValueTask<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request)
     {

@@ -3,7 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -78,7 +79,7 @@ internal sealed class KvWatchCommand : KvCommand
 
             if (!reply.TryRead(ReadPage, out Page? page, out string error)) return context.Fail($"Error querying Consul agent: {error}");
             if (page.Index == 0) return context.Fail(NotSupported);
-            if (isFirst && page.View != "all") AclHint.Write(context, reply, "key:read");
+            if (isFirst && ChangeView.IsFiltered(page.View)) AclHint.Write(context, reply, "key:read");
             if (page.Lines.Count > 0) Write(page, reply, context);
             last = page;
         }
@@ -117,9 +118,9 @@ internal sealed class KvWatchCommand : KvCommand
     /// <summary>Keys and values are quoted, so that each change is one line whatever they contain.</summary>
     private string Describe(string key, JsonElement entry)
     {
-        if (entry.ValueKind != JsonValueKind.Object) return $"delete {GoText.Quote(key)}";
+        if (entry.ValueKind != JsonValueKind.Object) return $"delete {TerminalText.Quote(key)}";
         string value = _base64.Value ? entry.Text("Value") : Encoding.UTF8.GetString(entry.Bytes("Value"));
-        return $"set {GoText.Quote(key)} {GoText.Quote(value)}";
+        return $"set {TerminalText.Quote(key)} {TerminalText.Quote(value)}";
     }
 
     private static string Line(ulong index, string text) => string.Create(CultureInfo.InvariantCulture, $"{index} {text}");

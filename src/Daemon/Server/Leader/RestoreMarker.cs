@@ -8,7 +8,8 @@ namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
 /// Commits the marker by which every server recognizes indexes from before a snapshot restore (see <see cref="IndexRollback"/>). The
-/// restored state has a placeholder for it, so that the next leader commits the marker if the restoring leader fails first.
+/// restored state has a placeholder for it, so that the next leader commits the marker if the restoring leader fails first. A
+/// recovery with <c>peers.json</c> leaves a placeholder too; see <see cref="ClusterState.LastRecoveryKey"/>.
 /// </summary>
 internal sealed class RestoreMarker(StateStore store, CommandProposer commands) : ILeaderRoutine
 {
@@ -17,16 +18,19 @@ internal sealed class RestoreMarker(StateStore store, CommandProposer commands) 
         StateWithMetadata.CreateEntry(SystemMetadataEntry.LastRestore, snapshotIndex.ToString(CultureInfo.InvariantCulture));
 
     /// <returns>The error, or null.</returns>
-    public async ValueTask<string?> CommitAsync(ulong snapshotIndex)
+    public ValueTask<string?> CommitAsync(ulong snapshotIndex) => UpsertAsync(CreatePlaceholder(snapshotIndex));
+
+    /// <inheritdoc/>
+    public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        var marker = new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = CreatePlaceholder(snapshotIndex) };
-        return ProposalError.Of(await commands.ProposeAsync(marker));
+        if (store.Current.UnmarkedRestore is { } snapshotIndex && await CommitAsync(snapshotIndex) is { } error) return error;
+        return store.Current.SystemMetadata(ClusterState.LastRecoveryKey, watches: null) is ""
+            ? await UpsertAsync(new SystemMetadataEntry(ClusterState.LastRecoveryKey, Guid.NewGuid().ToString())) : null;
     }
 
     /// <inheritdoc/>
-    public ValueTask<string?> StartAsync(CancellationToken leadership) =>
-        store.Current.UnmarkedRestore is { } snapshotIndex ? CommitAsync(snapshotIndex) : default;
-
-    /// <inheritdoc/>
     public ValueTask StopAsync() => default;
+
+    private async ValueTask<string?> UpsertAsync(SystemMetadataEntry entry) =>
+        ProposalError.Of(await commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = entry }));
 }

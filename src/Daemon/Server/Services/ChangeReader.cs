@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.State;
@@ -12,7 +10,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken caller, bool readsAll)
     where TSet : class, IChangeSet
 {
-    private const int ViewBytes = 8;
+    private readonly string _permissions = readsAll ? "" : ChangeView.HashPermissions(caller.PermissionsVersion);
 
     /// <summary>The index up to which the caller has every change that it may read.</summary>
     public ulong Position { get; protected set; } = request.MinQueryIndex;
@@ -20,28 +18,37 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     /// <summary>Whether ACLs have hidden a row or a change.</summary>
     public bool HasHidden { get; protected set; }
 
-    protected string View { get; } = readsAll
-        ? IChangeSet.FullView : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(caller.PermissionsVersion)), 0, ViewBytes);
+    /// <summary>The view in the state that was read last.</summary>
+    protected string View { get; private set; } = "";
 
     /// <summary>Returns the changes after the position, a resync if there would be a gap, or null if nothing has changed.</summary>
-    public TSet? Read(ClusterState state) =>
-        request.MinQueryIndex >= state.LastRestoreIndex(watches: null) && request.Accepts(View) && TryReadChanges(state, out TSet? changes)
-            ? changes : Resync(state, Position);
+    public TSet? Read(ClusterState state)
+    {
+        string previous = View.Length > 0 ? View : request.View;
+        View = CreateView(state);
+        return request.MinQueryIndex >= state.LastRestoreIndex(watches: null) && ContinuesView(previous, state)
+            && TryReadChanges(state, out TSet? changes) ? changes : Resync(state, Position);
+    }
 
     /// <summary>Returns the full contents.</summary>
     /// <param name="applied">An index that the server is known to have applied, below which the reply's index must not fall.</param>
-    public TSet Resync(ClusterState state, ulong applied) => ReadContents(state, Math.Max(Math.Max(state.LastIndex, applied), 1));
+    public TSet Resync(ClusterState state, ulong applied)
+    {
+        View = CreateView(state);
+        return ReadContents(state, Math.Max(Math.Max(state.LastIndex, applied), 1));
+    }
 
     /// <summary>Returns the reply for a wait that ended without a change.</summary>
     /// <param name="isBehind">A server that is behind has not compared the views, so the caller keeps its own.</param>
     public TSet Unchanged(bool isBehind) => CreateEmpty(isBehind ? request.View : View, isBehind);
 
-    /// <summary>Returns the topics whose change ends a wait: the selected rows and the restore marker.</summary>
+    /// <summary>Returns the topics whose change ends a wait: the selected rows, the restore marker and the history.</summary>
     public WatchSet CreateWatches(ClusterState state)
     {
         var watches = new WatchSet();
         Watch(watches);
         state.LastRestoreIndex(watches);
+        state.HistoryId(watches);
         return watches;
     }
 
@@ -57,4 +64,15 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
     protected abstract TSet CreateEmpty(string view, bool isBehind);
 
     protected abstract void Watch(WatchSet watches);
+
+    private string CreateView(ClusterState state) =>
+        ChangeView.Create(_permissions, request.TracksHistory ? state.HistoryId(watches: null) : "");
+
+    /// <summary>
+    /// An agent of an earlier release may pass on a view with a history. A view without one comes from such a release, and is valid as long
+    /// as the cluster has had only one history.
+    /// </summary>
+    private bool ContinuesView(string previous, ClusterState state) => previous.Length == 0 || previous == View
+        || previous == ChangeView.Create(_permissions, state.HistoryId(watches: null))
+        || (previous == ChangeView.Create(_permissions, history: "") && !state.HasDiscardedCommits);
 }
