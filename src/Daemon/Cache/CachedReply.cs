@@ -11,6 +11,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <summary>The maximum wait time of a fetch's blocking query.</summary>
     private static readonly TimeSpan BlockingTime = TimeSpan.FromMinutes(10);
 
+    private static readonly TimeSpan s_catchUpTime = TimeSpan.FromSeconds(2);
+
     private readonly AgentCache _cache;
     private readonly CacheType<TRequest, TReply> _type;
     private readonly TRequest _request;
@@ -90,10 +92,11 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     {
         TimeSpan held;
         ulong index;
+        bool wasLost;
         lock (_cache.Gate)
         {
             held = _cache.Core.Begin(this, _cache.Now);
-            index = Index;
+            (index, wasLost) = (Index, LostAt is not null);
         }
 
         if (held > TimeSpan.Zero)
@@ -101,7 +104,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         if (_stopping.IsCancellationRequested) return RpcResult<TReply>.Fail(RpcErrors.Canceled);
         try
         {
-            return await _cache.Services.CallAsync(_type.Method, RequestFor(index));
+            return await _cache.Services.CallAsync(_type.Method, RequestFor(index, wasLost));
         }
         catch (Exception exception)
         {
@@ -111,7 +114,11 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         }
     }
 
-    private TRequest RequestFor(ulong index)
+    /// <param name="wasLost">
+    /// Whether the previous fetch failed. The cluster may have been rebuilt with lower indexes since, so the fetch waits only long enough
+    /// for a lagging server to catch up.
+    /// </param>
+    private TRequest RequestFor(ulong index, bool wasLost)
     {
         var next = (TRequest)_request.Copy();
         next.AllowStale = true;
@@ -119,8 +126,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         next.MaxStale = default;
         next.UseCache = false;
         next.MinQueryIndex = _type.Rules.Blocks ? index : 0;
-        next.MaxQueryTime = _type.Rules.Blocks ? BlockingTime : default;
-        next.AllowNotModified = index > 0;
+        next.MaxQueryTime = !_type.Rules.Blocks ? default : wasLost ? s_catchUpTime : BlockingTime;
+        next.AllowNotModified = index > 0 && !wasLost;
         next.Cancellation = _stopping;
         next.IsUrgent = _request.IsUrgent && index == 0;
         next.Affinity = Feed = new ServerAffinity();

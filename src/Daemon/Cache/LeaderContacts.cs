@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -7,9 +8,9 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Cache;
 
 /// <summary>
-/// Tracks how current the servers are that feed the agent cache and the views. A subscription or blocking query is silent both when nothing
-/// changes and when its server has lost the leader, so this class probes the server with a minimal stale read. Probes are sent only while
-/// cached results are requested. Thread safe.
+/// Tracks how current the servers are that feed the agent cache, the views and the event streams. A subscription or blocking query is
+/// silent both when nothing changes and when its server has lost the leader, so this class probes the server with a minimal stale read.
+/// Probes are sent only while cached results are requested or a stream is open. Thread safe.
 /// </summary>
 /// <param name="datacenter">The agent's datacenter.</param>
 internal sealed class LeaderContacts(RpcServices services, string datacenter, TimeProvider time)
@@ -84,7 +85,8 @@ internal sealed class LeaderContacts(RpcServices services, string datacenter, Ti
         TimeSpan sentAt = Now;
         RpcResult<IReadOnlyList<HealthCheck>> reply = await services.CallAsync(HealthMethods.NodeChecks, request);
         // Another server's reply says nothing about this server.
-        bool isValid = reply.Error is null && (source.Server is null || source.Server == request.Affinity.Server);
+        bool isValid = reply.Error is null && (source.Server is null || source.Server == request.Affinity.Server)
+            && ServerLag.Measure(reply.Meta) != TimeSpan.MaxValue;
         source.Last = isValid
             ? new Sample(sentAt, sentAt - reply.Meta.LastContact, reply.Meta.KnownLeader)
             : new Sample(Now, source.Last?.CurrentAt ?? TimeSpan.Zero, KnownLeader: false);

@@ -26,7 +26,9 @@ internal sealed class ClientNode : IAsyncDisposable
     private readonly ServerCaller _caller;
     private readonly ServerRebalancer _rebalancer;
     private readonly ReplicaSelector _replicas;
+    private readonly LagMonitor _monitor;
     private readonly AgentConfig _config;
+    private readonly TimeProvider _time;
 
     /// <param name="masterToken">The agent master token, empty for none.</param>
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
@@ -34,20 +36,22 @@ internal sealed class ClientNode : IAsyncDisposable
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TlsContext tls, TimerWheel timers, TimeProvider time,
         IMetrics metrics, ILoggerFactory loggers)
     {
-        _config = config;
+        (_config, _time) = (config, time);
         RpcDialer dialer = OwnDialer.Create(config, tls);
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
         WriteIds = new WriteIdSupport(Outdated, config.Node.Datacenter);
+        ILogger logger = loggers.CreateLogger("agent.client");
+        _monitor = new LagMonitor(Servers, MeasureLagAsync, time, logger);
         _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time)
         {
             Timeout = config.Limits.RpcClientTimeout,
             WriteIds = WriteIds,
+            LagSeen = _monitor.RequestCheck,
         };
-        _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
-        _replicas = new ReplicaSelector(
-            Servers, config.Node.Name, server => MeasureLagAsync(server, time), time, metrics, loggers.CreateLogger("agent.client"));
+        _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, logger);
+        _replicas = new ReplicaSelector(Servers, config.Node.Name, MeasureLagAsync, time, metrics, logger);
         Services = new RpcServices(
             new GrpcLeaderTransfer(new RemoteMethods(_caller, Outdated, config.Node.Datacenter), Servers, OwnDialer.CreateTcp(config, tls)),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
@@ -87,24 +91,27 @@ internal sealed class ClientNode : IAsyncDisposable
     {
         _rebalancer.Start();
         _replicas.Start();
+        _monitor.Start();
     }
 
     public async ValueTask DisposeAsync()
     {
         await _rebalancer.DisposeAsync();
         await _replicas.DisposeAsync();
+        await _monitor.DisposeAsync();
         await _pool.DisposeAsync();
     }
 
     /// <summary>Reads the checks of a node that does not exist, so that the reply has only metadata and needs no permission.</summary>
-    private async Task<TimeSpan?> MeasureLagAsync(RpcServerAddress server, TimeProvider time)
+    private async Task<TimeSpan?> MeasureLagAsync(RpcServerAddress server)
     {
-        using var timeout = new CancellationTokenSource(ReplicaSelector.Interval, time);
+        using var timeout = new CancellationTokenSource(ReplicaSelector.Interval, _time);
         var request = new NodeSpecificRequest { Node = "_replica-lag", Datacenter = server.Datacenter, AllowStale = true };
         var response = await _pool.CallAsync(server, HealthMethods.NodeChecks.Call, request, timeout.Token);
-        return response.Error is null ? response.Value.Meta.LastContact : null;
+        if (response.Error is not { } error) return ServerLag.Measure(response.Value.Meta);
+        // A server that rejects the probe, as under a rate limit, shows no lag. Leaving it would only shift the load.
+        return response.Outcome == RpcOutcome.Refused && !RetryRule.IsServerSpecific(error) ? TimeSpan.Zero : null;
     }
 
-    private async Task<bool> IsHealthyAsync(RpcServerAddress server) =>
-        (await _pool.CallAsync(server, StatusMethods.Ping.Call, default(RpcNothing), CancellationToken.None)).Error is null;
+    private async Task<bool> IsHealthyAsync(RpcServerAddress server) => await MeasureLagAsync(server) <= ServerLag.Max;
 }

@@ -7,7 +7,8 @@ namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
 /// Hedges reads: if a server has not replied in time, the read is also sent to the next server, and the first reply wins. A server that
-/// loses moves to the end of the server list. A read that gets a prompt reply allocates nothing here. Thread safe.
+/// loses moves to the end of the server list. A reply from a server that has lost contact with the leader wins only if no other arrives.
+/// A read that gets a prompt reply allocates nothing here. Thread safe.
 /// </summary>
 /// <param name="limiter">Rate-limits this agent's RPCs, including hedges.</param>
 internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter limiter, TimerWheel timers)
@@ -16,6 +17,9 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
 
     /// <summary>The delay for a read of another datacenter, which includes a WAN round trip.</summary>
     internal static readonly TimeSpan RemoteDelay = TimeSpan.FromMilliseconds(600);
+
+    /// <summary>How long the reply of a lagging server is held back, in case the slow server is only pausing.</summary>
+    internal static readonly TimeSpan LaggingDelay = TimeSpan.FromMilliseconds(750);
 
     /// <summary>Hedges per second against the preferred server. Unlimited hedging would double the load on overloaded servers.</summary>
     internal const int Budget = 10;
@@ -70,19 +74,33 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
         // Reads that still wait for a server that has been passed over need no budget: they must all move.
         while (servers.IsInUse(slow.Server) && !budget.TryTake() && !cancellation.IsCancellationRequested)
             await Task.Delay(Delay / 2, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var passedOver = new List<RpcServerAddress> { slow.Server };
+        (RpcServerAddress Server, RpcResponse<RpcResult<TReply>> Response)? lagging = null;
         for (Attempt<TRequest, TReply> next = slow.Next(); next.Untried >= 0; next = next.Next())
         {
             if (cancellation.IsCancellationRequested || !limiter.TryStart()) break;
             limiter.NoteHedged();
             RpcResponse<RpcResult<TReply>> response = await CallAsync(next, cancellation);
-            if (response.Error is { } error && (response.Outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error))) continue;
             if (RpcErrors.IsClientOverload(response.Error ?? "")) break;
-            servers.Demote(slow.Server);
-            if (slow.Read.Affinity is { } affinity) affinity.Server = next.Server;
-            return response;
+            bool isUnusable = response.Error is { } error
+                ? response.Outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error)
+                : ServerLag.IsShownBy(next.Server, slow.Read, response.Value.Meta);
+            if (!isUnusable) return Accept(next.Server, response);
+            passedOver.Add(next.Server);
+            if (response.Error is null) lagging ??= (next.Server, response);
         }
 
-        return null;
+        if (lagging is not { } fallback) return null;
+        await Task.Delay(LaggingDelay, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return cancellation.IsCancellationRequested ? null : Accept(fallback.Server, fallback.Response);
+
+        // Demoting only the slow server could put a lagging server first.
+        RpcResponse<RpcResult<TReply>> Accept(RpcServerAddress winner, RpcResponse<RpcResult<TReply>> response)
+        {
+            foreach (RpcServerAddress server in passedOver.Where(server => server != winner)) servers.Demote(server);
+            slow.Read.Affinity?.Server = winner;
+            return response;
+        }
     }
 
     /// <param name="Order">The server list when the read started.</param>

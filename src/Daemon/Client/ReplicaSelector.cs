@@ -18,8 +18,6 @@ internal sealed partial class ReplicaSelector(
     ServerList servers, string node, Func<RpcServerAddress, Task<TimeSpan?>> measureLag, TimeProvider time, IMetrics metrics,
     ILogger logger) : IAsyncDisposable
 {
-    internal static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(3);
-
     /// <summary>The interval between selections, and the timeout for measuring one server.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -61,12 +59,12 @@ internal sealed partial class ReplicaSelector(
         {
             // Only the leader reports no lag at all: this replica has not caught up yet, and forwarded the probe.
             if (await measureLag(replica) is not { Ticks: > 0 } lag) continue;
-            if (lag <= MaxLag) return replica;
+            if (lag <= ServerLag.Max) return replica;
             lagging ??= replica;
         }
 
         // Without a leader, the voters lag too, and have enough work.
-        return lagging is not null && servers.Head is { } voter && await measureLag(voter) <= MaxLag ? null : lagging;
+        return lagging is not null && servers.Head is { } voter && await measureLag(voter) <= ServerLag.Max ? null : lagging;
     }
 
     private ulong Rank(RpcServerAddress replica) =>

@@ -7,7 +7,8 @@ namespace Consul.Fast.Daemon.Client;
 /// <summary>
 /// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
 /// so that the next RPC uses another server. Reads that do not block are hedged, and a busy agent sends the first attempt
-/// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). Thread safe.
+/// to the leader where that saves forwarding (<see cref="LeaderShortcut"/>). A blocking query is resent when
+/// <see cref="LagMonitor"/> leaves its server. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
@@ -33,6 +34,9 @@ internal sealed class ServerCaller(
     /// <summary>Decides which writes get an ID; null to add none.</summary>
     public WriteIdSupport? WriteIds { get; init; }
 
+    /// <summary>Called when a reply shows that its server has lost contact with the leader. Must not block.</summary>
+    public Action? LagSeen { get; init; }
+
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
@@ -52,11 +56,25 @@ internal sealed class ServerCaller(
             long sentAt = time.GetTimestamp();
             RpcDeadline? deadline = StartDeadline(read, cancellation);
             CancellationToken attempt = deadline?.Token ?? cancellation;
+            using BlockingReads.Attempt? blocking =
+                isRepeatable && read is { MinQueryIndex: > 0 } ? servers.BlockingReads.Register(server, cancellation) : null;
             RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read is { MinQueryIndex: 0, WasQueued: false }
-                ? _hedger.CallAsync(server, method, request, attempt) : pool.CallAsync(server, method.Call, request, attempt));
+                ? _hedger.CallAsync(server, method, request, attempt)
+                : pool.CallAsync(server, method.Call, request, blocking?.Token ?? attempt));
             bool timedOut = attempt.IsCancellationRequested && !cancellation.IsCancellationRequested;
             deadline?.Finish(timers);
-            if (response.Error is not { } error) return response.Value;
+            if (response.Error is not { } error)
+            {
+                if (read is not null && ServerLag.IsShownBy(server, read, response.Value.Meta)) LagSeen?.Invoke();
+                return response.Value;
+            }
+
+            if (blocking is { WasMoved: true } && !cancellation.IsCancellationRequested)
+            {
+                request = held.Resume(request, sentAt);
+                continue;
+            }
+
             limiter.NoteFailed(server);
             // The server is healthy, and moving on would spread the flood to the next one.
             if (RpcErrors.IsClientOverload(error)) return retry.Fail<TReply>(error);

@@ -44,6 +44,11 @@ internal sealed class ServerList
         set => Volatile.Write(ref _leader, value);
     }
 
+    /// <summary>The server that the agent's subscriptions last connected to; null if none has, or it was replaced since.</summary>
+    public RpcServerAddress? Subscribed { get; set; }
+
+    public BlockingReads BlockingReads { get; } = new();
+
     /// <summary>Returns whether new RPCs are sent to a server.</summary>
     public bool IsInUse(RpcServerAddress server) => Head == server || Leader == server || Replica == server;
 

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Client;
 /// Balances a datacenter's clients across its servers. Every few minutes, it shuffles the server list and moves a healthy server to the
 /// front. The interval grows with the cluster size, so that a server sees at most 64 rebalances per second.
 /// </summary>
-/// <param name="isHealthy">Pings a server; does not throw.</param>
+/// <param name="isHealthy">Returns whether a server responds and is in contact with the leader. Does not throw.</param>
 /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
 internal sealed class ServerRebalancer(
     ServerList servers, Func<RpcServerAddress, Task<bool>> isHealthy, Func<int> clusterSize, TimeProvider time, ILogger logger)

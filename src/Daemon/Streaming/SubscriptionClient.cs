@@ -5,11 +5,13 @@ namespace Consul.Fast.Daemon.Streaming;
 /// </summary>
 internal static class SubscriptionClient
 {
-    /// <param name="pingDelay">The idle time after which a keepalive ping is sent.</param>
-    /// <param name="pingTimeout">How long to wait for the ping to be acknowledged.</param>
+    /// <summary>The idle time before a keepalive ping. Consul closes a connection whose pings are less than 15 s apart.</summary>
+    internal static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan s_pingTimeout = TimeSpan.FromSeconds(10);
+
     /// <param name="connect">Opens a connection to a server.</param>
-    public static HttpMessageInvoker Create(
-        TimeSpan pingDelay, TimeSpan pingTimeout, Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) =>
+    public static HttpMessageInvoker Create(Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) =>
         new(new SocketsHttpHandler
         {
             UseProxy = false,
@@ -17,8 +19,8 @@ internal static class SubscriptionClient
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
             EnableMultipleHttp2Connections = true,
-            KeepAlivePingDelay = pingDelay,
-            KeepAlivePingTimeout = pingTimeout,
+            KeepAlivePingDelay = PingDelay,
+            KeepAlivePingTimeout = s_pingTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             ConnectCallback = connect,
         });

@@ -64,6 +64,20 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Refresh_after_an_outage_does_not_wait_for_an_index_of_a_lost_cluster()
+    {
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        (await _catalog.NextAsync()).Answer(500, "web");
+        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
+        Call retry = await _catalog.NextAsync();
+        Assert.Equal(TimeSpan.FromSeconds(2), retry.Request.MaxQueryTime);
+        retry.Answer(20, "db");
+        Call refresh = await _catalog.NextAsync();
+        Assert.Equal((20UL, TimeSpan.FromMinutes(10)), (refresh.Request.MinQueryIndex, refresh.Request.MaxQueryTime));
+    }
+
+    [Fact]
     public async Task Change_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());

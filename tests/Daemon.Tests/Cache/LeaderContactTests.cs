@@ -47,6 +47,15 @@ public sealed class LeaderContactTests
     }
 
     [Fact]
+    public async Task Former_leader_that_reports_no_age_is_not_current()
+    {
+        await GetAsync();
+        _time.Advance(TimeSpan.FromSeconds(10));
+        _reply = static _ => Reply(0, knownLeader: false);
+        Assert.Equal(Contact(10, false), await GetAsync());
+    }
+
+    [Fact]
     public async Task Sample_older_than_max_stale_is_not_trusted()
     {
         await GetAsync();

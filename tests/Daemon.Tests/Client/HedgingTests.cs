@@ -23,13 +23,14 @@ public sealed class HedgingTests : AsyncDisposableTest
     private readonly List<TcpListener> _listeners = [];
     private readonly RpcPool _pool;
     private readonly ServerCaller _caller;
+    private int _lagReports;
 
     public HedgingTests()
     {
         _hedgeTimers = new TimerWheel(_time);
         _pool = new RpcPool(new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, _poolTimers, NullLogger.Instance);
         var limiter = new RpcLimiter(new RateLimiter(-1, 0), NoMetrics.Instance);
-        _caller = new ServerCaller(_pool, _servers, limiter, TimeSpan.Zero, _hedgeTimers, _time);
+        _caller = new ServerCaller(_pool, _servers, limiter, TimeSpan.Zero, _hedgeTimers, _time) { LagSeen = () => _lagReports++ };
     }
 
     public override async ValueTask DisposeAsync()
@@ -65,6 +66,51 @@ public sealed class HedgingTests : AsyncDisposableTest
         Task<RpcResult<string>> read = ReadAsync();
         await _time.AdvanceUntil(ReadHedger.Delay, () => read.IsCompleted);
         Assert.EndsWith(RpcErrors.PermissionDenied, (await read).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(10, true)]
+    public async Task Hedge_passes_over_a_server_that_is_cut_off(int lastContact, bool knownLeader)
+    {
+        AddUnresponsive("hung");
+        await using ScriptedServer cutOff = CreateServer("cut-off", index: 1, lastContact, knownLeader);
+        await using ScriptedServer healthy = CreateServer("healthy", index: 2, lastContact: 0, knownLeader: true);
+        _servers.Add(cutOff.Address);
+        _servers.Add(healthy.Address);
+        // Connect first, and advance the clock slowly, so that these servers reply before a further hedge starts.
+        foreach (ScriptedServer server in new[] { cutOff, healthy })
+            await _pool.CallAsync(server.Address, StatusMethods.Leader.Call, new DcSpecificRequest(), CancellationToken.None);
+        Task<ulong> read = ReadIndexAsync();
+        await _time.AdvanceUntil(ReadHedger.Delay / 10, () => read.IsCompleted);
+        Assert.Equal((2UL, "healthy"), (await read, _servers.Head!.Node));
+    }
+
+    [Fact]
+    public async Task Server_without_a_leader_serves_stale_reads_if_no_other_responds()
+    {
+        AddUnresponsive("hung");
+        await using ScriptedServer cutOff = CreateServer("cut-off", index: 1, lastContact: 10, knownLeader: false);
+        _servers.Add(cutOff.Address);
+        long start = _time.GetTimestamp();
+        Task<ulong> read = ReadIndexAsync();
+        await _time.AdvanceUntil(ReadHedger.Delay, () => read.IsCompleted);
+        Assert.Equal((1UL, "cut-off", 1), (await read, _servers.Head!.Node, _lagReports));
+        Assert.True(_time.GetElapsedTime(start) >= ReadHedger.Delay + ReadHedger.LaggingDelay);
+    }
+
+    [Fact]
+    public async Task Blocking_query_is_resent_when_the_client_leaves_its_server()
+    {
+        AddUnresponsive("hung");
+        RpcServerAddress hung = _servers.Head!;
+        await using var healthy = new ScriptedServer("healthy", static _ => "x");
+        _servers.Add(healthy.Address);
+        Task<RpcResult<string>> blocking = ReadAsync(new DcSpecificRequest { MinQueryIndex = 5, AllowStale = true });
+        _servers.Demote(hung);
+        await _servers.BlockingReads.MoveAsync(hung);
+        Assert.Equal("x", (await blocking.WaitAsync(Until.Deadline)).Value);
+        Assert.Empty(_servers.BlockingReads.ListServers());
     }
 
     [Fact]
@@ -127,6 +173,12 @@ public sealed class HedgingTests : AsyncDisposableTest
 
     private Task<RpcResult<string>> ReadAsync(DcSpecificRequest? request = null) =>
         _caller.CallAsync(StatusMethods.Leader, request ?? new DcSpecificRequest { AllowStale = true }).AsTask();
+
+    private static ScriptedServer CreateServer(string node, ulong index, int lastContact, bool knownLeader) =>
+        new(node, static _ => "x") { Meta = new QueryMeta(index, TimeSpan.FromSeconds(lastContact), knownLeader) };
+
+    private async Task<ulong> ReadIndexAsync() =>
+        (await _caller.CallAsync(HealthMethods.NodeChecks, new NodeSpecificRequest { Node = "n1", AllowStale = true })).Meta.Index;
 
     private TcpListener AddUnresponsive(string node)
     {

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Tests.Client;
 
 public sealed class ReadReplicaTests
 {
-    private static readonly TimeSpan s_current = TimeSpan.FromMilliseconds(50), s_lagging = 2 * ReplicaSelector.MaxLag;
+    private static readonly TimeSpan s_current = TimeSpan.FromMilliseconds(50), s_lagging = 2 * ServerLag.Max;
 
     private readonly ServerList _servers = new();
     private readonly Dictionary<string, TimeSpan?> _lags = [];

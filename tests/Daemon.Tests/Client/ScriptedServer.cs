@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Client;
@@ -24,6 +25,7 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
             .Serve(StatusMethods.Leader, _ => new(answer(Interlocked.Increment(ref _calls))))
             .Serve(KvsMethods.Apply, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
             .Serve(InternalMethods.EventFire, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
+            .Serve(HealthMethods.NodeChecks, _ => new(RpcResult<IReadOnlyList<HealthCheck>>.Ok([], Meta)))
             .AsRegistry();
         _server = new RpcServer(registry, new RpcServerSettings(), _timers, NullLogger.Instance, NoMetrics.Instance);
         var byMode = new ProtocolSwitch(this, tls: null, _timers, NullLogger.Instance);
@@ -32,6 +34,9 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
     }
 
     public RpcServerAddress Address { get; }
+
+    /// <summary>The metadata of the replies to Health.NodeChecks.</summary>
+    public QueryMeta Meta { get; init; } = new(1, TimeSpan.Zero, knownLeader: true);
 
     public int Calls => Volatile.Read(ref _calls);
 

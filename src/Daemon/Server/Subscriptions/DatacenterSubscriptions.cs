@@ -16,8 +16,6 @@ internal sealed class DatacenterSubscriptions : IDisposable
     private const int ReadBytes = 16 * 1024;
 
     private static readonly HttpRequestOptionsKey<string> s_datacenter = new("datacenter");
-    private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(5);
 
     private readonly IDatacenterRoutes _routes;
     private readonly TcpDialer _dialer;
@@ -27,7 +25,7 @@ internal sealed class DatacenterSubscriptions : IDisposable
     {
         _routes = routes;
         _dialer = dialer;
-        _client = SubscriptionClient.Create(PingDelay, PingTimeout, ConnectAsync);
+        _client = SubscriptionClient.Create(ConnectAsync);
     }
 
     /// <summary>Relays a subscription until it ends.</summary>

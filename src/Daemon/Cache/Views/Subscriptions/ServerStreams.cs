@@ -22,9 +22,6 @@ internal sealed class ServerStreams : IDisposable
     /// </summary>
     private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(10);
-
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, long> _refusals = new(StringComparer.Ordinal);
 
@@ -91,6 +88,7 @@ internal sealed class ServerStreams : IDisposable
             old = _current;
             if (_isDisposed || old.Server is not { } server || server == _servers.StaleHead) return;
             _current = new Route(this);
+            _servers.Subscribed = null;
         }
 
         _ = old.DisposeAsync().AsTask();
@@ -107,7 +105,7 @@ internal sealed class ServerStreams : IDisposable
         {
             if (HasRefused(server)) continue;
             // An unresponsive server can stall the TLS handshake, so the route must be able to move before it is connected.
-            route.Server = server;
+            _servers.Subscribed = route.Server = server;
             DialResult dialed = await _dialer.DialAsync(server.EndPoint, server.Datacenter, ProtocolMode.Grpc, cancellation);
             if (dialed.Connection is { } connection)
             {
@@ -151,8 +149,7 @@ internal sealed class ServerStreams : IDisposable
         public Route(ServerStreams streams)
         {
             Leaving = _leaving.Token;
-            Client = SubscriptionClient.Create(
-                PingDelay, PingTimeout, (_, cancellation) => streams.ConnectAsync(this, cancellation));
+            Client = SubscriptionClient.Create((_, cancellation) => streams.ConnectAsync(this, cancellation));
         }
 
         public HttpMessageInvoker Client { get; }
