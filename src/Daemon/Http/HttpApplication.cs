@@ -153,7 +153,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         HttpOptions options = exchange.Options;
         foreach (string prefix in options.Http.BlockEndpoints)
         {
-            if (!exchange.PathStartsWith(prefix)) continue;
+            if (!BlockedEndpoints.Blocks(prefix, exchange, route)) continue;
             exchange.Text(StatusCodes.Status403Forbidden, "Endpoint is blocked by agent configuration");
             return false;
         }

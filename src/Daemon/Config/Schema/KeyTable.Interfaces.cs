@@ -49,7 +49,8 @@ internal static partial class KeyTable
         new("http_config.allow_write_http_from", KeyType.StringList, Reloadable: true,
             Description: "The networks, in CIDR notation, from which write requests are accepted. An empty list allows all networks."),
         new("http_config.block_endpoints", KeyType.StringList, Reloadable: true,
-            Description: "Path prefixes of the endpoints that respond with 403."),
+            Description: "Path prefixes of the endpoints that respond with 403. A prefix also blocks the newer routes to the same data: "
+                + "`/v1/kv/` covers key streams, history, rollback and the web UI's key listing, and `/v1/health/` covers health streams."),
         new("http_config.max_header_bytes", KeyType.Int, Default: 1024 * 1024,
             Description: "The maximum size of the request headers, in bytes. Zero selects the default."),
         new("http_config.response_headers", KeyType.StringMap, Reloadable: true, Description: "Headers that are added to every response."),
