@@ -81,7 +81,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         foreach (SseClient client in new[] { stream, resumed, outdated })
         {
             SseEvent failed = await client.ExpectAsync("change");
-            Assert.Equal($$"""{"Index":{{failed.Id}},"Changes":[{"Node":"{{service}}","ServiceID":"b","Instance":null}]}""", failed.Data);
+            Assert.Equal($$"""{"Index":{{failed.Index}},"Changes":[{"Node":"{{service}}","ServiceID":"b","Instance":null}]}""", failed.Data);
         }
     }
 
@@ -115,6 +115,17 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         HttpRequestException error = await Assert.ThrowsAsync<HttpRequestException>(() => agents.OpenAsync("h2", target));
         Assert.Equal((HttpStatusCode)status, error.StatusCode);
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("kv/a?recurse&keys", "query parameter \"keys\" is ignored; a stream always includes the values")]
+    [InlineData("health/service/web?Passing", "query parameter \"Passing\" is ignored; did you mean \"passing\"?")]
+    [InlineData("kv/a?recurse&max_stale=5s&index=1&view=all&dc=dc1", null)]
+    [InlineData("health/service/web?passing&tag=a&node-meta=a:b&filter=&stale", null)]
+    public async Task Parameter_without_effect_gets_a_warning(string target, string? warning)
+    {
+        using SseClient stream = await agents.OpenAsync("server", $"{target}&token={Root}");
+        Assert.Equal(warning, stream.FindHeader("X-Consul-Warning"));
     }
 
     [Fact]

@@ -9,6 +9,9 @@ internal sealed record SseEvent(string Type, string? Id, string Data)
 {
     public ulong Index => ulong.Parse(Id!.Split('-')[0], CultureInfo.InvariantCulture);
 
+    /// <summary>The part of the ID after the index.</summary>
+    public string View => Id!.Split('-')[1];
+
     public JsonElement Json => JsonElement.Parse(Data);
 
     public override string ToString() => $"{Type} {Id} {Data[..Math.Min(Data.Length, 500)]}";
@@ -35,6 +38,8 @@ internal sealed class SseClient(HttpResponseMessage response, Stream body) : IDi
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType?.MediaType);
         return new SseClient(response, await response.Content.ReadAsStreamAsync());
     }
+
+    public string? FindHeader(string name) => response.Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.Single() : null;
 
     /// <summary>Returns the next event or comment; null at the end of the stream.</summary>
     public async Task<SseEvent?> ReadBlockAsync()

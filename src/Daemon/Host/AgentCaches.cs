@@ -28,8 +28,8 @@ internal sealed class AgentCaches : IDisposable
         string datacenter = config.Node.Datacenter;
         var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
         ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
-        var contacts = new LeaderContacts(services, datacenter, context.Time);
-        Cache = new AgentCache(services, authorizer, contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
+        Contacts = new LeaderContacts(services, datacenter, context.Time);
+        Cache = new AgentCache(services, authorizer, Contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
@@ -43,10 +43,12 @@ internal sealed class AgentCaches : IDisposable
             _streams = streams;
         }
 
-        Views = new ServiceViews(feed, authorizer, contacts, datacenter, context.Time, logger);
+        Views = new ServiceViews(feed, authorizer, Contacts, datacenter, context.Time, logger);
     }
 
     public AgentCache Cache { get; }
+
+    public LeaderContacts Contacts { get; }
 
     public KvChangeFeeds Changes { get; }
 

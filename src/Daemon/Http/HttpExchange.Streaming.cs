@@ -16,6 +16,15 @@ internal sealed partial class HttpExchange
     /// <summary>The body that the connection must write after the handler has returned; null if there is none.</summary>
     internal IResponseStream? DetachedBody { get; private set; }
 
+    /// <summary>
+    /// Asks proxies to pass on each part of the body immediately. Otherwise, nginx buffers it, and HAProxy's compression holds it back.
+    /// </summary>
+    public void DisableProxyBuffering()
+    {
+        Headers.CacheControl = "no-store, no-transform";
+        Headers["X-Accel-Buffering"] = "no";
+    }
+
     /// <summary>Responds 200 with an uncompressed stream. On the fast path, the stream runs after this method has completed.</summary>
     public async ValueTask StreamAsync(string contentType, IResponseStream body)
     {

@@ -61,6 +61,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
         long sent = metrics.CurrentInterval;
         try
         {
+            exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, HttpExchange.JsonContentType);
             await stream.FlushAsync(gone);
             using var timer = new PeriodicTimer(s_reauthorizeInterval);
@@ -105,6 +106,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
         using LogSubscription subscription = logging.Subscribe(level, exchange.Query.Has("logjson"));
         try
         {
+            exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, contentType: null);
             await stream.FlushAsync(gone);
             long authorizedAt = Stopwatch.GetTimestamp();

@@ -11,16 +11,22 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/stream/</c>: changes as Server-Sent Events.</summary>
-internal sealed class StreamEndpoint(EventStreams streams, RpcServices services)
+internal sealed class StreamEndpoint(EventStreams streams, RpcServices services, LeaderContacts contacts)
 {
     private const string LastEventId = "Last-Event-ID";
 
-    private static readonly string[] s_unsupported = ["consistent", "cached", "max_stale", "near", DiscoveryParameters.MergeCentralConfig];
+    private static readonly string[] s_unsupported = ["consistent", "cached", "near", DiscoveryParameters.MergeCentralConfig];
+
+    /// <summary>Includes the unsupported parameters, which get an error instead of a warning.</summary>
+    private static readonly KnownParameters s_parameters = KnownParameters.Read.With(["index", "view", .. s_unsupported])
+        .WithHint("wait", "a stream stays open until the client closes it");
 
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/stream/kv/", "GET", StreamKeysAsync);
         routes.Add("/v1/stream/health/service/", "GET", StreamHealthAsync);
+        routes.DeclareParameters("/v1/stream/kv/", s_parameters.With("recurse").WithHint("keys", "a stream always includes the values"));
+        routes.DeclareParameters("/v1/stream/health/service/", s_parameters.With("passing", "tag", "node-meta", "filter"));
     }
 
     /// <summary>Opens a stream at the request's position, and responds with its events or with an error.</summary>
@@ -32,9 +38,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services)
         RpcResult<EventStream> opened = await streams.OpenAsync(subject, request.Datacenter, request.Token, start, feed);
         if (opened.Error is not { } error)
         {
-            exchange.Headers.CacheControl = "no-store";
-            // Without this header, nginx buffers the events.
-            exchange.Headers["X-Accel-Buffering"] = "no";
+            exchange.DisableProxyBuffering();
             await exchange.StreamAsync(EventEncoder.ContentType, opened.Value);
         }
         else if (EventStreams.IsTransient(error) && exchange.RequestHeaders[LastEventId].Count > 0)
@@ -94,10 +98,11 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services)
     private ValueTask StreamKeysAsync(HttpExchange exchange)
     {
         byte[] key = exchange.ArgumentBytes.ToArray();
-        var request = new KvChangesRequest { Key = key, Recurse = exchange.Query.Has("recurse") };
-        if (!TryParseOptions(exchange, request) || !(request.Recurse || exchange.RequireArgument("Missing key name"))) return default;
-        string subject = $"kv {request.Recurse} {request.AllowStale} {Encoding.Latin1.GetString(key)}";
-        return RespondAsync(exchange, streams, request, subject, new KvFeed(services, request));
+        bool recurse = exchange.Query.Has("recurse");
+        var request = new KeyRequest();
+        if (!TryParseOptions(exchange, request) || !(recurse || exchange.RequireArgument("Missing key name"))) return default;
+        string subject = $"kv {recurse} {request.AllowStale} {request.MaxStale} {Encoding.Latin1.GetString(key)}";
+        return RespondAsync(exchange, streams, request, subject, new KvFeed(CreateSource(request), key, recurse));
     }
 
     private async ValueTask StreamHealthAsync(HttpExchange exchange)
@@ -106,9 +111,12 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services)
         if (!TryParseOptions(exchange, request) || !DiscoveryParameters.ParseInstances(exchange, request)
             || !TryParseFilter(exchange, request, out Predicate<CheckServiceNode>? filter, out bool passing))
             return;
+        request.AllowStale = true;
         string service = request.ServiceName;
         bool usesWanAddresses = request.Datacenter.Length > 0 && exchange.Options.Node.TranslateWanAddresses;
-        string subject = $"health {passing} {service.Length} {service} {CacheKeys.NarrowingOf(request)}";
-        await RespondAsync(exchange, streams, request, subject, new HealthFeed(services, request, filter, usesWanAddresses));
+        string subject = $"health {passing} {request.MaxStale} {service.Length} {service} {CacheKeys.NarrowingOf(request)}";
+        await RespondAsync(exchange, streams, request, subject, new HealthFeed(CreateSource(request), service, filter, usesWanAddresses));
     }
+
+    private FeedSource CreateSource(QueryRequest request) => new(services, contacts, request);
 }

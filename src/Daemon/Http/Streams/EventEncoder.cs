@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Daemon.Cache;
 
 namespace Consul.Fast.Daemon.Http.Streams;
 
@@ -11,6 +12,9 @@ internal static class EventEncoder
 
     public static ReadOnlySpan<byte> KeepAlive => ": keep-alive\n\n"u8;
 
+    /// <summary>The event that follows <see cref="Stale"/> once the stream's server is current again.</summary>
+    public static ReadOnlySpan<byte> Current => "event: current\ndata: {}\n\n"u8;
+
     /// <summary>Encodes a keep-alive comment that also updates the client's last event ID.</summary>
     public static byte[] KeepAliveAt(StreamPosition position) => Encoding.ASCII.GetBytes($": keep-alive\nid: {position}\n\n");
 
@@ -19,6 +23,15 @@ internal static class EventEncoder
 
     public static EncodedEvent Change<T>(StreamPosition position, T change, Action<Utf8JsonWriter, T> write) =>
         new(position.Index, Encode($"event: change\nid: {position}\n", change, write));
+
+    /// <summary>Encodes the event that reports a server without contact to the leader. The time is in milliseconds.</summary>
+    public static byte[] Stale(LeaderContact contact) => Encode("event: stale\n", contact, static (writer, value) =>
+    {
+        writer.WriteStartObject();
+        writer.WriteNumber("LastContact"u8, (long)value.LastContact.TotalMilliseconds);
+        writer.WriteBoolean("KnownLeader"u8, value.KnownLeader);
+        writer.WriteEndObject();
+    });
 
     /// <summary>Encodes a stream's last event. After an ACL error, the ID 0 makes a client that reconnects start with a resync.</summary>
     public static byte[] Error(string error) =>

@@ -31,8 +31,11 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
     private ulong _index = start.Index;
     private string _view = start.View;
 
-    /// <summary>The index of the last event ID that the client has received.</summary>
-    private ulong _sentId = start.Index;
+    /// <summary>The last event ID that the client has received.</summary>
+    private StreamPosition _sentId = start;
+
+    /// <summary>Whether the client was last told that the stream is stale.</summary>
+    private bool _isReportedStale;
 
     /// <summary>The value of <see cref="StreamTopic.Resyncs"/> that the position belongs to.</summary>
     private int _resyncs = topic.Resyncs;
@@ -119,13 +122,14 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
             }
             else if (!topic.TryRead(Position, _resyncs, out _batch))
             {
+                // A stream whose view differs from its topic's may have to catch up for a long time.
+                await FlushPendingAsync(output);
                 if (await CatchUpAsync() is { } error && !topic.IsEnded) return error;
                 if (_batch is { IsResync: false } && _batch.End.Index <= _index) await Task.Delay(s_catchUpInterval, hub.Time);
             }
             else if (_batch is null)
             {
-                if (_unflushed == 0 && Volatile.Read(ref _secondsSinceFlush) >= KeepAliveSeconds) WriteKeepAlive(output);
-                if (_unflushed > 0) await FlushAsync(output);
+                await FlushPendingAsync(output);
                 if (!_isClientGone) await ParkAsync();
             }
         }
@@ -154,7 +158,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
                 await ConnectionThread.LeaveAsync();
             }
 
-            _sentId = each.Index;
+            _sentId = batch.End with { Index = each.Index };
             count++;
         }
 
@@ -163,11 +167,27 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
         if (count > 0) hub.Metrics.IncrCounter(batch.IsResync ? "http.stream.resyncs" : "http.stream.changes", count);
     }
 
-    /// <summary>Includes the index if it has advanced without an event, so that a quiet stream can still be resumed.</summary>
+    /// <summary>Flushes what has been written, together with a change in staleness or a keep-alive comment that is due.</summary>
+    private ValueTask FlushPendingAsync(PipeWriter output)
+    {
+        WriteStaleness(output);
+        if (_unflushed == 0 && Volatile.Read(ref _secondsSinceFlush) >= KeepAliveSeconds) WriteKeepAlive(output);
+        return _unflushed > 0 ? FlushAsync(output) : default;
+    }
+
+    private void WriteStaleness(PipeWriter output)
+    {
+        byte[]? stale = topic.StaleEvent;
+        if (_isReportedStale == (stale is not null)) return;
+        _isReportedStale = stale is not null;
+        Write(output, stale is null ? EventEncoder.Current : stale);
+    }
+
+    /// <summary>Includes the position if it has advanced without an event, so that a quiet stream can still be resumed.</summary>
     private void WriteKeepAlive(PipeWriter output)
     {
-        Write(output, _index == _sentId ? EventEncoder.KeepAlive : EventEncoder.KeepAliveAt(Position));
-        _sentId = _index;
+        Write(output, Position == _sentId ? EventEncoder.KeepAlive : EventEncoder.KeepAliveAt(Position));
+        _sentId = Position;
     }
 
     private void Write(PipeWriter output, ReadOnlySpan<byte> bytes)

@@ -1,8 +1,6 @@
-using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Transport;
@@ -11,26 +9,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The events of a service: one for each commit that changes an instance which matches the filter before or after it.</summary>
-/// <param name="service">Names the service, its datacenter and the token.</param>
 /// <param name="filter">Null selects all instances.</param>
 /// <param name="usesWanAddresses">Whether <c>translate_wan_addrs</c> applies.</param>
-internal sealed class HealthFeed(
-    RpcServices services, ServiceSpecificRequest service, Predicate<CheckServiceNode>? filter, bool usesWanAddresses) : IEventFeed
+internal sealed class HealthFeed(FeedSource source, string service, Predicate<CheckServiceNode>? filter, bool usesWanAddresses) : IEventFeed
 {
     public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation)
     {
-        var request = new HealthChangesRequest
-        {
-            ServiceName = service.ServiceName,
-            Datacenter = service.Datacenter,
-            Token = service.Token,
-            AllowStale = true,
-            MinQueryIndex = position.Index,
-            View = position.RequestView,
-            MaxQueryTime = wait,
-            Cancellation = cancellation,
-        };
-        RpcResult<HealthChangeSet> result = await ChangeFetcher.FetchAsync(services, HealthMethods.Changes, request);
+        var request = new HealthChangesRequest { ServiceName = service };
+        RpcResult<HealthChangeSet> result = await source.FetchAsync(HealthMethods.Changes, request, position, wait, cancellation);
         if (result.Error is { } error) return RpcResult<EventBatch>.Fail(error);
         if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
 
@@ -41,6 +27,8 @@ internal sealed class HealthFeed(
         StreamPosition end = StreamPosition.After(set);
         return set.Resync ? await EncodeResyncAsync(end, selected.Value) : EncodeChanges(end, set.Commits, selected.Value);
     }
+
+    public ValueTask<Staleness?> CheckAsync() => source.CheckAsync();
 
     private static IEnumerable<CheckServiceNode> ListVersions(IReadOnlyList<HealthCommit> commits) =>
         commits.SelectMany(static commit => commit.Updates).SelectMany(static update => new[] { update.Before, update.After })

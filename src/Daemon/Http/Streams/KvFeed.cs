@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Transport;
@@ -11,11 +10,15 @@ namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The events of a key or prefix: one for each commit in the servers' change log.</summary>
 /// <remarks>The topic already shares this feed among its streams, so <see cref="KvChangeFeeds"/> would only add memory.</remarks>
-/// <param name="scope">Names the key or prefix, its datacenter, the token and the consistency mode.</param>
-internal sealed class KvFeed(RpcServices services, KvChangesRequest scope) : IEventFeed
+internal sealed class KvFeed(FeedSource source, byte[] key, bool recurse) : IEventFeed
 {
-    public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation) =>
-        await EncodeAsync(await ChangeFetcher.FetchAsync(services, KvsMethods.Changes, CreateRequest(position, wait, cancellation)));
+    public async ValueTask<RpcResult<EventBatch>> FollowAsync(StreamPosition position, TimeSpan wait, CancellationToken cancellation)
+    {
+        var request = new KvChangesRequest { Key = key, Recurse = recurse };
+        return await EncodeAsync(await source.FetchAsync(KvsMethods.Changes, request, position, wait, cancellation));
+    }
+
+    public ValueTask<Staleness?> CheckAsync() => source.CheckAsync();
 
     private static async ValueTask<RpcResult<EventBatch>> EncodeAsync(RpcResult<KvChangeSet> result)
     {
@@ -42,17 +45,4 @@ internal sealed class KvFeed(RpcServices services, KvChangesRequest scope) : IEv
         writer.WriteEndArray();
         writer.WriteEndObject();
     }
-
-    private KvChangesRequest CreateRequest(StreamPosition position, TimeSpan wait, CancellationToken cancellation) => new()
-    {
-        Key = scope.Key,
-        Recurse = scope.Recurse,
-        Datacenter = scope.Datacenter,
-        Token = scope.Token,
-        AllowStale = scope.AllowStale,
-        MinQueryIndex = position.Index,
-        View = position.RequestView,
-        MaxQueryTime = wait,
-        Cancellation = cancellation,
-    };
 }

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The position that a client resumes from. As an event ID, it is the index, followed by a hyphen and the view if any.</summary>
 /// <param name="Index">0 is the position of a client that has no state.</param>
-/// <param name="View">Identifies the permissions of a token that may read only part of the stream; otherwise empty.</param>
+/// <param name="View">See <see cref="ChangeView"/>. Empty stands for <see cref="IChangeSet.FullView"/>.</param>
 internal readonly record struct StreamPosition(ulong Index, string View)
 {
     public static readonly StreamPosition None = new(0, "");

@@ -19,6 +19,8 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>The limits on the retained batches. The newest batch is retained regardless of its size.</summary>
     internal const int BatchesMax = 256, BytesMax = 1024 * 1024;
 
+    internal const string TooStale = "the stream's server has been out of contact with the leader for longer than max_stale";
+
     /// <summary>A topic ends once its feed has failed for this long, so that clients can turn to another agent.</summary>
     internal static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(30);
 
@@ -49,7 +51,9 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     private long _bytes;
     private volatile int _resyncs;
     private volatile bool _isEnded;
+    private volatile byte[]? _staleEvent;
     private int _isAuthorizing;
+    private int _isChecking;
 
     public TopicKey Key => key;
 
@@ -57,6 +61,9 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     public int Resyncs => _resyncs;
 
     public bool IsEnded => _isEnded;
+
+    /// <summary>The event that reports the feed as stale; null while the feed is current.</summary>
+    public byte[]? StaleEvent => _staleEvent;
 
     /// <summary>The reason for the end; null if the agent is stopping.</summary>
     public string? Error { get; private set; }
@@ -113,7 +120,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         }
     }
 
-    /// <summary>Releases the events that no stream needs, and checks the token. Called once per second.</summary>
+    /// <summary>Releases the events that no stream needs, and checks the token and the feed. Called once per second.</summary>
     public void Tick()
     {
         lock (_gate)
@@ -123,6 +130,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         }
 
         if (Interlocked.Exchange(ref _isAuthorizing, 1) == 0) _ = ReauthorizeAsync();
+        if (Interlocked.Exchange(ref _isChecking, 1) == 0) _ = CheckFeedAsync();
     }
 
     /// <summary>Ends the topic and its streams. Events that have not been sent are discarded.</summary>
@@ -171,6 +179,25 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         }
 
         Volatile.Write(ref _isAuthorizing, 0);
+    }
+
+    private async Task CheckFeedAsync()
+    {
+        try
+        {
+            Staleness? staleness = await feed.CheckAsync();
+            if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+            if (staleness is { ExceedsLimit: true }) End(TooStale);
+            bool wasStale = _staleEvent is not null;
+            _staleEvent = staleness is { } stale ? EventEncoder.Stale(stale.Contact) : null;
+            if (wasStale != staleness.HasValue) WakeStreams();
+        }
+        catch (Exception ex)
+        {
+            Fail(ex);
+        }
+
+        Volatile.Write(ref _isChecking, 0);
     }
 
     private async Task FollowAsync()
@@ -226,7 +253,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
             }
             else
             {
-                if (batch.End.Index <= _head.Index) return;
+                if (batch.End.Index <= _head.Index && batch.End.View == _head.View) return;
                 _batches.Enqueue(batch);
                 _bytes += batch.Bytes;
                 while (_batches.Count > BatchesMax || (_bytes > BytesMax && _batches.Count > 1)) DropOldestBatch();

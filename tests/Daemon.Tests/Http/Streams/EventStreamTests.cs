@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Http.Streams;
@@ -159,6 +160,17 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Stream_whose_view_differs_from_its_topic_still_sends_events()
+    {
+        await StartAsync();
+        using SseClient first = await OpenAsync(index: 1);
+        await Until.True(() => _feed.Followers == 1);
+        _feed.View = "ab";
+        using SseClient second = await SseClient.OpenAsync(_http, "/events?index=1&view=cd").WaitAsync(Until.Deadline);
+        Assert.Equal("1-ab", (await second.ExpectAsync("resync")).Id);
+    }
+
+    [Fact]
     public async Task Restore_sends_one_shared_resync_to_each_stream()
     {
         await StartAsync();
@@ -219,6 +231,30 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Streams_report_a_stale_feed_and_its_recovery()
+    {
+        await StartAsync();
+        using SseClient first = await OpenAsync(index: 1);
+        _feed.Staleness = new Staleness(new LeaderContact(6 * s_second, KnownLeader: false), ExceedsLimit: false);
+        Assert.Equal(new SseEvent("stale", null, """{"LastContact":6000,"KnownLeader":false}"""), await TickUntilEventAsync(first));
+        using SseClient later = await OpenAsync(index: 1);
+        await later.ExpectAsync("stale");
+        _feed.Staleness = null;
+        Assert.Equal("current", (await TickUntilEventAsync(first))!.Type);
+        await later.ExpectAsync("current");
+    }
+
+    [Fact]
+    public async Task Exceeding_max_stale_ends_the_stream()
+    {
+        await StartAsync();
+        using SseClient client = await OpenAsync(index: 1);
+        _feed.Staleness = new Staleness(new LeaderContact(6 * s_second, KnownLeader: false), ExceedsLimit: true);
+        Assert.Equal(StreamTopic.TooStale, (await TickUntilEventAsync(client))!.Json.GetProperty("Error").GetString());
+        Assert.Null(await client.ReadAsync());
+    }
+
+    [Fact]
     public async Task Only_a_reconnecting_client_gets_a_transient_error_as_an_event()
     {
         await StartAsync();
@@ -241,6 +277,13 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
         RawAnswer response = await _server!.GetRawAsync("/events" + query, header);
         Assert.Equal(400, response.Status);
         Assert.Contains(reason, response.Body, StringComparison.Ordinal);
+    }
+
+    private async Task<SseEvent?> TickUntilEventAsync(SseClient client)
+    {
+        Task<SseEvent?> next = client.ReadAsync();
+        await _time.AdvanceUntil(s_second, () => next.IsCompleted);
+        return await next;
     }
 
     private Task<SseClient> OpenAsync(ulong? index = null) => SseClient.OpenAsync(_http, "/events", index?.ToString());

@@ -18,6 +18,8 @@ internal sealed class ScriptedFeed : IEventFeed
 
     public string View { get; set; } = "";
 
+    public Staleness? Staleness { get; set; }
+
     public int CatchUps => Volatile.Read(ref _catchUps);
 
     /// <summary>The number of calls that are waiting for a commit.</summary>
@@ -54,6 +56,8 @@ internal sealed class ScriptedFeed : IEventFeed
         Interlocked.Decrement(ref _followers);
         lock (_gate) return Read(position);
     }
+
+    public ValueTask<Staleness?> CheckAsync() => new(Staleness);
 
     private static void WriteText(Utf8JsonWriter writer, string text) => writer.WriteStringValue(text);
 
