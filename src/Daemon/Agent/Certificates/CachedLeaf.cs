@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// <summary>A cached leaf certificate and the requests waiting for its successor. One signing request serves all waiters.</summary>
 internal sealed class CachedLeaf
 {
-    private Task<RpcResult<IssuedCert>>? _fetch;
+    private (Task<RpcResult<IssuedCert>> Task, string Token)? _fetch;
 
     /// <summary>Guards <c>Life</c>, <c>Waiting</c> and the in-flight fetch.</summary>
     public Lock Gate { get; } = new();
@@ -15,18 +15,15 @@ internal sealed class CachedLeaf
     /// <summary>Number of requests blocking for a newer certificate. These requests drive its timely renewal.</summary>
     public int Waiting { get; set; }
 
-    public DateTimeOffset AskedAt { get; set; }
-
-    /// <summary>The token's permissions at the last request; null if they were unknown. Guarded by the owner's lock.</summary>
-    public string? PermissionsVersion { get; set; }
-
-    /// <summary>Joins the in-flight fetch, or starts a new one.</summary>
-    public Task<RpcResult<IssuedCert>> FetchAsync(Func<Task<RpcResult<IssuedCert>>> fetch)
+    /// <summary>Joins the in-flight fetch, or starts a new one. If another token's fetch is denied, this token is tried next.</summary>
+    public async Task<RpcResult<IssuedCert>> FetchAsync(string token, Func<Task<RpcResult<IssuedCert>>> fetch)
     {
-        lock (Gate)
+        while (true)
         {
-            if (_fetch is not { IsCompleted: false }) _fetch = Task.Run(fetch);
-            return _fetch;
+            (Task<RpcResult<IssuedCert>> Task, string Token) current;
+            lock (Gate) _fetch = current = _fetch is { Task.IsCompleted: false } inFlight ? inFlight : (Task.Run(fetch), token);
+            RpcResult<IssuedCert> result = await current.Task;
+            if (current.Token == token || result.Error is null || !RpcErrors.IsAclDenied(result.Error)) return result;
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, CachedLeaf> _leaves = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Entry> _leaves = new(StringComparer.Ordinal);
     private DateTimeOffset _cleanedAt = time.GetUtcNow();
 
     /// <summary>Returns the certificate with its private key.</summary>
@@ -39,26 +39,27 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     /// <summary>Adds a certificate that was obtained elsewhere, so that it is renewed like the others.</summary>
     public void Keep(LeafRequest request, IssuedCert certificate)
     {
-        CachedLeaf leaf = Open(request);
+        CachedLeaf leaf = Open(request.Key).Leaf;
         lock (leaf.Gate) leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
     }
 
     /// <summary>
-    /// Returns the request's entry. A service's entry is replaced if the token's permissions have changed and do not include
-    /// <c>service:write</c>; the CA then decides whether to issue a new certificate. Other changes keep the entry, so editing a policy does
-    /// not rotate certificates.
+    /// Returns the request's certificate. All tokens with <c>service:write</c> share it, because a new certificate makes Envoy close the
+    /// service's connections. Any other token loses its certificate when its permissions change; the CA then decides whether to issue one.
     /// </summary>
     private async ValueTask<CachedLeaf> OpenAuthorizedAsync(LeafRequest request)
     {
         ResolvedToken? caller = request.Service.Length == 0 ? null : await cache.Authorizer.ResolveAsync(request.Token, request.Datacenter);
         lock (_gate)
         {
-            CachedLeaf leaf = Open(request);
-            if (caller is null || caller.PermissionsVersion == leaf.PermissionsVersion) return leaf;
-            if (!caller.Authorizer.MayWrite(AccessResource.Service, request.Service))
-                _leaves[request.Key] = leaf = new CachedLeaf { AskedAt = leaf.AskedAt };
-            leaf.PermissionsVersion = caller.PermissionsVersion;
-            return leaf;
+            Entry entry = Open(request.Key);
+            if (caller is null) return entry.Leaf;
+            bool mayWrite = caller.Authorizer.MayWrite(AccessResource.Service, request.Service);
+            // Without a resolved token, as with ACLs that are disabled only on this agent, the permission has not been verified.
+            if (mayWrite && caller.Token is not null) entry.Leaf = Open(request.SharedKey, entry.Leaf).Leaf;
+            else if (!mayWrite && caller.PermissionsVersion != entry.PermissionsVersion) entry.Leaf = new CachedLeaf();
+            entry.PermissionsVersion = caller.PermissionsVersion;
+            return entry.Leaf;
         }
     }
 
@@ -108,7 +109,8 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             if (roots.Error is { } unknown && present is null) return RpcResult<IssuedCert>.Fail(unknown);
             if (due <= now && roots.Error is null)
             {
-                RpcResult<IssuedCert> signed = await leaf.FetchAsync(() => SignAsync(leaf, request, roots.Value.TrustDomain));
+                RpcResult<IssuedCert> signed =
+                    await leaf.FetchAsync(request.Token, () => SignAsync(leaf, request, roots.Value.TrustDomain));
                 if (signed.Error is null || present is null || !MayStay(signed.Error, present)) return signed;
                 due = now + s_pauseAfterError;
             }
@@ -185,20 +187,32 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         return CertificateText.AuthorityKeyId(certificate);
     }
 
-    private CachedLeaf Open(LeafRequest request)
+    /// <param name="initial">The certificate of a new entry; null for none.</param>
+    private Entry Open(string key, CachedLeaf? initial = null)
     {
         DateTimeOffset now = time.GetUtcNow();
         lock (_gate)
         {
             if (now - _cleanedAt > TimeSpan.FromHours(1))
             {
-                foreach ((string old, _) in _leaves.Where(one => now - one.Value.AskedAt > s_kept).ToArray()) _leaves.Remove(old);
+                foreach ((string old, _) in _leaves.Where(one => now - one.Value.RequestedAt > s_kept).ToArray()) _leaves.Remove(old);
                 _cleanedAt = now;
             }
 
-            if (!_leaves.TryGetValue(request.Key, out CachedLeaf? leaf)) _leaves.Add(request.Key, leaf = new CachedLeaf());
-            leaf.AskedAt = now;
-            return leaf;
+            if (!_leaves.TryGetValue(key, out Entry? entry)) _leaves.Add(key, entry = new Entry { Leaf = initial ?? new CachedLeaf() });
+            entry.RequestedAt = now;
+            return entry;
         }
+    }
+
+    /// <summary>Refers to the certificate for one cache key. Guarded by the cache's lock.</summary>
+    private sealed class Entry
+    {
+        public required CachedLeaf Leaf { get; set; }
+
+        public DateTimeOffset RequestedAt { get; set; }
+
+        /// <summary>The token's permissions at the last request; null if they were unknown.</summary>
+        public string? PermissionsVersion { get; set; }
     }
 }

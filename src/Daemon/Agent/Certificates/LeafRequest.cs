@@ -31,6 +31,9 @@ internal sealed record LeafRequest
     public CancellationToken Cancellation { get; init; }
 
     /// <summary>The cache key that identifies the request's certificate.</summary>
-    public string Key => string.Join(
-        '\n', [Datacenter, Token, Service, Node, .. DnsNames, .. Addresses.Select(static one => one.ToString())]);
+    public string Key => $"token {Token.Length} {Token}\n{SharedKey}";
+
+    /// <summary>The cache key of the certificate that all authorized tokens share. It differs from every <see cref="Key"/>.</summary>
+    public string SharedKey => string.Join(
+        '\n', ["shared", Datacenter, Service, Node, .. DnsNames, .. Addresses.Select(static one => one.ToString())]);
 }
