@@ -21,8 +21,8 @@ internal static class SettingsMerge
     public static ServiceConfigRequest? QueryFor(NodeService service)
     {
         ServiceProxy proxy = service.Proxy ?? ServiceProxy.None;
-        bool isSidecar = service.Kind == ServiceKinds.ConnectProxy && proxy.DestinationServiceId.Length > 0;
-        if (!isSidecar && (service.Kind == ServiceKinds.ConnectProxy || !ServiceKinds.IsProxy(service.Kind))) return null;
+        bool isSidecar = service.Kind == ServiceKinds.ConnectProxy;
+        if (!ServiceKinds.IsProxy(service.Kind)) return null;
         return new ServiceConfigRequest
         {
             Name = isSidecar ? proxy.DestinationServiceName : service.Service,

@@ -75,6 +75,28 @@ public sealed class CentralSettingsTests
         Assert.Equal(200, (await api.PutAsync("/v1/agent/service/register", """{"Name":"plain"}""")).Status);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_proxy_without_a_destination_ID_gets_the_settings(bool failsFirst)
+    {
+        const string Proxy = """{"Name":"web-sidecar-proxy","Kind":"connect-proxy","Port":81,"Proxy":{"DestinationServiceName":"web"}}""";
+        var settings = new ServiceConfigResponse { ProxyConfig = new FreeMap([new("protocol", "http")]) };
+        int calls = 0;
+        await using AgentApi api = await AgentApi.StartAsync();
+        api.Agent.Catalog.Settings = async request =>
+        {
+            if (Interlocked.Increment(ref calls) == 1 && failsFirst) return RpcResult<ServiceConfigResponse>.Fail("No cluster leader");
+            if (request.MinQueryIndex > 0)
+                await Task.Delay(Timeout.Infinite, request.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return RpcResult<ServiceConfigResponse>.Ok(settings, new QueryMeta(1, TimeSpan.Zero, true));
+        };
+        api.Agent.Host.Start();
+        Assert.Equal(200, (await api.PutAsync("/v1/agent/service/register", Proxy)).Status);
+        await Until.True(() => api.Agent.Agent.State.Service("web-sidecar-proxy")!.Proxy.Config is not null, "the settings");
+        Assert.Equal("http", Protocol(api));
+    }
+
     [Fact]
     public async Task Checks_go_through_a_proxy_that_exposes_them()
     {

@@ -47,7 +47,12 @@ internal sealed class CentralSettings(
         var asked = new Followed(service.Id, query, token);
         RpcResult<ServiceConfigResponse> answer = await CallAsync(asked, index: 0);
         if (answer.Error is { } error)
-            return $"could not retrieve initial service_defaults config for service \"{service.Id}\": {error}";
+        {
+            // As in Consul 1.10, a proxy without a destination ID can be registered during an outage. The watch retries the request.
+            return service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceId: "" }
+                ? null : $"could not retrieve initial service_defaults config for service \"{service.Id}\": {error}";
+        }
+
         (asked.Settings, asked.Index) = (answer.Value, answer.Meta.Index);
         lock (_gate) _asked[service.Id] = asked;
         return null;
