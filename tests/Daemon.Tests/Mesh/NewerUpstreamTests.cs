@@ -26,6 +26,26 @@ public sealed class NewerUpstreamTests
     }
 
     [Fact]
+    public async Task A_name_with_a_virtual_IP_is_an_upstream_without_instances()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await server.MigrateIntentionsAsync();
+        await WriteAsync("""{"Kind":"service-defaults","Name":"web","Mode":"transparent"}""");
+        await WriteAsync("""{"Kind":"service-defaults","Name":"external","Destination":{"Addresses":["192.0.2.1"],"Port":443}}""");
+        var first = await server.PortServices.CallAsync(MeshViewMethods.IntentionUpstreams, new() { ServiceName = "web" });
+        Assert.Empty(first.Value);
+        var blocked = server.PortServices.CallAsync(
+            MeshViewMethods.IntentionUpstreams, new() { ServiceName = "web", MinQueryIndex = first.Meta.Index });
+        await WriteAsync("""{"Kind":"service-resolver","Name":"alias","Redirect":{"Service":"standby"}}""");
+        Assert.Equal("alias", Assert.Single((await blocked.AsTask().WaitAsync(Until.Deadline)).Value).Name);
+
+        await WriteAsync("""{"Kind":"service-intentions","Name":"alias","Sources":[{"Name":"web","Action":"deny"}]}""");
+        Assert.Empty((await server.PortServices.CallAsync(MeshViewMethods.IntentionUpstreams, new() { ServiceName = "web" })).Value);
+
+        async Task WriteAsync(string entry) => Assert.Equal(200, (await server.PutAsync("/v1/config", entry)).Status);
+    }
+
+    [Fact]
     public async Task Peered_upstreams_have_a_constant_index()
     {
         await using TestServer server = await TestServer.StartAsync();

@@ -112,9 +112,9 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
             (request.ServiceName, AllowsByDefault: server.AllowsConnectionsByDefault(caller.Authorizer)),
             static (state, a, watches) =>
             {
-                var found = state.PossibleCalls(a.ServiceName, isCaller: true, a.AllowsByDefault, watches);
+                QueryResult<IReadOnlyList<string>> found = state.PossibleUpstreams(a.ServiceName, a.AllowsByDefault, watches);
                 return new QueryOutcome<IReadOnlyList<ServiceName>>(
-                    found.Index, [.. found.Value.Select(static other => new ServiceName(other.Key))],
+                    found.Index, [.. found.Value.Select(static name => new ServiceName(name))],
                     IsSame: static (before, after) => before.SequenceEqual(after));
             });
 

@@ -28,15 +28,42 @@ public sealed partial class ClusterState
         return new(Math.Max(allowed.Index, IndexOf(IndexNames.Services)), allowed.Value);
     }
 
+    /// <summary>
+    /// Returns the services that intentions allow a transparent proxy to connect to. A name with a virtual IP needs no instance, because
+    /// its discovery chain may redirect or fail over to another service.
+    /// </summary>
+    /// <param name="defaultAllow">Whether connections that match no intention are allowed.</param>
+    public QueryResult<IReadOnlyList<string>> PossibleUpstreams(string service, bool defaultAllow, WatchSet? watches)
+    {
+        WatchRow(watches, "", IndexNames.Services);
+        SortedSet<string> names = NamesInMesh(withIngress: false);
+        QueryResult<IReadOnlyList<string>> destinations = FindDestinations(watches);
+        names.UnionWith(
+        [
+            .. Rows(VirtualIpPool.Assigned, [], watches).Where(static row => row.Service.Peer.Length == 0)
+                .Select(static row => row.Service.ServiceName.Name)
+                .Except([.. names, .. destinations.Value, GatewayServices.Consul], StringComparer.OrdinalIgnoreCase),
+        ]);
+        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, names, watches);
+        ulong index = Math.Max(allowed.Index, Math.Max(IndexOf(IndexNames.Services), IndexOf(IndexNames.VirtualIps)));
+        return new(Math.Max(index, destinations.Index), [.. allowed.Value.Select(static upstream => upstream.Key)]);
+    }
+
     /// <summary>Returns the destinations outside the catalog that intentions allow a service to connect to.</summary>
     /// <param name="defaultAllow">Whether connections that match no intention are allowed.</param>
     public QueryResult<IReadOnlyList<string>> PossibleDestinations(string service, bool defaultAllow, WatchSet? watches)
     {
+        QueryResult<IReadOnlyList<string>> destinations = FindDestinations(watches);
+        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, destinations.Value, watches);
+        return new(Math.Max(allowed.Index, destinations.Index), [.. allowed.Value.Select(static destination => destination.Key)]);
+    }
+
+    /// <summary>Returns the names whose <c>service-defaults</c> define a destination outside the catalog.</summary>
+    private QueryResult<IReadOnlyList<string>> FindDestinations(WatchSet? watches)
+    {
         QueryResult<IReadOnlyList<IConfigEntry>> defaults = ConfigEntries(ConfigEntryKinds.ServiceDefaults, watches);
-        IEnumerable<string> destinations =
-            defaults.Value.Where(static entry => entry is ServiceConfigEntry { Destination: not null }).Select(static entry => entry.Name);
-        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, destinations, watches);
-        return new(Math.Max(allowed.Index, defaults.Index), [.. allowed.Value.Select(static destination => destination.Key)]);
+        IEnumerable<IConfigEntry> found = defaults.Value.Where(static entry => entry is ServiceConfigEntry { Destination: not null });
+        return new(defaults.Index, [.. found.Select(static entry => entry.Name)]);
     }
 
     private QueryResult<IReadOnlyList<KeyValuePair<string, IntentionDecision>>> SelectAllowed(
