@@ -20,8 +20,8 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
 
     [Theory]
     [Trait("LinuxOnly", "needs exec and memfd_create")]
-    [InlineData("-l debug", "--disable-hot-restart -l debug")]
-    [InlineData("--restart-epoch=1", "--restart-epoch=1")]
+    [InlineData("-l debug", "--disable-hot-restart --drain-strategy immediate -l debug")]
+    [InlineData("--restart-epoch=1 --drain-strategy gradual", "--restart-epoch=1 --drain-strategy gradual")]
     public async Task Envoy_replaces_the_process_and_reads_the_bootstrap_from_memory(string options, string expected)
     {
         string folder = Directory.CreateDirectory(Path.Combine(shared.Agent.Folder, "bin")).FullName, envoy = Path.Combine(folder, "envoy");

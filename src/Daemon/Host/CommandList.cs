@@ -134,6 +134,7 @@ internal static class CommandList
         new ConnectEnvoyCommand(),
         new ConnectExposeCommand(),
         new ConnectProxyCommand(),
+        new ConnectRedirectTrafficCommand(),
     ];
 
     private static IReadOnlyList<ICommand> AccessControl() =>

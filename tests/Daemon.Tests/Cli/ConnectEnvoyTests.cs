@@ -125,6 +125,9 @@ public sealed class ConnectEnvoyTests : IDisposable
     [InlineData("-gateway mesh -bind-address 127.0.0.1:1", "Missing \"=\" in argument")]
     [InlineData("-gateway mesh -grpc-addr ftp://x:1", "Unknown protocol scheme: ftp")]
     [InlineData("-gateway mesh -grpc-addr unix://s -grpc-ca-file /none/ca.pem", "Error loading the gRPC CA: open /none/ca.pem")]
+    [InlineData("-gateway mesh -grpc-addr http://127.0.0.1:1 -prometheus-cert-file c.pem", "Prometheus TLS requires")]
+    [InlineData("-gateway mesh -partition other", "Partitions are a Consul Enterprise feature")]
+    [InlineData("-sidecar-for web1 -node-name n1", "'-node-name' requires '-proxy-id'")]
     public async Task Invalid_flags_are_reported(string flags, string error)
     {
         CliRun run = await RunAsync(["-bootstrap", .. flags.Split(' ')]);
@@ -138,6 +141,44 @@ public sealed class ConnectEnvoyTests : IDisposable
         _agent.Answer("GET /v1/agent/service/p", """{"Kind":"connect-proxy","Proxy":{"Config":{"envoy_stats_flush_interval":"7s"}}}""");
         Assert.Contains("\"7s\"", (await RunAsync("-bootstrap", "-proxy-id=p")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("\"7s\"", (await RunAsync("-bootstrap", "-proxy-id=p", "-no-central-config")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Flags_of_newer_Consul_versions_take_effect()
+    {
+        _agent.Answer("GET /v1/catalog/node-services/n1?merge-central-config=", """
+            {"Node":{"Datacenter":"dc7"},"Services":[{"ID":"other"},
+             {"ID":"p","Kind":"connect-proxy","Proxy":{"Config":{"envoy_prometheus_bind_addr":"127.0.0.1:9102"}}}]}
+            """);
+        CliRun run = await RunAsync(
+            "-bootstrap", "-proxy-id=p", "-node-name=n1", "-partition=default", "-enable-config-gen-logging", "-token=secret",
+            "-prometheus-ca-file=ca.pem", "-prometheus-cert-file=c.pem", "-prometheus-key-file=k.pem");
+        Assert.Contains("proxy=p service= datacenter=dc7", run.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", run.Error, StringComparison.Ordinal);
+        JsonNode bootstrap = JsonNode.Parse(run.Out)!;
+        Assert.Equal("n1", (string?)bootstrap["node"]!["metadata"]!["node_name"]);
+        Assert.Equal(
+            """{"tls_certificates":[{"certificate_chain":{"filename":"c.pem"},"private_key":{"filename":"k.pem"}}],"""
+            + """ "validation_context":{"trusted_ca":{"filename":"ca.pem"}}}""".Trim(),
+            bootstrap["static_resources"]!["listeners"]![0]!["filter_chains"]![0]!["transport_socket"]!["typed_config"]!
+                ["common_tls_context"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Partition_tags_follow_the_API_version()
+    {
+        CliRun run = await CliRun.Of(
+            ["connect", "envoy", "-bootstrap", "-sidecar-for=web1"],
+            new() { ["CONSUL_HTTP_ADDR"] = _agent.Address, ["CONSUL_FAST_API_VERSION"] = "1.21" });
+        Assert.Equal(
+            [
+                @"^cluster\.(?:passthrough~)?((?:[^.]+~)?(?:[^.]+\.)?[^.]+\.[^.]+\.(?:([^.]+)\.)?[^.]+\.internal[^.]*\.[^.]+\.consul\.)",
+                @"^(?:tcp|http)\.upstream\.([^.]+(?:\.[^.]+)?(?:\.([^.]+))?\.[^.]+\.)",
+                "default",
+            ],
+            from tag in JsonNode.Parse(run.Out)!["stats_config"]!["stats_tags"]!.AsArray()
+            where $"{tag["tag_name"]}".EndsWith(".partition", StringComparison.Ordinal)
+            select $"{tag["regex"] ?? tag["fixed_value"]}");
     }
 
     public void Dispose()

@@ -20,6 +20,9 @@ internal sealed partial class IsolatedNetwork : IDisposable
     private readonly SafeFileHandle _namespace = new(
         CallOnNewThread(static () => Unshare(NetworkNamespace) < 0 ? -1 : Open("/proc/thread-self/ns/net", CloseOnExec)), ownsHandle: true);
 
+    /// <summary>The path by which other processes enter the namespace.</summary>
+    public string NamespacePath => $"/proc/{Environment.ProcessId}/fd/{_namespace.DangerousGetHandle()}";
+
     /// <summary>Brings the loopback interface up and adds addresses to it.</summary>
     public async Task ConfigureAsync(IEnumerable<string> addresses)
     {
@@ -28,8 +31,7 @@ internal sealed partial class IsolatedNetwork : IDisposable
     }
 
     /// <summary>Returns a command line that runs a command in the namespace.</summary>
-    public string[] Wrap(string[] command) =>
-        ["nsenter", $"--net=/proc/{Environment.ProcessId}/fd/{_namespace.DangerousGetHandle()}", .. command];
+    public string[] Wrap(string[] command) => ["nsenter", $"--net={NamespacePath}", .. command];
 
     /// <summary>Runs a command in the namespace, and fails the test unless the command succeeds.</summary>
     public async Task RunAsync(string[] command)

@@ -4,9 +4,11 @@ using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Connect.EnvoyLaunch;
 using Consul.Fast.Daemon.Cli.Connect.Proxy;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Envoy.Bootstrap;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
@@ -15,6 +17,8 @@ namespace Consul.Fast.Daemon.Cli.Connect;
 internal sealed class ConnectEnvoyCommand : ClientCommand
 {
     private readonly GatewayFlags _gateway;
+    private readonly PrometheusFlags _prometheus;
+    private readonly ProxyLookupFlags _lookup;
     private readonly Flag<string> _proxyId;
     private readonly Flag<string> _sidecarFor;
     private readonly Flag<bool> _bootstrap;
@@ -27,8 +31,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
     private readonly Flag<string> _grpcCaPath;
     private readonly Flag<bool> _noCentralConfig;
     private readonly Flag<bool> _omitDeprecatedTags;
-    private readonly Flag<string> _prometheusBackendPort;
-    private readonly Flag<string> _prometheusScrapePath;
+    private readonly Flag<bool> _logsInputs;
     private readonly Flag<string> _readyAddress;
     private readonly Flag<long> _readyPort;
 
@@ -36,12 +39,15 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         : base(ClientFlagSets.Namespace)
     {
         _gateway = new GatewayFlags(Flags);
+        _prometheus = new PrometheusFlags(Flags);
+        _lookup = new ProxyLookupFlags(Flags);
         _proxyId = Flags.String("proxy-id", "The proxy's service ID on the local agent. Overrides CONNECT_PROXY_ID.");
         _sidecarFor = Flags.String(
             "sidecar-for", "ID of the local service to proxy. It must have exactly one registered proxy. Overrides CONNECT_SIDECAR_FOR.");
         _bootstrap = Flags.Bool("bootstrap", "Print the bootstrap, which contains the ACL token, instead of running Envoy.");
         _binary = Flags.String("envoy-binary", "Path to the Envoy binary. By default, PATH is searched for envoy.");
-        _version = Flags.String("envoy-version", "The version to put in the node metadata.", BootstrapSettings.DefaultEnvoyVersion);
+        _version = Flags.String(
+            "envoy-version", "Envoy's version. Set it if Envoy is older than 1.28.", BootstrapSettings.DefaultEnvoyVersion);
         _adminBind = Flags.String(
             "admin-bind", "Address of Envoy's admin API, which reveals the token and the certificates' keys.", "localhost:19000");
         _adminAccessLog = Flags.String("admin-access-log-path", "Path of the admin API's access log.", BootstrapSettings.NoAccessLog);
@@ -51,9 +57,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         _grpcCaPath = Flags.String("grpc-ca-path", "Directory of CA certificates for the gRPC port. Overrides CONSUL_GRPC_CAPATH.");
         _noCentralConfig = Flags.Bool("no-central-config", "Ignore the bootstrap settings in the proxy's configuration.");
         _omitDeprecatedTags = Flags.Bool("omit-deprecated-tags", "Omit the metric tags that consul.destination.* replaced.");
-        _prometheusBackendPort = Flags.String(
-            "prometheus-backend-port", "Serve envoy_prometheus_bind_addr from this port instead of the admin API.");
-        _prometheusScrapePath = Flags.String("prometheus-scrape-path", "The path to serve on envoy_prometheus_bind_addr.", "/metrics");
+        _logsInputs = Flags.Bool("enable-config-gen-logging", "Log the inputs of the bootstrap to standard error.");
         _readyAddress = Flags.String("envoy-ready-bind-address", "Serve /ready on this IP address. Requires -envoy-ready-bind-port.");
         _readyPort = Flags.Int("envoy-ready-bind-port", "The port for -envoy-ready-bind-address.");
         Flags.Bool("ignore-envoy-compatibility", "Accepted for compatibility. This command does not check Envoy's version.");
@@ -86,10 +90,12 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         try
         {
             _gateway.Validate();
+            _lookup.Validate(Given(_proxyId, "CONNECT_PROXY_ID", context));
             (string id, string cluster) = await SelectProxyAsync(client, context);
             if (_gateway.Registers) await _gateway.RegisterAsync(client, id);
             if (_gateway.Registers && !_bootstrap.Value) context.Out.WriteLine($"Registered service: {_gateway.Service}");
             BootstrapSettings settings = await ReadSettingsAsync(client, id, cluster, context);
+            if (_logsInputs.Value) context.Error.WriteLine(Describe(settings));
             string json = EnvoyBootstrap.Generate(settings, warning => context.Error.WriteLine($"Warning: {warning}"));
             byte[] bootstrap = Encoding.UTF8.GetBytes(json + "\n\n");
             if (!_bootstrap.Value)
@@ -134,15 +140,24 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
                 : _gateway.Kind == ServiceKinds.IngressGateway ? _gateway.CheckAddress : null,
             EnvoyVersion = _version.Value,
             OmitDeprecatedTags = _omitDeprecatedTags.Value,
-            PrometheusBackendPort = _prometheusBackendPort.Value,
-            PrometheusScrapePath = _prometheusScrapePath.Value,
+            NodeName = _lookup.Node,
+            HasPartitionTags = context.Environment(EnvironmentSource.Variable("api-version")) == ApiVersion.V121.Name,
             Variables = context.Environment,
         };
         if (_readyAddress.Value.Length > 0 != (_readyPort.Value != 0))
             context.Error.WriteLine("Warning: -envoy-ready-bind-address and -envoy-ready-bind-port are ignored unless both are set.");
-        Reply reply = await client.GetAsync($"/v1/agent/service/{QueryText.EscapePath(id)}");
-        return reply.TryRead(service => AddRegistration(settings, service), out BootstrapSettings? complete, out string error)
-            ? complete : throw new CommandException($"failed fetch proxy config from local agent: {error}");
+        (JsonElement service, string datacenter) = await _lookup.ReadAsync(client, id, "failed fetch proxy config from local agent");
+        return AddRegistration(_prometheus.AddTo(settings) with { Datacenter = datacenter }, service);
+    }
+
+    /// <summary>Omits the token and the values of the configuration, which may be secret.</summary>
+    private static string Describe(BootstrapSettings settings)
+    {
+        (ServiceAddress agent, string socket, string? ca) = settings.Agent;
+        IEnumerable<string> keys = settings.Config?.Pairs.Select(static pair => pair.Key) ?? [];
+        return $"[DEBUG] generating the Envoy bootstrap: proxy={settings.ProxyId} service={settings.Service} "
+            + $"datacenter={settings.Datacenter} xds={(socket.Length > 0 ? socket : $"{agent.Address}:{agent.Port}")} "
+            + $"tls={(ca is null ? "off" : "on")} config_keys={string.Join(',', keys)}";
     }
 
     private BootstrapSettings AddRegistration(BootstrapSettings settings, JsonElement service)
@@ -154,7 +169,6 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         {
             Cluster = destination.Length > 0 ? destination : settings.Cluster,
             Service = destination.Length > 0 ? destination : service.Text("Service"),
-            Datacenter = service.Text("Datacenter"),
             Config = config.ValueKind == JsonValueKind.Object && !_noCentralConfig.Value ? JsonFreeMap.Read(config) : null,
         };
     }

@@ -18,6 +18,9 @@ internal sealed record BootstrapSettings
 
     public string Datacenter { get; init; } = "";
 
+    /// <summary>The catalog node of the proxy; empty for the agent's node.</summary>
+    public string NodeName { get; init; } = "";
+
     public string Token { get; init; } = "";
 
     public required XdsConnection Agent { get; init; }
@@ -33,6 +36,12 @@ internal sealed record BootstrapSettings
 
     public bool OmitDeprecatedTags { get; init; }
 
+    /// <summary>Whether metrics get the partition tags of newer Consul versions.</summary>
+    public bool HasPartitionTags { get; init; }
+
+    /// <summary>Null to serve the Prometheus metrics in plaintext.</summary>
+    public MetricsTls? PrometheusTls { get; init; }
+
     /// <summary>Empty to serve the metrics of the admin API.</summary>
     public string PrometheusBackendPort { get; init; } = "";
 
@@ -44,6 +53,10 @@ internal sealed record BootstrapSettings
     /// <summary>Looks up the environment variables that the addresses of stats sinks refer to.</summary>
     public Func<string, string?> Variables { get; init; } = static _ => null;
 }
+
+/// <summary>The TLS files of a metrics listener, which Envoy reads.</summary>
+/// <param name="CaPem">The CA certificates if <paramref name="CaFile"/> is empty.</param>
+internal sealed record MetricsTls(string CertFile, string KeyFile, string CaFile, string CaPem);
 
 /// <summary>How Envoy connects to the agent's gRPC port.</summary>
 /// <param name="SocketPath">If not empty, a Unix socket that replaces the address.</param>

@@ -29,6 +29,13 @@ internal static class BootstrapStats
     private static readonly (string Name, string Pattern)[] s_upstreamTags =
         [("service", @"(@)(?:\.@)?\.@"), ("datacenter", @"@(?:\.@)?\.(@)"), ("namespace", @"@(?:\.(@))?\.@")];
 
+    /// <summary>The partition tags of Consul 1.11 and later, with complete patterns.</summary>
+    private static readonly (string Name, string Pattern)[] s_partitionTags =
+    [
+        ("destination.partition", @"^cluster\.(?:passthrough~)?((?:@~)?(?:@\.)?@\.@\.(?:(@)\.)?@\.internal[^.]*\.@\.consul\.)"),
+        ("upstream.partition", @"^(?:tcp|http)\.upstream\.(@(?:\.@)?(?:\.(@))?\.@\.)"),
+    ];
+
     public static JsonArray CreateSinks(BootstrapSettings settings, BootstrapConfig config)
     {
         JsonArray sinks = config.JsonItems("envoy_extra_stats_sinks_json");
@@ -50,13 +57,15 @@ internal static class BootstrapStats
         (string Name, string Value)[] source =
         [
             ("local_cluster", settings.Cluster), ("consul.source.service", settings.Service),
-            ("consul.source.namespace", "default"), ("consul.source.datacenter", settings.Datacenter),
+            ("consul.source.namespace", "default"), ("consul.source.partition", settings.HasPartitionTags ? "default" : ""),
+            ("consul.source.datacenter", settings.Datacenter),
         ];
         JsonArray tags =
         [
             .. user.Select(FixedTag),
             .. PatternTags("consul.destination.", s_clusterTags, @"^cluster\.(?:passthrough~)?(", @"\.consul\.)"),
             .. PatternTags("consul.upstream.", s_upstreamTags, @"^(?:tcp|http)\.upstream\.(", @"\.)"),
+            .. PatternTags("consul.", settings.HasPartitionTags ? s_partitionTags : [], before: "", after: ""),
             .. PatternTags("consul.", settings.OmitDeprecatedTags ? [] : s_clusterTags, @"^cluster\.(", @"\.consul\.)"),
             .. source.Where(tag => tag.Value.Length > 0 && !user.Any(given => given.Name == tag.Name)).Select(FixedTag),
         ];

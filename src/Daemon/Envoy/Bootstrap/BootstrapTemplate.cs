@@ -36,6 +36,8 @@ internal static class BootstrapTemplate
             ["ProxyCluster"] = settings.Cluster,
             ["ProxySourceService"] = settings.Service,
             ["Namespace"] = "",
+            ["Partition"] = "",
+            ["NodeName"] = settings.NodeName,
             ["Datacenter"] = settings.Datacenter,
             ["Token"] = settings.Token,
             ["EnvoyVersion"] = settings.EnvoyVersion,

@@ -16,6 +16,9 @@ internal static class EnvoyBootstrap
     /// <summary>Envoy's default limit of 100 rejects the regular expressions of long service names.</summary>
     private const int MaxRegexProgramSize = 1 << 20;
 
+    /// <summary>Older versions of Envoy lack the resource monitor for connections, and would not start with it.</summary>
+    private static readonly Version s_connectionMonitorVersion = new(1, 28);
+
     /// <returns>Indented JSON.</returns>
     /// <exception cref="ResourceException">A setting is invalid.</exception>
     public static string Generate(BootstrapSettings settings, Action<string> warn)
@@ -28,7 +31,12 @@ internal static class EnvoyBootstrap
             {
                 ["cluster"] = settings.Cluster,
                 ["id"] = settings.ProxyId,
-                ["metadata"] = new JsonObject { ["namespace"] = "default", ["envoy_version"] = settings.EnvoyVersion },
+                ["metadata"] = WithoutNulls(new()
+                {
+                    ["node_name"] = settings.NodeName.Length > 0 ? settings.NodeName : null,
+                    ["namespace"] = "default",
+                    ["envoy_version"] = settings.EnvoyVersion,
+                }),
             },
             ["layered_runtime"] = new JsonObject
             {
@@ -38,6 +46,7 @@ internal static class EnvoyBootstrap
                     ["static_layer"] = new JsonObject { ["re2.max_program_size.error_level"] = MaxRegexProgramSize },
                 }),
             },
+            ["overload_manager"] = CreateOverloadManager(settings.EnvoyVersion),
             ["static_resources"] = StaticResources.Create(settings, config),
             ["stats_sinks"] = BootstrapStats.CreateSinks(settings, config) is { Count: > 0 } sinks ? sinks : null,
             ["stats_config"] = BootstrapStats.CreateConfig(settings, config),
@@ -73,6 +82,20 @@ internal static class EnvoyBootstrap
         }),
         ["address"] = StaticResources.Socket(settings.Admin),
     });
+
+    /// <summary>States that the number of connections is unlimited. Envoy logs a warning unless a limit is configured.</summary>
+    private static JsonObject? CreateOverloadManager(string envoyVersion)
+    {
+        if (!Version.TryParse(envoyVersion, out Version? version) || version < s_connectionMonitorVersion) return null;
+        var monitor = new JsonObject
+        {
+            ["name"] = "envoy.resource_monitors.global_downstream_max_connections",
+            ["typed_config"] = ProtoJson.Any(
+                "envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig",
+                new() { ["max_active_downstream_connections"] = $"{long.MaxValue}" }),
+        };
+        return new() { ["resource_monitors"] = new JsonArray(monitor) };
+    }
 
     private static JsonObject CreateDynamicResources(string token)
     {

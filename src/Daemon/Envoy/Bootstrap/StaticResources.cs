@@ -29,7 +29,9 @@ internal sealed class StaticResources
             (string, ServiceAddress) backend = settings.PrometheusBackendPort is { Length: > 0 } port
                 ? ("prometheus_backend", settings.Admin with { Port = BootstrapConfig.ParsePort("-prometheus-backend-port", port) })
                 : admin;
-            resources.Expose("envoy_prometheus_metrics", prometheus, ("path", settings.PrometheusScrapePath), backend, "/stats/prometheus");
+            JsonObject chain = resources.Expose(
+                "envoy_prometheus_metrics", prometheus, ("path", settings.PrometheusScrapePath), backend, "/stats/prometheus");
+            if (settings.PrometheusTls is { } tls) chain["transport_socket"] = CreateTlsSocket(tls);
         }
 
         if (config.Address("envoy_stats_bind_addr") is { } stats)
@@ -55,6 +57,21 @@ internal sealed class StaticResources
         return cluster;
     }
 
+    /// <summary>As in Consul, a client certificate is optional, and is verified if the client presents one.</summary>
+    private static JsonObject CreateTlsSocket(MetricsTls tls)
+    {
+        var certificate = new JsonObject { ["certificate_chain"] = FromFile(tls.CertFile), ["private_key"] = FromFile(tls.KeyFile) };
+        JsonObject ca = tls.CaFile.Length > 0 ? FromFile(tls.CaFile) : new() { ["inline_string"] = tls.CaPem };
+        var common = new JsonObject
+        {
+            ["tls_certificates"] = new JsonArray(certificate),
+            ["validation_context"] = new JsonObject { ["trusted_ca"] = ca },
+        };
+        return TlsContexts.Downstream(common, protocol: "", requireClientCertificate: false);
+
+        static JsonObject FromFile(string path) => new() { ["filename"] = path };
+    }
+
     private static JsonObject CreateCluster(string name, long connectTimeoutNs, JsonObject address)
     {
         JsonObject cluster = Clusters.Create(name, "STATIC", connectTimeoutNs);
@@ -65,7 +82,8 @@ internal sealed class StaticResources
     }
 
     /// <summary>Adds a listener that forwards the matching requests to a path of the backend, and responds to others with 404.</summary>
-    private void Expose(
+    /// <returns>The listener's filter chain.</returns>
+    private JsonObject Expose(
         string name, ServiceAddress bind, (string Field, string Path) match, (string Cluster, ServiceAddress Address) backend, string path)
     {
         if (!_clusters.OfType<JsonObject>().Any(cluster => cluster["name"]?.ToString() == backend.Cluster))
@@ -88,7 +106,8 @@ internal sealed class StaticResources
             },
             ["http_filters"] = new JsonArray(Listeners.Filter("http.router", "Router")),
         });
-        JsonObject listener = Listeners.Create($"{name}_listener", Socket(bind), direction: null, Listeners.FilterChain(manager));
-        _listeners.Add((JsonNode)EnvoyBootstrap.WithoutNulls(listener));
+        JsonObject chain = Listeners.FilterChain(manager);
+        _listeners.Add((JsonNode)EnvoyBootstrap.WithoutNulls(Listeners.Create($"{name}_listener", Socket(bind), direction: null, chain)));
+        return chain;
     }
 }

@@ -12,7 +12,8 @@ namespace Consul.Fast.Daemon.Envoy.Sidecar;
 /// </summary>
 internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
 {
-    private const int DefaultPort = 15001;
+    public const int DefaultPort = 15001;
+
     private const string OriginalDestination = "original-destination";
 
     private readonly List<(string[] Addresses, JsonObject Filter)> _chains = [];

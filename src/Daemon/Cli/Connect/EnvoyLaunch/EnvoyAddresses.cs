@@ -32,7 +32,7 @@ internal static class EnvoyAddresses
         ServiceAddress endpoint = scheme == "unix" ? new("", 0) : await ResolveAsync(target, "agent", context.Cancellation);
         var connection = new XdsConnection(endpoint, scheme == "unix" ? target : "");
         if (!(tls ?? ports?.UsesTls(endpoint.Port) ?? client.UsesTls)) return connection;
-        string pem = ReadCertificates(hasCa ? ca : (client.Settings.CaFile, client.Settings.CaPath));
+        string pem = ReadCertificates(hasCa ? ca : (client.Settings.CaFile, client.Settings.CaPath), "gRPC");
         if (pem.Length == 0) context.Error.WriteLine("Warning: Envoy will not verify the agent's certificate. Set -grpc-ca-file.");
         return connection with { CaPem = pem };
     }
@@ -64,7 +64,9 @@ internal static class EnvoyAddresses
         return null;
     }
 
-    private static string ReadCertificates((string File, string Directory) ca)
+    /// <summary>Returns the PEM text of a CA file, or else of all files in a directory.</summary>
+    /// <param name="purpose">Names the CA in errors.</param>
+    public static string ReadCertificates((string File, string Directory) ca, string purpose)
     {
         string path = ca.File.Length > 0 ? ca.File : ca.Directory;
         if (path.Length == 0) return "";
@@ -73,11 +75,11 @@ internal static class EnvoyAddresses
             string[] files = ca.File.Length > 0 ? [path] : Directory.GetFiles(path);
             string pem = string.Concat(files.Order(StringComparer.Ordinal).Select(static file => TextFile.ReadPem(file).TrimEnd() + "\n"));
             return pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal)
-                ? pem : throw new CommandException($"Error loading the gRPC CA: no certificate in {path}");
+                ? pem : throw new CommandException($"Error loading the {purpose} CA: no certificate in {path}");
         }
         catch (Exception ex) when (GoErrors.IsFileFault(ex))
         {
-            throw new CommandException($"Error loading the gRPC CA: {GoErrors.File("open", path, ex)}");
+            throw new CommandException($"Error loading the {purpose} CA: {GoErrors.File("open", path, ex)}");
         }
     }
 

@@ -14,11 +14,13 @@ internal static class EnvoyProcess
     public static async Task<int> ExecAsync(string binary, string[] options, byte[] bootstrap)
     {
         // Hot restart uses a fixed shared memory name, which prevents a second Envoy on the same host.
-        string[] hotRestart = options.Any(static option => s_hotRestartOptions.Contains(option.Split('=')[0]))
-            ? [] : ["--disable-hot-restart"];
+        string[] hotRestart = HasAny(s_hotRestartOptions) ? [] : ["--disable-hot-restart"];
+        // An open HTTP connection keeps the intentions that accepted it. Envoy's default strategy would close it only minutes later.
+        string[] drain = HasAny("--drain-strategy") ? [] : ["--drain-strategy", "immediate"];
+        string[] arguments = [.. hotRestart, .. drain, .. options];
         try
         {
-            return await CurrentPlatform.Processes.ExecAsync(path => [binary, "--config-path", path, .. hotRestart, .. options], bootstrap);
+            return await CurrentPlatform.Processes.ExecAsync(path => [binary, "--config-path", path, .. arguments], bootstrap);
         }
         catch (IOException ex)
         {
@@ -26,5 +28,7 @@ internal static class EnvoyProcess
                 ? $"Couldn't find envoy binary: exec: \"{binary}\": executable file not found in $PATH"
                 : $"Failed to exec envoy: {ex.Message}");
         }
+
+        bool HasAny(params string[] names) => options.Any(option => names.Contains(option.Split('=', ' ')[0]));
     }
 }
