@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Envoy.Proxies;
+using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -16,7 +18,7 @@ namespace Consul.Fast.Daemon.Tests.Envoy;
 
 /// <summary>
 /// A snapshot for generator tests. Config entries, intentions and discovery chains come from a real state store, and other values from
-/// <see cref="Set"/>. By default, there are certificates and no instances.
+/// <see cref="Set"/>. By default, there are certificates and no instances. All generated resources must follow <see cref="EnvoyRules"/>.
 /// </summary>
 internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
 {
@@ -84,7 +86,9 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
         _computing.Push(query);
         try
         {
-            return derived.Compute(this);
+            T? result = derived.Compute(this);
+            if (query is ProxyQuery proxy && result is ProxyResources resources) EnvoyRules.AssertFollowed(resources, proxy.Version);
+            return result;
         }
         finally
         {

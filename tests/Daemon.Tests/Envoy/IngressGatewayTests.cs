@@ -82,7 +82,7 @@ public sealed class IngressGatewayTests() : GatewayFixture(ServiceKinds.IngressG
             """);
         JsonObject cluster = Decode(ResourceType.Cluster, $"web{Suffix}");
         AssertJson("""{"thresholds":[{"max_connections":5,"max_pending_requests":2}]}""", cluster["circuit_breakers"]);
-        AssertJson("""{"consecutive_5xx":6,"interval":"4s","always_eject_one_host":true}""", cluster["outlier_detection"]);
+        AssertJson("""{"consecutive_5xx":6,"interval":"4s"}""", cluster["outlier_detection"]);
         JsonNode host = VirtualHosts("80")[0]!;
         AssertJson("""["a"]""", host["request_headers_to_remove"]);
         AssertJson("""[{"header":{"key":"b","value":"c"}}]""", host["response_headers_to_add"]);

@@ -62,8 +62,24 @@ public sealed class MeshGatewayTests : GatewayFixture
     public void Remote_gateway_may_have_a_host_name()
     {
         Snapshot.Set(new MeshGatewaysQuery("dc2"), [RemoteGateway("gateway.test", index: 1)]);
-        Assert.Equal("LOGICAL_DNS", (string?)Decode(ResourceType.Cluster, Remote)["type"]);
+        AssertJson(
+            """
+            {"name":"envoy.cluster.dns","typed_config":{"@type":"type.googleapis.com/envoy.extensions.clusters.dns.v3.DnsCluster",
+             "dns_refresh_rate":"10s","dns_lookup_family":"V4_ONLY","all_addresses_in_single_endpoint":true}}
+            """,
+            Decode(ResourceType.Cluster, Remote)["cluster_type"]);
+        XdsResource older = Generate(new EnvoyVersion(35))!.Clusters.Items.Single(static cluster => cluster.Name == Remote);
+        Assert.Equal("LOGICAL_DNS", (string?)ProtoDecoder.Decode(ResourceType.Cluster.Message, older.Encoded)["type"]);
         Assert.Empty(Snapshot.Warnings);
+    }
+
+    [Fact]
+    public void Layout_is_partial_while_the_instances_of_a_service_are_loading()
+    {
+        Snapshot.Set(new ServiceNamesQuery(), [new("db")]);
+        Assert.False(Generate()!.IsPartial);
+        Snapshot.Set(new InstancesQuery("db", "dc1", Connect: true), null);
+        Assert.True(Generate()!.IsPartial);
     }
 
     [Fact]

@@ -51,12 +51,13 @@ internal static class RecordedResources
         }
 
         string shortName = type.Name[(type.Name.LastIndexOf('.') + 1)..];
-        AdoptNewerBehavior(shortName, converted, version);
+        AdoptNewerBehavior(shortName, converted);
+        if (shortName == "Cluster" && (string?)converted["type"] == "LOGICAL_DNS" && version.Minor >= 36) UseDnsExtension(converted);
         if (!version.NeedsLegacyMatchers) ReplaceLegacyMatchers(shortName, converted);
         return converted;
     }
 
-    private static void AdoptNewerBehavior(string message, JsonObject json, EnvoyVersion version)
+    private static void AdoptNewerBehavior(string message, JsonObject json)
     {
         switch (message)
         {
@@ -67,9 +68,6 @@ internal static class RecordedResources
                 var config = new JsonObject { ["explicit_http_config"] = new JsonObject { ["http2_protocol_options"] = options } };
                 json["typed_extension_protocol_options"] =
                     new JsonObject { [HttpProtocolOptions] = ProtoJson.Any(HttpProtocolOptions, config) };
-                break;
-            case "OutlierDetection" when version.Minor >= 31:
-                json["always_eject_one_host"] = true;
                 break;
             case "RouteConfiguration":
                 json.Remove("validate_clusters");
@@ -83,6 +81,19 @@ internal static class RecordedResources
                 json["filters"]!.AsArray().RemoveAt(0);
                 break;
         }
+    }
+
+    private static void UseDnsExtension(JsonObject cluster)
+    {
+        JsonObject dns = ProtoJson.Any("envoy.extensions.clusters.dns.v3.DnsCluster", new() { ["all_addresses_in_single_endpoint"] = true });
+        foreach (string field in new[] { "dns_refresh_rate", "dns_lookup_family" })
+        {
+            cluster.Remove(field, out JsonNode? value);
+            dns[field] = value;
+        }
+
+        cluster.Remove("type");
+        cluster["cluster_type"] = new JsonObject { ["name"] = "envoy.cluster.dns", ["typed_config"] = dns };
     }
 
     private static void UpgradeHttpChain(JsonObject chain, JsonObject manager)

@@ -6,7 +6,8 @@ namespace Consul.Fast.Daemon.Tests.Xds;
 
 /// <summary>
 /// A reference model of Envoy's delta client. A new version of a cluster or listener warms until its endpoints or routes arrive, cluster
-/// responses are acknowledged only when no cluster is warming, and one invalid resource makes it reject the whole response.
+/// responses are acknowledged only when no cluster is warming, and one invalid resource makes it reject the response. The valid
+/// clusters and listeners of a rejected response are still applied.
 /// </summary>
 internal sealed class ModelEnvoy
 {
@@ -45,8 +46,10 @@ internal sealed class ModelEnvoy
     {
         ResourceType type = response.Type;
         var reply = new DeltaRequest { TypeUrl = type.Url, Nonce = response.Nonce };
-        if (response.Resources.Any(static resource => TextOf(resource).Contains(Invalid, StringComparison.Ordinal))) reply.Error = Invalid;
-        else Apply(response);
+        XdsResource[] valid = [.. response.Resources.Where(static resource => !TextOf(resource).Contains(Invalid, StringComparison.Ordinal))];
+        if (valid.Length < response.Resources.Count) reply.Error = Invalid;
+        if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)
+            Apply(response with { Resources = valid });
 
         if (type == ResourceType.Cluster) _pausedAck = reply;
         else Requests.Enqueue(reply);

@@ -60,8 +60,12 @@ public sealed partial class ConsulXdsTests
         _ => [ClusterSpecific().Replace($"{path} = {node}", "*")],
     };
 
-    /// <summary>Matches an automatic virtual IP, and HTTP/2 from a terminating gateway to its service. Consul 1.10 has neither.</summary>
-    [GeneratedRegex(@"^clear-proxy Listener outbound.*prefix_ranges\[1\]|^out Cluster legacy.*typed_extension_protocol_options")]
+    /// <summary>
+    /// Matches what Consul 1.10 lacks: an automatic virtual IP, HTTP/2 from a terminating gateway to its service, and the transport sockets
+    /// of failover targets.
+    /// </summary>
+    [GeneratedRegex(
+        @"^clear-proxy Listener outbound.*prefix_ranges\[1\]|^out Cluster legacy.*typed_extension_protocol_options|transport_socket_match")]
     private static partial Regex NewerFeature();
 
     [GeneratedRegex(@"[0-9a-f-]{36}\.consul|(?<=-----\n)[A-Za-z0-9+/=\n]+(?=-----END)")]

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Tests.Envoy;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Envoy;
@@ -28,7 +29,7 @@ public sealed class EnvoyApiTests
             async () => (await MeshFixture.FetchAsync(mesh.GrpcPort, "web-proxy", new EnvoyVersion(35)))
                 .Exists(static resource => resource.Decode().ToJsonString().Contains("merge_slashes", StringComparison.Ordinal)),
             "the last newer setting takes effect");
-        documents.AddRange(await FetchAllAsync(mesh, new EnvoyVersion(35), "after"));
+        documents.AddRange(await FetchAllAsync(mesh, new EnvoyVersion(36), "after"));
         foreach (string flags in new[] { "-proxy-id=web-proxy", "-proxy-id=stats-proxy", "-gateway=ingress -proxy-id=in" })
         {
             CommandResult run = await mesh.Agent.Run(["connect", "envoy", "-bootstrap", .. flags.Split(' ')]);
@@ -66,11 +67,13 @@ public sealed class EnvoyApiTests
             await CheckAsync([new ServedResource("L", ResourceType.Listener.Message, encoded)]));
     }
 
-    private static async Task<List<ServedResource>> FetchAllAsync(MeshFixture mesh, EnvoyVersion version, string stage) =>
-    [
-        .. (await Task.WhenAll(MeshScenario.Proxies.Select(proxy => MeshFixture.FetchAsync(mesh.GrpcPort, proxy, version))))
-            .SelectMany(static resources => resources).Select(resource => resource with { Label = $"{stage}: {resource.Label}" }),
-    ];
+    private static async Task<List<ServedResource>> FetchAllAsync(MeshFixture mesh, EnvoyVersion version, string stage)
+    {
+        List<ServedResource>[] proxies =
+            await Task.WhenAll(MeshScenario.Proxies.Select(proxy => MeshFixture.FetchAsync(mesh.GrpcPort, proxy, version)));
+        Assert.Empty(proxies.SelectMany(served => EnvoyRules.FindViolations([.. served.Select(static one => one.Decode())], version)));
+        return [.. proxies.SelectMany(static served => served).Select(resource => resource with { Label = $"{stage}: {resource.Label}" })];
+    }
 
     private static Task<string> CheckAsync(List<ServedResource> documents) =>
         RunAsync("envoy-check.js", JsonSerializer.Serialize(documents));

@@ -52,6 +52,9 @@ internal static class MeshScenario
         """,
         """{"Kind": "service-intentions", "Name": "legacy", "Sources": [{"Name": "clear", "Action": "deny"}]}""",
         """{"Kind": "service-intentions", "Name": "ext", "Sources": [{"Name": "clear", "Action": "deny"}]}""",
+        // These names have a virtual IP but no instance, so only Consul.Fast would make them upstreams of the transparent proxy.
+        .. from name in (string[])["api", "rpc2", "stats", "custom"]
+           select $$"""{"Kind": "service-intentions", "Name": "{{name}}", "Sources": [{"Name": "clear", "Action": "deny"}]}""",
         """
         {"Kind": "ingress-gateway", "Name": "in", "TLS": {"Enabled": true}, "Listeners": [
           {"Port": 9000, "Protocol": "tcp", "Services": [{"Name": "db"}]},
@@ -64,7 +67,7 @@ internal static class MeshScenario
         """,
     ];
 
-    /// <summary>Only a proxy with a <c>DestinationServiceID</c> inherits its protocol from the service defaults.</summary>
+    /// <summary>In Consul 1.10, only a proxy with a <c>DestinationServiceID</c> inherits the protocol of its service.</summary>
     private static readonly string[] s_services =
     [
         """{"Name": "ext", "Address": "ext.example", "Port": 443}""",

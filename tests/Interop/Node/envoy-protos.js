@@ -35,6 +35,25 @@ const root = new protobuf.Root();
 root.resolvePath = (_, file) => locate(file) ?? file;
 root.loadSync(files, { keepCase: true });
 
+// The types that the agent uses and that are newer than the package.
+const NEWER = [
+  `package envoy.extensions.clusters.common.dns.v3;
+   enum DnsLookupFamily { UNSPECIFIED = 0; AUTO = 1; V4_ONLY = 2; V6_ONLY = 3; V4_PREFERRED = 4; ALL = 5; }`,
+  `package envoy.extensions.clusters.dns.v3;
+   message DnsCluster {
+     message RefreshRate { google.protobuf.Duration base_interval = 1; google.protobuf.Duration max_interval = 2; }
+     google.protobuf.Duration dns_refresh_rate = 3;
+     RefreshRate dns_failure_refresh_rate = 4;
+     bool respect_dns_ttl = 5;
+     google.protobuf.Duration dns_jitter = 6;
+     envoy.config.core.v3.TypedExtensionConfig typed_dns_resolver_config = 7;
+     common.dns.v3.DnsLookupFamily dns_lookup_family = 8;
+     bool all_addresses_in_single_endpoint = 9;
+     google.protobuf.Duration dns_min_refresh_rate = 10;
+   }`,
+];
+NEWER.forEach(source => protobuf.parse(`syntax = "proto3"; ${source}`, root, { keepCase: true }));
+
 root.resolveAll();
 
 module.exports = { protobuf, root, nameOf: type => type.fullName.slice(1) };

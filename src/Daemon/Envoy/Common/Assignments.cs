@@ -21,12 +21,18 @@ internal static class Assignments
             return false;
         }
 
+        // Envoy ignores every repetition of an address, even at another priority, so only the first healthy one is listed.
+        ILookup<int, LbEndpoint> listed = priorities
+            .SelectMany((endpoints, priority) => endpoints.Where(IsUsable).Select(endpoint => (Priority: priority, Endpoint: endpoint)))
+            .GroupBy(static entry => (entry.Endpoint.Address, entry.Endpoint.Port))
+            .Select(static repeated => repeated.FirstOrDefault(static entry => entry.Endpoint.IsHealthy, repeated.First()))
+            .ToLookup(static entry => entry.Priority, static entry => entry.Endpoint);
         return XdsResource.Create(ResourceType.Endpoints, new JsonObject
         {
             ["cluster_name"] = cluster,
-            ["endpoints"] = priorities.Select((endpoints, priority) => new JsonObject
+            ["endpoints"] = Enumerable.Range(0, priorities.Count).Select(priority => new JsonObject
             {
-                ["lb_endpoints"] = endpoints.Where(IsUsable).Select(static endpoint => endpoint.ToJson()).ToJsonArray(),
+                ["lb_endpoints"] = listed[priority].Select(static endpoint => endpoint.ToJson()).ToJsonArray(),
                 ["priority"] = priority,
             }).ToJsonArray(),
             ["policy"] = priorities.Count > 1 ? new JsonObject { ["overprovisioning_factor"] = OverprovisioningPercent } : null,

@@ -30,12 +30,23 @@ internal static class ChainClusters
             IEnumerable<string> identities = targets.Select(
                 target => new SpiffeService(proxy.Roots.TrustDomain, target.Namespace, target.Datacenter, target.Service).ToString());
 
-            // A mesh gateway routes by SNI, and a cluster has only one SNI, so such a cluster uses one target at a time.
+            // Targets behind a mesh gateway can share its address, which a cluster lists only once, so they are used one at a time.
             ValueList<DiscoveryTarget> used = targets.Count > 1 && targets.Any(ChainEndpoints.UsesMeshGateway)
                 ? new([proxy.Snapshot.Get(new ActiveTargetQuery(targets)) ?? targets[0]]) : targets;
 
             JsonObject cluster = custom ?? Create(proxy, chain, node, config);
             cluster["transport_socket"] = TlsContexts.MeshUpstream(proxy, leaf, used is [var first, ..] ? first.Sni : "", identities);
+            // A terminating gateway selects the service by SNI, so each failover target needs its own transport socket.
+            if (used.Count > 1)
+            {
+                cluster["transport_socket_matches"] = used.Skip(1).Select(target => new JsonObject
+                {
+                    ["name"] = ChainEndpoints.GetLabel(target),
+                    ["match"] = LbEndpoint.CreateSocketMatch(ChainEndpoints.GetLabel(target)),
+                    ["transport_socket"] = TlsContexts.MeshUpstream(proxy, leaf, target.Sni, identities),
+                }).ToJsonArray();
+            }
+
             layout.AddCluster(cluster, name => new ChainAssignmentQuery(name, used));
         }
     }

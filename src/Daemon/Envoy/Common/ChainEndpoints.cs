@@ -11,7 +11,11 @@ internal sealed record ChainAssignmentQuery(string Cluster, ValueList<DiscoveryT
 {
     public override XdsResource? Compute(IMeshSnapshot snapshot)
     {
-        IEnumerable<LbEndpoint>?[] groups = [.. Targets.Select(target => ChainEndpoints.Load(snapshot, target))];
+        IEnumerable<LbEndpoint>?[] groups =
+        [
+            .. Targets.Select((target, position) => ChainEndpoints.Load(snapshot, target)
+                ?.Select(endpoint => endpoint with { FailoverTarget = position > 0 ? ChainEndpoints.GetLabel(target) : null })),
+        ];
 
         // An unreachable failover datacenter must not hold back the primary target.
         return groups is [null, ..] ? null : Assignments.Create(snapshot, Cluster, [.. groups.OfType<IEnumerable<LbEndpoint>>()]);
@@ -38,6 +42,9 @@ internal static class ChainEndpoints
 {
     public static InstancesQuery QueryInstances(DiscoveryTarget target) =>
         new(target.Service, target.Datacenter, Connect: true, target.Subset.Filter);
+
+    /// <summary>Names a failover target within its cluster. Unlike the target's ID, the label is the same on every server.</summary>
+    public static string GetLabel(DiscoveryTarget target) => $"{target.ServiceSubset}.{target.Service}.{target.Datacenter}".TrimStart('.');
 
     public static bool UsesMeshGateway(DiscoveryTarget target) => target.MeshGateway.Mode is "local" or "remote";
 

@@ -9,6 +9,8 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 internal static class Clusters
 {
     private const long DefaultConnectTimeoutNs = 5 * GoDuration.Second;
+    private const ulong DefaultMinimumRingSize = 1024;
+    private const ulong RingSizeMax = 8 << 20;
     private const string HttpOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
 
     /// <param name="type">The discovery type, such as <c>STATIC</c>.</param>
@@ -26,19 +28,18 @@ internal static class Clusters
     {
         JsonObject cluster = Create(name, "EDS", connectTimeoutNs);
         cluster["eds_cluster_config"] = new JsonObject { ["eds_config"] = proxy.CreateConfigSource() };
-        cluster["outlier_detection"] = OutlierDetection(proxy, check);
+        cluster["outlier_detection"] = OutlierDetection(check);
         return cluster;
     }
 
-    public static JsonObject OutlierDetection(ProxyContext proxy, PassiveHealthCheck? check) => new()
+    /// <summary>Omits <c>always_eject_one_host</c>, which would also eject a service's only instance or gateway.</summary>
+    public static JsonObject OutlierDetection(PassiveHealthCheck? check) => new()
     {
         ["consecutive_5xx"] = check is { MaxFailures: > 0 } ? check.MaxFailures : null,
         ["interval"] = check is { IntervalNs: > 0 } ? ProtoJson.Duration(check.IntervalNs) : null,
         ["enforcing_consecutive_5xx"] = check?.EnforcingConsecutive5xx,
         ["max_ejection_percent"] = check?.MaxEjectionPercent,
         ["base_ejection_time"] = check?.BaseEjectionTimeNs is > 0 and long time ? ProtoJson.Duration(time) : null,
-        // Since Envoy 1.28, the limit of 10% also applies to the first ejection, so a small cluster would never eject a host.
-        ["always_eject_one_host"] = proxy.Version.Minor >= 31 && check?.MaxEjectionPercent != 0 ? true : null,
     };
 
     public static JsonObject CircuitBreakers(UpstreamLimits? limits) => limits is null ? [] : new JsonObject
@@ -67,12 +68,19 @@ internal static class Clusters
         if (balancer is { Policy: "least_request", LeastRequestConfig.ChoiceCount: > 1 and var choices })
             cluster["least_request_lb_config"] = new JsonObject { ["choice_count"] = choices };
         if (balancer is { Policy: "ring_hash", RingHashConfig: { } ring })
+            cluster["ring_hash_lb_config"] = CreateRingSizes(ring.MinimumRingSize, ring.MaximumRingSize);
+    }
+
+    /// <summary>Lowers the sizes that Envoy would reject: a size above its limit, and a minimum above the maximum.</summary>
+    /// <param name="minimum">Zero for Envoy's default.</param>
+    /// <param name="maximum">Zero for Envoy's default.</param>
+    private static JsonObject CreateRingSizes(ulong minimum, ulong maximum)
+    {
+        ulong limit = maximum > 0 ? Math.Min(maximum, RingSizeMax) : RingSizeMax;
+        return new JsonObject
         {
-            cluster["ring_hash_lb_config"] = new JsonObject
-            {
-                ["minimum_ring_size"] = ring.MinimumRingSize > 0 ? ring.MinimumRingSize : null,
-                ["maximum_ring_size"] = ring.MaximumRingSize > 0 ? ring.MaximumRingSize : null,
-            };
-        }
+            ["minimum_ring_size"] = minimum > 0 ? Math.Min(minimum, limit) : limit < DefaultMinimumRingSize ? limit : null,
+            ["maximum_ring_size"] = maximum > 0 ? limit : null,
+        };
     }
 }

@@ -8,6 +8,9 @@ internal readonly record struct LbEndpoint(string Address, long Port, bool IsHea
 {
     private const int WeightMax = 128;
 
+    /// <summary>The failover target whose transport socket the endpoint selects; null for the cluster's own socket.</summary>
+    public string? FailoverTarget { get; init; }
+
     /// <param name="wan">Prefers the WAN addresses.</param>
     /// <param name="onlyPassing">Treats an instance with a warning as unhealthy.</param>
     public static LbEndpoint From(CheckServiceNode instance, bool wan, bool onlyPassing = false)
@@ -34,7 +37,14 @@ internal readonly record struct LbEndpoint(string Address, long Port, bool IsHea
         ["endpoint"] = new JsonObject { ["address"] = Addresses.Socket(Address, Port) },
         ["health_status"] = IsHealthy ? "HEALTHY" : "UNHEALTHY",
         ["load_balancing_weight"] = Weight,
+        ["metadata"] = FailoverTarget is null ? null : new JsonObject
+        {
+            ["filter_metadata"] = new JsonObject { ["envoy.transport_socket_match"] = CreateSocketMatch(FailoverTarget) },
+        },
     };
+
+    /// <summary>Builds the labels that connect the endpoints of a failover target with its transport socket.</summary>
+    public static JsonObject CreateSocketMatch(string failoverTarget) => new() { ["target"] = failoverTarget };
 
     private static ServiceAddress FindAddress(CheckServiceNode instance, bool wan)
     {

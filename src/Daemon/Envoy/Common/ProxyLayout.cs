@@ -6,7 +6,11 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 
 /// <summary>The resources of a proxy, with queries in place of its endpoints, so that an endpoint change leaves it unchanged.</summary>
 internal sealed record ProxyLayout(
-    ResourceSet Clusters, ResourceSet Listeners, ResourceSet Routes, ValueList<MeshQuery<XdsResource>> Assignments);
+    ResourceSet Clusters, ResourceSet Listeners, ResourceSet Routes, ValueList<MeshQuery<XdsResource>> Assignments)
+{
+    /// <summary>Whether resources are missing only because their data is still loading, so that Envoy must keep those it holds.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>Collects the resources of a proxy. Of several resources with the same type and name, the first is used.</summary>
 internal sealed class ProxyLayoutBuilder
@@ -15,6 +19,9 @@ internal sealed class ProxyLayoutBuilder
     private readonly List<XdsResource> _listeners = [];
     private readonly List<XdsResource> _routes = [];
     private readonly List<MeshQuery<XdsResource>> _assignments = [];
+
+    /// <inheritdoc cref="ProxyLayout.IsPartial"/>
+    public bool IsPartial { get; set; }
 
     /// <param name="assignment">The query for the endpoints of an EDS cluster.</param>
     public void AddCluster(JsonObject cluster, MeshQuery<XdsResource>? assignment = null)
@@ -42,5 +49,5 @@ internal sealed class ProxyLayoutBuilder
         _assignments.AddRange(other._assignments);
     }
 
-    public ProxyLayout Build() => new(new(_clusters), new(_listeners), new(_routes), new(_assignments));
+    public ProxyLayout Build() => new(new(_clusters), new(_listeners), new(_routes), new(_assignments)) { IsPartial = IsPartial };
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -8,6 +9,9 @@ namespace Consul.Fast.Daemon.Envoy.Gateways;
 /// <summary>Builds the clusters of mesh and terminating gateways, which are named after the SNI that selects them.</summary>
 internal static class GatewayClusters
 {
+    /// <summary>The oldest minor version of Envoy that is known to accept the DNS cluster extension.</summary>
+    private const int DnsExtensionMinor = 36;
+
     /// <summary>Returns the cluster of a local service, followed by the clusters of its subsets.</summary>
     /// <param name="connect">Selects the service's proxies instead of its instances.</param>
     public static IEnumerable<(string Name, ServiceTarget Target)> ForService(
@@ -44,9 +48,18 @@ internal static class GatewayClusters
     {
         bool isStrict = proxy.Config.Text("envoy_dns_discovery_type").Equals("strict_dns", StringComparison.OrdinalIgnoreCase);
         JsonObject cluster = Clusters.Create(name, isStrict ? "STRICT_DNS" : "LOGICAL_DNS", connectTimeoutNs);
-        cluster["dns_refresh_rate"] = "10s";
-        cluster["dns_lookup_family"] = "V4_ONLY";
-        cluster["outlier_detection"] = Clusters.OutlierDetection(proxy, check: null);
+        JsonObject dns = cluster;
+        if (!isStrict && proxy.Version.Minor >= DnsExtensionMinor)
+        {
+            // The extension replaces the cluster's own DNS fields, which are deprecated.
+            dns = ProtoJson.Any("envoy.extensions.clusters.dns.v3.DnsCluster", new() { ["all_addresses_in_single_endpoint"] = true });
+            cluster.Remove("type");
+            cluster["cluster_type"] = new JsonObject { ["name"] = "envoy.cluster.dns", ["typed_config"] = dns };
+        }
+
+        dns["dns_refresh_rate"] = "10s";
+        dns["dns_lookup_family"] = "V4_ONLY";
+        cluster["outlier_detection"] = Clusters.OutlierDetection(check: null);
         cluster["load_assignment"] = Assignments.Inline(name, endpoint.ToJson());
         return cluster;
     }

@@ -26,7 +26,7 @@ internal static class GatewayResources
 
         // The extension might restrict traffic. An error would not fail closed, because a running Envoy keeps its last listeners.
         proxy.Warn($"omitting all listeners, because the Envoy extension {extension.Name} is not supported; remove the extension");
-        return layout with { Listeners = ResourceSet.Empty };
+        return layout with { Listeners = ResourceSet.Empty, IsPartial = false };
     }
 
     /// <summary>An extension applies to a gateway only if it names the gateway's kind.</summary>

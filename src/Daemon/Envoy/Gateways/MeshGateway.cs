@@ -38,7 +38,10 @@ internal sealed class MeshGateway(ProxyContext proxy)
 
     private void AddService(string service, ServiceResolverConfigEntry resolver)
     {
-        if (proxy.Snapshot.Get(new ServiceTarget(new(service, proxy.Datacenter, Connect: true))) is not { IsEmpty: false }) return;
+        var instances = new InstancesQuery(service, proxy.Datacenter, Connect: true);
+        TargetSummary? summary = proxy.Snapshot.Get(new ServiceTarget(instances));
+        _layout.IsPartial |= summary is null && proxy.Snapshot.IsLoading(instances);
+        if (summary is not { IsEmpty: false }) return;
         // Hash policies need the requests, which a mesh gateway cannot read.
         LoadBalancer? balancer = resolver.LoadBalancer is { Policy: "ring_hash" or "maglev" } ? null : resolver.LoadBalancer;
         foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, service, resolver, connect: true))

@@ -23,7 +23,11 @@ internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version) : Derive
 
         // An assignment is left out until it has been loaded, so that it does not hold back the other resources.
         var endpoints = new ResourceSet(layout.Assignments.Select(snapshot.Get).OfType<XdsResource>());
-        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes) { Dynamic = dynamicResources };
+        return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes)
+        {
+            Dynamic = dynamicResources,
+            IsPartial = layout.IsPartial,
+        };
     }
 }
 

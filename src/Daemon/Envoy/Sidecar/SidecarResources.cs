@@ -20,7 +20,7 @@ internal static class SidecarResources
         IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(settings.DestinationServiceName));
         IReadOnlyList<ExposePath>? checks =
             settings.Expose.Checks ? snapshot.Get(new ExposedChecksQuery(settings.DestinationServiceId)) : [];
-        IReadOnlyList<Upstream> upstreams = Upstream.LoadAll(snapshot, service, isTransparent);
+        IReadOnlyList<Upstream> upstreams = Upstream.LoadAll(snapshot, service, isTransparent, out bool isPartial);
         if (proxy is null || leaf is null || intentions is null) return null;
 
         var layout = new ProxyLayoutBuilder();
@@ -31,6 +31,8 @@ internal static class SidecarResources
         foreach (ExposePath path in (settings.Expose.Paths ?? []).Concat(checks ?? [])) inbound.AddExposedPath(path);
         if (blocksOutbound) return layout.Build();
 
+        // A partial layout removes nothing, but a blocked public listener must be removed.
+        layout.IsPartial = isPartial && !blocksInbound;
         OutboundListener? outbound = isTransparent ? new OutboundListener(proxy, leaf) : null;
         foreach (Upstream upstream in upstreams)
         {
@@ -45,7 +47,8 @@ internal static class SidecarResources
             }
         }
 
-        outbound?.AddTo(layout);
+        // An outbound listener that lacks an upstream would replace the complete one, and close that upstream's connections.
+        if (!isPartial) outbound?.AddTo(layout);
         return layout.Build();
     }
 }

@@ -18,12 +18,20 @@ internal sealed record Upstream(
     public bool HasListener => Registration.LocalBindPort != 0 || Registration.LocalBindSocketPath.Length > 0;
 
     /// <summary>Returns the upstreams of a sidecar, except those whose discovery chain is not available.</summary>
-    public static IReadOnlyList<Upstream> LoadAll(IMeshSnapshot snapshot, NodeService sidecar, bool isTransparent)
+    /// <param name="isPartial">Whether an upstream is missing because its data is still loading.</param>
+    public static IReadOnlyList<Upstream> LoadAll(IMeshSnapshot snapshot, NodeService sidecar, bool isTransparent, out bool isPartial)
     {
         IReadOnlyList<ProxyUpstream> configured = sidecar.Proxy.Upstreams ?? [];
         IEnumerable<ProxyUpstream> all = configured.Where(static upstream => !upstream.CentrallyConfigured);
         if (isTransparent) all = all.Concat(FindAllowed(snapshot, sidecar.Proxy.DestinationServiceName, configured));
-        return [.. all.Select(upstream => Load(snapshot, sidecar, upstream)).OfType<Upstream>()];
+        isPartial = isTransparent && snapshot.IsLoading(new AllowedUpstreamsQuery(sidecar.Proxy.DestinationServiceName));
+        List<Upstream> loaded = [];
+        foreach (ProxyUpstream registration in all)
+        {
+            if (Load(snapshot, sidecar, registration, ref isPartial) is { } upstream) loaded.Add(upstream);
+        }
+
+        return loaded;
     }
 
     /// <summary>Returns the services that the intentions allow and that are not registered, with their central settings.</summary>
@@ -39,7 +47,7 @@ internal sealed record Upstream(
                select local[allowed.Name].FirstOrDefault() ?? defaults with { DestinationName = allowed.Name };
     }
 
-    private static Upstream? Load(IMeshSnapshot snapshot, NodeService sidecar, ProxyUpstream upstream)
+    private static Upstream? Load(IMeshSnapshot snapshot, NodeService sidecar, ProxyUpstream upstream, ref bool isPartial)
     {
         string id = upstream.Datacenter.Length > 0 ? $"{upstream.DestinationName}?dc={upstream.Datacenter}" : upstream.DestinationName;
         void Warn(string message) => snapshot.Warn($"proxy {sidecar.Id}: upstream {id}: {message}");
@@ -64,6 +72,7 @@ internal sealed record Upstream(
             upstream.DestinationName, datacenter, config.Protocol, config.ConnectTimeoutMs * GoDuration.Millisecond, gateway.Mode);
         if (snapshot.Get(query) is { } chain) return new Upstream(id, upstream, datacenter, config, chain);
         if (snapshot.IsRejected(query)) Warn("ignoring the upstream, because its discovery chain is invalid or the token cannot read it");
+        else isPartial = true;
         return null;
     }
 }

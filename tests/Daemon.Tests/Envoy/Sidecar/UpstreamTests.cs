@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Storage.Records;
@@ -58,8 +59,7 @@ public sealed class UpstreamTests : SidecarFixture
         AssertJson("""{"thresholds":[{"max_connections":2,"max_pending_requests":0}]}""", cluster["circuit_breakers"]);
         AssertJson(
             """
-            {"consecutive_5xx":4,"interval":"2s","base_ejection_time":"60s","max_ejection_percent":50,"enforcing_consecutive_5xx":0,
-             "always_eject_one_host":true}
+            {"consecutive_5xx":4,"interval":"2s","base_ejection_time":"60s","max_ejection_percent":50,"enforcing_consecutive_5xx":0}
             """,
             cluster["outlier_detection"]);
         AssertJson("\"0s\"", At(cluster, "eds_cluster_config.eds_config.initial_fetch_timeout"));
@@ -67,14 +67,26 @@ public sealed class UpstreamTests : SidecarFixture
     }
 
     [Theory]
-    [InlineData(30, "{}", "{}")]
-    [InlineData(31, """{"passive_health_check":{"max_ejection_percent":0}}""", """{"max_ejection_percent":0}""")]
-    public void One_host_is_not_always_ejected_for_older_Envoys_or_a_limit_of_zero(int minor, string config, string expected)
+    [InlineData("{}", "{}")]
+    [InlineData("""{"passive_health_check":{"max_ejection_percent":0}}""", """{"max_ejection_percent":0}""")]
+    public void The_only_instance_is_not_ejected(string config, string expected)
     {
-        Version = new(minor);
         AddUpstream("db", config);
 
         AssertJson(expected, Cluster("db")["outlier_detection"]);
+    }
+
+    [Theory]
+    [InlineData(0, 100, """{"minimum_ring_size":100,"maximum_ring_size":100}""")]
+    [InlineData(200, 100, """{"minimum_ring_size":100,"maximum_ring_size":100}""")]
+    [InlineData(0, 1 << 30, """{"maximum_ring_size":8388608}""")]
+    [InlineData(1 << 30, 0, """{"minimum_ring_size":8388608}""")]
+    public void Stored_ring_sizes_that_Envoy_rejects_are_lowered(uint minimum, uint maximum, string expected)
+    {
+        JsonObject cluster = [];
+        Clusters.SetLoadBalancer(cluster, new("ring_hash", new(minimum, maximum), null, null));
+
+        AssertJson(expected, ProtoDecoder.Canonicalize(ResourceType.Cluster.Message, cluster)["ring_hash_lb_config"]);
     }
 
     [Theory]
