@@ -191,6 +191,8 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         public const string Reader = "11111111-1111-1111-1111-111111111111";
         public const string Writer = "22222222-2222-2222-2222-222222222222";
 
+        private const int HeapMiB = 512;
+
         internal Agent Agent { get; private set; } = null!;
 
         public async Task InitializeAsync()
@@ -198,8 +200,9 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
             Agent = await Agent.StartAsync(new AgentOptions
             {
                 Config = """{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"root","agent":"root"}}}""",
-                Environment = new() { ["DOTNET_GCHeapHardLimit"] = "0x20000000" },
+                Environment = HeapLimit.Variables(HeapMiB),
             });
+            await HeapLimit.AssertInEffectAsync(Agent, HeapMiB);
             await Until.True(async () => (await Agent.Api.Put(AsRoot("/v1/kv/alive"), "1")).Status == 200, "the root token works");
             foreach ((string secret, string access) in new[] { (Reader, "read"), (Writer, "write") })
             {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -10,7 +9,7 @@ public sealed class StartMemoryTests
     private const int Values = 240;
 
     /// <summary>Slightly more than 1.5 times the total size of the values.</summary>
-    private const int HeapMax = 200 << 20;
+    private const int HeapMiB = 200;
 
     [Fact]
     public async Task Server_restarts_within_the_same_heap_limit()
@@ -18,8 +17,9 @@ public sealed class StartMemoryTests
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
             Config = """{"raft_snapshot_interval":"1h"}""",
-            Environment = new() { ["DOTNET_GCHeapHardLimit"] = HeapMax.ToString("x", CultureInfo.InvariantCulture) },
+            Environment = HeapLimit.Variables(HeapMiB),
         });
+        await HeapLimit.AssertInEffectAsync(agent, HeapMiB);
         byte[] value = new byte[ValueBytes];
         for (int i = 0; i < Values; i++)
         {
