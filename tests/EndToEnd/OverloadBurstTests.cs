@@ -23,8 +23,55 @@ public sealed class OverloadBurstTests
     public async Task Burst_of_large_writes_is_applied_completely()
     {
         using Agent agent = await Agent.StartAsync(OverloadSetup.Options);
-        string value = new('v', 128 * 1024);
+        string value = new('v', 256 * 1024);
         await Task.WhenAll(Enumerable.Range(0, 100).Select(async key => (await agent.Api.Put($"/v1/kv/large/{key}", value)).Expect(200)));
         Assert.Equal(100, (await agent.Api.Get("/v1/kv/large/?keys")).Expect(200).Json.GetArrayLength());
+    }
+
+    [SyncFaultFact]
+    public async Task Writes_that_wait_for_a_slow_disk_are_not_queued_by_the_server_or_the_client_agent()
+    {
+        var faults = new SyncFaults();
+        using Agent server = await Agent.StartAsync(OverloadSetup.Options with
+        {
+            Environment = new(faults.Environment) { ["DOTNET_PROCESSOR_COUNT"] = "2" },
+        });
+        using Agent client = await Agent.StartAsync(OverloadSetup.Options with
+        {
+            NodeName = "c1",
+            Server = false,
+            Flags = ["-node=c1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", $"-retry-join={server.LanAddress}"],
+        });
+        faults.Delay(200);
+        foreach (Agent agent in new[] { server, client })
+        {
+            string value = agent.Name + new string('v', 150_000);
+            await Task.WhenAll(Enumerable.Range(0, 64).Select(async key => (await agent.Api.Put($"/v1/kv/{key}", value)).Expect(200)));
+            Assert.Equal((0, 0), (await OverloadSetup.CountQueuedAsync(server.Api), await OverloadSetup.CountQueuedAsync(client.Api)));
+        }
+    }
+
+    [Fact]
+    public async Task Large_change_reads_and_transactions_enter_the_queue()
+    {
+        using Agent agent = await Agent.StartAsync(OverloadSetup.Options);
+        await OverloadSetup.WriteKeysAsync(agent.Api);
+        Func<Task<Answer>>[] reads =
+        [
+            () => agent.Api.Get("/v1/kv/app/?recurse&changes&pretty"),
+            () => agent.Api.Put("/v1/txn?pretty", """[{"KV":{"Verb":"get-tree","Key":"app/"}}]"""),
+        ];
+        foreach (Func<Task<Answer>> read in reads)
+        {
+            int before = await OverloadSetup.CountQueuedAsync(agent.Api);
+            await Until.True(
+                async () =>
+                {
+                    await Task.WhenAll(Enumerable.Range(0, 30).Select(async _ => (await read()).Expect(200)));
+                    return await OverloadSetup.CountQueuedAsync(agent.Api) > before;
+                },
+                "a queued read",
+                4 * Until.Deadline);
+        }
     }
 }

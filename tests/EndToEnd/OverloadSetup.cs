@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -15,9 +16,15 @@ internal static class OverloadSetup
     /// <summary>An agent that rejects reads as early as possible, and has the same number of slots on every machine.</summary>
     public static AgentOptions Options => new()
     {
-        Config = """{"limits":{"overload_max_delay":"1ms"}}""",
+        Config = """{"limits":{"overload_max_delay":"1ms"},"telemetry":{"prometheus_retention_time":"1h"}}""",
         Environment = new() { ["DOTNET_PROCESSOR_COUNT"] = "2" },
     };
+
+    /// <summary>Returns how many requests have waited in an agent's queue.</summary>
+    public static async Task<int> CountQueuedAsync(Api agent) =>
+        (await agent.Get("/v1/agent/metrics?format=prometheus")).Expect(200).Text.Split('\n')
+        .Where(static line => line.StartsWith("consul_overload_delay_count ", StringComparison.Ordinal))
+        .Sum(static line => int.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
 
     public static async Task WriteKeysAsync(Api server, string query = "")
     {

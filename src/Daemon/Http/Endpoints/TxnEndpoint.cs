@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Storage.Commands;
 using Microsoft.AspNetCore.Http;
 
@@ -12,6 +13,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/txn</c>.</summary>
 internal sealed class TxnEndpoint(RpcServices services)
 {
+    private readonly ExpensiveReads _expensive = new();
+
     public void Map(RouteTable routes) => routes.Add("/v1/txn", "PUT", HandleAsync);
 
     private async ValueTask HandleAsync(HttpExchange exchange)
@@ -43,11 +46,15 @@ internal sealed class TxnEndpoint(RpcServices services)
     {
         // A read-only transaction never blocks, but its blocking query parameters must still be valid.
         if (!exchange.TryParseQueryOptions(request)) return;
-        request.Datacenter = datacenter;
-        RpcResult<TxnResponse> result = await services.ReadAsync(TxnMethods.Read, request);
+        (request.Datacenter, request.MinQueryIndex) = (datacenter, 0);
+        RpcResult<TxnResponse> result = await (exchange.MustQueue(_expensive, request)
+            ? exchange.FetchQueuedAsync(_expensive, request, FetchAsync) : FetchAsync(request));
         if (result.Error is null) new ReadResponse(exchange, result.Meta).WithLeaderContact();
+        exchange.RecordCost(_expensive, request);
         Answer(exchange, result, readOnly: true);
     }
+
+    private ValueTask<RpcResult<TxnResponse>> FetchAsync(TxnReadRequest request) => services.ReadAsync(TxnMethods.Read, request);
 
     private static void Answer(HttpExchange exchange, in RpcResult<TxnResponse> result, bool readOnly)
     {

@@ -17,6 +17,7 @@ internal sealed class ReadRoute<TRequest, TReply>(
     where TRequest : QueryRequest, new()
 {
     private readonly ExpensiveReads _expensive = new();
+    private readonly ReadFetcher<TRequest, TReply> _fetch = fetch;
 
     /// <summary>Runs all three phases.</summary>
     public ValueTask HandleAsync(HttpExchange exchange) => HandleAsync(exchange, new TRequest());
@@ -31,7 +32,8 @@ internal sealed class ReadRoute<TRequest, TReply>(
 
     /// <summary>Runs the fetch and render phases for a parsed request.</summary>
     public ValueTask ServeAsync(HttpExchange exchange, TRequest request) => exchange.MustQueue(_expensive, request)
-        ? QueueAsync(exchange, request) : ServeAsync(exchange, request, isBlocking: request.MinQueryIndex > 0);
+        ? RespondAsync(exchange, request, exchange.FetchQueuedAsync(_expensive, request, _fetch))
+        : ServeAsync(exchange, request, isBlocking: request.MinQueryIndex > 0);
 
     protected override ValueTask RenderAsync(HttpExchange exchange, TRequest request, in RpcResult<TReply> result)
     {
@@ -50,11 +52,6 @@ internal sealed class ReadRoute<TRequest, TReply>(
         if (style.Headers.HasFlag(MetaHeaders.OnSuccess)) response.WithMeta();
         if (style.Headers.HasFlag(MetaHeaders.Consistency)) response.WithConsistency(request);
         return base.RenderAsync(exchange, request, result);
-    }
-
-    private async ValueTask QueueAsync(HttpExchange exchange, TRequest request)
-    {
-        if (await exchange.TryEnterQueueAsync(request)) await ServeAsync(exchange, request, isBlocking: false);
     }
 }
 

@@ -1,4 +1,6 @@
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Overload.Core;
+using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Overload;
 
@@ -14,46 +16,81 @@ internal sealed class ExpensiveReads
 
     private const int TableSize = 1024;
 
-    private volatile int[]? _hashes;
+    private volatile Entry?[]? _entries;
 
-    /// <summary>Returns whether a read has to queue.</summary>
+    /// <summary>Returns the cost of a read that has to queue, otherwise null.</summary>
     /// <param name="datacenter">The local datacenter. A read of another one mostly waits for the WAN, and queues on its servers.</param>
-    public bool Contains(QueryRequest request, string datacenter)
+    public RequestCost? Predict(QueryRequest request, string datacenter)
     {
-        if (_hashes is not { } hashes || IsExempt(request)) return false;
+        if (_entries is not { } entries || IsExempt(request)) return null;
+        if (request.Datacenter.Length > 0 && request.Datacenter != datacenter) return null;
         int hash = Hash(request);
-        return hashes[hash % TableSize] == hash && (request.Datacenter.Length == 0 || request.Datacenter == datacenter);
+        return entries[hash % TableSize] is { } entry && entry.Hash == hash ? entry.Cost : null;
     }
 
     /// <summary>Records the cost of a successful read that would not block if it were repeated.</summary>
     public void Record(QueryRequest request, long responseBytes)
     {
         bool isExpensive = responseBytes >= ResponseBytesMin || request.HasExpensiveFilter;
-        if ((!isExpensive && _hashes is null) || IsExempt(request)) return;
-        int[] hashes = _hashes ??= new int[TableSize];
+        if ((!isExpensive && _entries is null) || IsExempt(request)) return;
+        Entry?[] entries = _entries ??= new Entry?[TableSize];
         int hash = Hash(request);
-        if (isExpensive) hashes[hash % TableSize] = hash;
-        else if (hashes[hash % TableSize] == hash) hashes[hash % TableSize] = 0;
+        ref Entry? entry = ref entries[hash % TableSize];
+        RequestKind kind = request.HasExpensiveFilter ? RequestKind.Filter : RequestKind.Read;
+        if (isExpensive) entry = new Entry(hash, new RequestCost(kind, Math.Max(responseBytes, ResponseBytesMin)));
+        else if (entry?.Hash == hash) entry = null;
     }
 
-    /// <summary>Cached and change reads share their work, and anti-entropy depends on the reads of one node.</summary>
-    private static bool IsExempt(QueryRequest request) => request.UseCache || request is ChangesRequest or NodeSpecificRequest;
+    /// <summary>Cached reads share their work, and anti-entropy depends on the reads of one node.</summary>
+    private static bool IsExempt(QueryRequest request) => request.UseCache || request is NodeSpecificRequest;
 
-    /// <summary>Returns a positive hash of what the request reads.</summary>
+    /// <summary>Returns a non-negative hash of what the request reads.</summary>
     private static int Hash(QueryRequest request)
     {
         var hash = default(HashCode);
-        hash.AddBytes(request switch { KeyRequest key => key.Key.Span, KeyListRequest keys => keys.Prefix.Span, _ => [] });
+        hash.AddBytes(request switch
+        {
+            KeyRequest key => key.Key.Span,
+            KeyListRequest keys => keys.Prefix.Span,
+            KvChangesRequest changes => changes.Key.Span,
+            KvHistoryQuery history => history.Key,
+            _ => [],
+        });
         hash.Add(request switch
         {
             ServiceSpecificRequest service => service.ServiceName,
+            HealthChangesRequest service => service.ServiceName,
             ChecksInStateRequest checks => checks.State,
             PreparedQueryExecuteRequest query => query.QueryIdOrName,
             _ => null,
         });
+        hash.Add(request switch
+        {
+            KvChangesRequest changes => HashCode.Combine(changes.Recurse, changes.View),
+            ChangesRequest changes => HashCode.Combine(changes.View),
+            KvHistoryQuery history => HashCode.Combine(history.Recurse, history.Limit, history.OmitValues),
+            TxnReadRequest transaction => Hash(transaction.Ops),
+            _ => 0,
+        });
         hash.Add(request.Filter);
         hash.Add(request.MinQueryIndex);
         hash.Add(request.HeldVersion.Length > 0);
-        return Math.Max(1, hash.ToHashCode() & int.MaxValue);
+        return hash.ToHashCode() & int.MaxValue;
     }
+
+    /// <summary>Hashes only the KV operations, because the others return one small row each.</summary>
+    private static int Hash(IReadOnlyList<TxnOp> operations)
+    {
+        var hash = default(HashCode);
+        for (int i = 0; i < operations.Count; i++)
+        {
+            if (operations[i].Kv is not { } operation) continue;
+            hash.Add(operation.Verb);
+            hash.AddBytes(operation.DirEnt.Key);
+        }
+
+        return hash.ToHashCode();
+    }
+
+    private sealed record Entry(int Hash, RequestCost Cost);
 }

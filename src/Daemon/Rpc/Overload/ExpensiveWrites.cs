@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Overload;
@@ -8,10 +9,11 @@ internal static class ExpensiveWrites
     /// <summary>The total size of the values from which a write is expensive.</summary>
     public const int ValueBytesMin = 128 * 1024;
 
-    /// <summary>Returns whether a write has to queue.</summary>
+    /// <summary>Returns the cost of a write that has to queue, otherwise null.</summary>
     /// <param name="datacenter">The local datacenter. A write to another one queues on its servers.</param>
-    public static bool Contains(IDatacenterRequest request, string datacenter) =>
-        MeasureValues(request) >= ValueBytesMin && (request.Datacenter.Length == 0 || request.Datacenter == datacenter);
+    public static RequestCost? Predict(IDatacenterRequest request, string datacenter) =>
+        MeasureValues(request) is >= ValueBytesMin and long bytes && (request.Datacenter.Length == 0 || request.Datacenter == datacenter)
+            ? new RequestCost(RequestKind.Write, bytes) : null;
 
     private static long MeasureValues(IDatacenterRequest request)
     {

@@ -3,22 +3,23 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Rpc.Overload;
 
 /// <summary>
-/// An agent's overload protection: runs one <see cref="FairQueue{TKey}"/> for the expensive requests from HTTP and from other agents. A
-/// request holds its slot until its response is encoded, which bounds the work on every thread, connection and server that it passes
-/// through. Other requests never enter the queue. The timer runs only while requests wait. Thread safe.
+/// An agent's overload protection: runs one <see cref="FairQueue{TKey}"/> for the expensive requests from HTTP and from other agents.
+/// Other requests never enter the queue. While a client has a backlog, a <see cref="ContentionMeter"/> measures whether they are delayed.
+/// The timer runs only during a backlog, or while requests wait. Thread safe.
 /// </summary>
 internal sealed class OverloadGuard
 {
-    /// <summary>Requests per second from other clients that make the agent contended. Background traffic stays below this.</summary>
-    internal const int ContendedRate = 20;
-
     /// <summary>Delays a rejection, so that a client that retries immediately cannot replace one flood with another.</summary>
     internal static readonly TimeSpan RejectionDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How often the timer runs during a backlog, to measure how late it is.</summary>
+    internal static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(10);
 
     private const int LoggedClientsMax = 3;
 
@@ -40,10 +41,8 @@ internal sealed class OverloadGuard
     private TimeSpan _reviewedAt;
     private TimeSpan _nextLogAt;
 
-    /// <summary>The clients that had a standing queue at the last review; null if there were none. Never modified.</summary>
-    private volatile HashSet<Requester>? _backlogged;
-
-    private int _otherRequests;
+    /// <summary>Null if no client had a backlog at the last review.</summary>
+    private volatile ContentionMeter? _meter;
 
     /// <param name="tokens">Resolves the accessor IDs for the log.</param>
     /// <param name="cores">The number of processors.</param>
@@ -61,8 +60,8 @@ internal sealed class OverloadGuard
 
     public bool IsEnabled => _queue.IsEnabled;
 
-    /// <summary>Whether requests must be passed to <see cref="Count"/>. False unless a client has a standing queue.</summary>
-    public bool IsCounting => _backlogged is not null && Volatile.Read(ref _otherRequests) < ContendedRate;
+    /// <summary>Whether requests must be passed to <see cref="Count"/>. False unless a client has a backlog.</summary>
+    public bool IsCounting => _meter is { IsCounting: true };
 
     private TimeSpan Now => _time.GetElapsedTime(_createdAt);
 
@@ -72,34 +71,42 @@ internal sealed class OverloadGuard
         new(config, tokens, Environment.ProcessorCount, time, metrics, loggers.CreateLogger("agent.overload"));
 
     /// <summary>Counts a request of any kind, to find out whether other clients need the agent. Takes no lock.</summary>
-    public void Count(Requester requester)
-    {
-        if (_backlogged?.Contains(requester) == false) Interlocked.Increment(ref _otherRequests);
-    }
+    public void Count(Requester requester) => _meter?.Count(requester);
 
-    /// <summary>Waits for a slot, which the caller must release. Completes synchronously if one is free.</summary>
+    /// <summary>Returns whether a request that is not expensive must be timed. A blocking or remote request is slow by itself.</summary>
+    public bool MustTime(IDatacenterRequest request) => _meter is not null && request is not QueryRequest { MinQueryIndex: > 0 }
+        && (request.Datacenter.Length == 0 || request.Datacenter == Datacenter);
+
+    /// <summary>Starts timing a request that is not expensive. Returns null if that is not needed.</summary>
+    public Timing? StartTiming(Requester requester, IDatacenterRequest request) =>
+        MustTime(request) ? new Timing(this, requester, isWrite: request is not QueryRequest, Now) : null;
+
+    /// <summary>
+    /// Waits for a request's turn. The caller must release the permit. A read continues on the thread pool, where its lookup runs
+    /// synchronously, so that an incomplete fetch means that the read is waiting.
+    /// </summary>
     /// <returns>Null if the request must be rejected with <see cref="RpcErrors.ClientOverload"/>.</returns>
-    public async ValueTask<Slot?> EnterAsync(Requester requester)
+    public async ValueTask<Permit?> EnterAsync(Requester requester, RequestCost cost)
     {
-        var slot = new Slot(this);
-        if (!TryAdd(requester, slot))
+        var permit = new Permit(this, cost);
+        if (!TryAdd(requester, permit))
         {
             _metrics.IncrCounter("overload.rejected");
             await Task.Delay(RejectionDelay, _time);
             return null;
         }
 
-        if (slot.Started.Task.IsCompleted) return slot;
-        slot.HasWaited = true;
-        await slot.Started.Task;
-        _metrics.AddSample("overload.delay", (slot.StartedAt - slot.ArrivedAt).TotalMilliseconds);
-        return slot;
+        await permit.Turn.Task;
+        if (permit.HasWaited) _metrics.AddSample("overload.delay", (permit.StartedAt - permit.ArrivedAt).TotalMilliseconds);
+        if (cost.Kind != RequestKind.Write && !Thread.CurrentThread.IsThreadPoolThread)
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return permit;
     }
 
-    /// <summary>Returns the clients that have a standing queue, longest queue first.</summary>
+    /// <summary>Returns the clients whose backlog is queued or throttled, longest queue first.</summary>
     public Backlog<Requester>[] GetBacklogs()
     {
-        lock (_gate) return _queue.GetBacklogs(Now);
+        lock (_gate) return Array.FindAll(_queue.GetBacklogs(Now), static backlog => backlog.Waiting > 0 || backlog.IsThrottled);
     }
 
     /// <summary>Applies the settings. Disabling the protection starts all waiting requests.</summary>
@@ -112,38 +119,59 @@ internal sealed class OverloadGuard
         }
     }
 
-    private bool TryAdd(Requester requester, Slot slot)
+    private bool TryAdd(Requester requester, Permit permit)
     {
         lock (_gate)
         {
             TimeSpan now = Now;
-            bool isAdded = _queue.TryAdd(requester, slot, now);
+            if (!_queue.TryAdd(requester, permit, now)) return false;
             Dispatch(now);
-            return isAdded;
+            permit.HasWaited = !permit.Turn.Task.IsCompleted;
+            permit.IsBehindOthers = permit.HasWaited || permit.Flow.InFlight > _queue.Slots;
+            return true;
         }
     }
 
-    private void Release(Slot slot, bool hasSucceeded)
+    private void Pause(Permit permit)
     {
         lock (_gate)
         {
             TimeSpan now = Now;
-            _queue.Finish(slot, hasSucceeded, now);
+            _queue.Pause(permit, now);
             Dispatch(now);
         }
     }
 
-    /// <summary>Starts the requests that may start, and sets the timer for the next deadline or review.</summary>
+    private void Resume(Permit permit)
+    {
+        lock (_gate)
+        {
+            _queue.Resume(permit);
+            Dispatch(Now);
+        }
+    }
+
+    private void Release(Permit permit, bool hasSucceeded)
+    {
+        lock (_gate)
+        {
+            TimeSpan now = Now;
+            _queue.Finish(permit, hasSucceeded, now);
+            Dispatch(now);
+        }
+    }
+
+    /// <summary>Starts the requests that may start, and sets the timer for the next deadline or probe.</summary>
     private void Dispatch(TimeSpan now)
     {
-        while (_queue.StartNext(now) is Slot slot) slot.Started.SetResult();
-        if (_queue.Waiting == 0 && _backlogged is null) return;
-        TimeSpan due = _reviewedAt + ReviewInterval;
-        if (_queue.FindDeadline(now) is { } deadline && deadline < due) due = deadline;
-        if (_timerDue <= due) return;
+        while (_queue.StartNext(now) is Permit permit) permit.Turn.SetResult();
+        TimeSpan? due = _queue.Backlogs > 0 || _meter is not null ? now + ProbeInterval : null;
+        if (_queue.FindDeadline(now) is { } deadline && (due is null || deadline < due)) due = deadline;
+        if (due is null || _timerDue <= due) return;
         _timerDue = due;
         _timer ??= _time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _timer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling((due - now).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        double milliseconds = Math.Max(1, Math.Ceiling((due.Value - now).TotalMilliseconds));
+        _timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
     }
 
     private void OnTimer()
@@ -152,6 +180,7 @@ internal sealed class OverloadGuard
         lock (_gate)
         {
             TimeSpan now = Now;
+            if (_timerDue is { } due) _meter?.RecordTimer(now - due);
             _timerDue = null;
             if (now - _reviewedAt >= ReviewInterval) toLog = Review(now);
             Dispatch(now);
@@ -160,14 +189,14 @@ internal sealed class OverloadGuard
         foreach (Backlog<Requester> backlog in toLog) _ = LogAsync(backlog);
     }
 
-    /// <summary>Decides whether the agent is contended, and starts the next count. Returns the clients to log.</summary>
+    /// <summary>Passes the measurement to the queue, and starts the next one. Returns the clients to log.</summary>
     private Backlog<Requester>[] Review(TimeSpan now)
     {
         _reviewedAt = now;
-        _queue.IsContended = Interlocked.Exchange(ref _otherRequests, 0) >= ContendedRate;
-        Backlog<Requester>[] backlogs = _queue.GetBacklogs(now);
-        _backlogged = backlogs.Length == 0 ? null : [.. backlogs.Select(static backlog => backlog.Key)];
-        if (backlogs.Length == 0) _queue.IsContended = false;
+        _queue.Review(_meter?.GetResult() ?? default, now);
+        Backlog<Requester>[] backlogs = _queue.IsEnabled ? _queue.GetBacklogs(now) : [];
+        _meter = backlogs.Length == 0 ? null
+            : new ContentionMeter([.. backlogs.Select(static backlog => backlog.Key)], _queue.FastestRead, _queue.FastestWrite);
         _metrics.SetGauge("overload.throttled_clients", backlogs.Count(static backlog => backlog.IsThrottled));
         if (now < _nextLogAt) return [];
         Backlog<Requester>[] toLog = [.. backlogs.Where(static each => each.IsThrottled || each.Rejected > 0).Take(LoggedClientsMax)];
@@ -182,12 +211,38 @@ internal sealed class OverloadGuard
         OverloadLog.ClientOverloads(_logger, backlog.Key, accessor, backlog.Waiting, delay, backlog.Rejected);
     }
 
-    /// <summary>The permission to run one expensive request.</summary>
-    internal sealed class Slot(OverloadGuard guard) : Ticket<Requester>
+    /// <summary>Times one small request.</summary>
+    internal sealed class Timing(OverloadGuard guard, Requester requester, bool isWrite, TimeSpan startedAt)
     {
-        public TaskCompletionSource Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public void Stop() => guard._meter?.RecordRequest(requester, isWrite, guard.Now - startedAt);
+    }
+
+    /// <summary>The permission to run one expensive request. A read starts with a slot; a write needs none.</summary>
+    internal sealed class Permit(OverloadGuard guard, RequestCost cost) : Ticket<Requester>(cost)
+    {
+        /// <summary>Completes when the request may start or resume.</summary>
+        public TaskCompletionSource Turn { get; private set; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public bool HasWaited { get; set; }
+
+        /// <summary>Whether the request has waited, or is likely to wait on a server for the other requests of its client.</summary>
+        public bool IsBehindOthers { get; set; }
+
+        /// <summary>Frees the slot of a read that has begun to wait. Returns false for other kinds of request.</summary>
+        public bool Pause()
+        {
+            if (Cost.Kind != RequestKind.Read) return false;
+            guard.Pause(this);
+            return true;
+        }
+
+        /// <summary>Waits for a slot after <see cref="Pause"/>.</summary>
+        public Task ResumeAsync()
+        {
+            Turn = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            guard.Resume(this);
+            return Turn.Task;
+        }
 
         public void Release(bool hasSucceeded) => guard.Release(this, hasSucceeded);
     }

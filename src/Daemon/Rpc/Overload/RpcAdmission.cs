@@ -1,42 +1,65 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Overload;
 
-/// <summary>Queues the expensive requests that other agents send to one RPC method. Thread safe.</summary>
+/// <summary>
+/// Queues the expensive requests that other agents send to one RPC method, and times the other requests during a backlog. Thread safe.
+/// </summary>
 internal sealed class RpcAdmission<TRequest>(OverloadGuard guard) : IRpcAdmission<TRequest>
 {
     private readonly ExpensiveReads _expensive = new();
 
-    public bool MustQueue(TRequest request) => guard.IsEnabled && request switch
-    {
-        QueryRequest read => _expensive.Contains(read, guard.Datacenter),
-        IDatacenterRequest write => ExpensiveWrites.Contains(write, guard.Datacenter),
-        _ => false,
-    };
+    public bool MustQueue(TRequest request) =>
+        guard.IsEnabled && request is IDatacenterRequest routed && (Predict(routed) is not null || guard.MustTime(routed));
 
     public async ValueTask QueueAsync(RpcCall call, TRequest request, Func<RpcCall, TRequest, ValueTask> serve)
     {
-        if (await guard.EnterAsync(new Requester(call.Remote.Address, ((IDatacenterRequest)request!).Token)) is not { } slot)
+        var routed = (IDatacenterRequest)request!;
+        var requester = new Requester(call.Remote.Address, routed.Token);
+        if (Predict(routed) is not { } cost)
+        {
+            OverloadGuard.Timing? timing = guard.StartTiming(requester, routed);
+            await serve(call, request);
+            if (call.ReplyBytes > 0) timing?.Stop();
+            return;
+        }
+
+        if (await guard.EnterAsync(requester, cost) is not { } permit)
         {
             call.Fail(RpcErrors.ClientOverload);
             return;
         }
 
-        if (request is QueryRequest read) read.WasQueued = slot.HasWaited;
+        if (request is QueryRequest read) read.WasQueued = permit.IsBehindOthers;
         try
         {
-            if (call.IsAbandoned) call.Abandon();
-            else await serve(call, request);
+            if (call.IsAbandoned)
+            {
+                call.Abandon();
+                return;
+            }
+
+            ValueTask serving = serve(call, request);
+            if (!serving.IsCompleted) permit.Pause();
+            await serving;
         }
         finally
         {
-            slot.Release(hasSucceeded: call.ReplyBytes > 0);
+            permit.Release(hasSucceeded: call.ReplyBytes > 0);
         }
     }
 
-    /// <summary>Records no blocking query, because the size of its reply does not show whether repeating it would block.</summary>
+    /// <summary>
+    /// Records no blocking query, because the size of its reply does not show whether repeating it would block. The exception is a change
+    /// read, whose reply is large only if it did not time out.
+    /// </summary>
     public void OnReplied(TRequest request, long replyBytes)
     {
-        if (request is QueryRequest { MinQueryIndex: 0 } read) _expensive.Record(read, replyBytes);
+        if (request is QueryRequest read && (read.MinQueryIndex == 0 || read is ChangesRequest)) _expensive.Record(read, replyBytes);
     }
+
+    private RequestCost? Predict(IDatacenterRequest request) =>
+        request is QueryRequest read ? _expensive.Predict(read, guard.Datacenter) : ExpensiveWrites.Predict(request, guard.Datacenter);
 }
