@@ -52,6 +52,57 @@ public sealed class KvReplicationTests
             static gauge => gauge.GetProperty("Name").GetString()!.EndsWith("replication.kv.retained", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task Ring_with_nested_prefixes_stops_is_reported_and_resumes_when_it_is_broken()
+    {
+        // Each token can read only the prefix of its own rule, which is named differently in each datacenter.
+        using Agent second = await StartAsync("dc2", ("dc1", "global/", "two/"), join: null);
+        using Agent third = await StartAsync("dc3", ("dc2", "two/", "three/"), second);
+        foreach (string prefix in new[] { "global/", "two/", "three/" })
+        {
+            string policy = $$"""{"Name":"{{prefix[..^1]}}","Rules":"key_prefix \"{{prefix}}\" { policy = \"read\" }"}""";
+            await Until.True(async () => (await second.Api.Put($"/v1/acl/policy?{Token}", policy)).Status == 200, "the policy");
+            string token = $$"""{"SecretID":"{{ReaderOf(prefix)}}","Policies":[{"Name":"{{prefix[..^1]}}"}]}""";
+            (await second.Api.Put($"/v1/acl/token?{Token}", token)).Expect(200);
+        }
+
+        using Agent first = await StartAsync("dc1", ("dc3", "three/", "global/back/"), second);
+        foreach (Agent agent in new[] { first, second, third })
+            await Until.True(() => IsInCycleAsync(agent), $"the cycle in the status of {agent.Name}", 4 * Until.Deadline);
+        await WriteAsync(first, "a");
+        const string Cycle = "dc2:two/ to dc3:three/, dc3:three/ to dc1:global/back/, dc1:global/ to dc2:two/";
+        Assert.Contains(
+            $"replication of global/ from dc1 is stopped: the rules form a replication cycle ({Cycle})",
+            (await second.Run("doctor", "-only=replication", $"-{Token}")).Out, StringComparison.Ordinal);
+        await Until.True(() => second.Output.Contains(Cycle), "the log line");
+        await Until.True(async () => (await second.Api.Get($"/v1/agent/metrics?{Token}")).Json.GetProperty("Gauges").EnumerateArray().Any(
+            static gauge => gauge.GetProperty("Name").GetString()!.EndsWith("replication.kv.cycle", StringComparison.Ordinal)
+                && gauge.GetProperty("Value").GetDouble() == 1));
+        (await second.Api.Get($"/v1/kv/two/?keys&{Token}")).Expect(404);
+
+        // The keys now return to another prefix, which makes the ring a chain.
+        await first.KillAsync();
+        await File.WriteAllTextAsync(first.ConfigFile, Configure("dc1", ("dc3", "three/", "back/"), second));
+        await first.RestartAsync();
+        await Until.True(async () => (await first.Api.Get($"/v1/kv/back/a?{Token}")).Status == 200, "the key", 4 * Until.Deadline);
+        await Until.True(async () => !await IsInCycleAsync(second), "the end of the cycle");
+    }
+
+    private static string ReaderOf(string prefix) => $"22222222-2222-2222-2222-{prefix.Length:d12}";
+
+    private static string Configure(string datacenter, (string Source, string Prefix, string Destination) rule, Agent? join) => $$"""
+        { {{Common}},"datacenter":"{{datacenter}}","retry_join_wan":[{{(join is null ? "" : $"\"127.0.0.1:{join.WanPort}\"")}}],
+          "kv_replication":[{"source_datacenter":"{{rule.Source}}","prefix":"{{rule.Prefix}}","destination_prefix":"{{rule.Destination}}",
+            "token":"{{ReaderOf(rule.Prefix)}}"}] }
+        """;
+
+    private static async Task<bool> IsInCycleAsync(Agent agent) =>
+        await agent.Api.Get($"/v1/operator/kv-replication?{Token}") is { Status: 200 } status
+        && status.Json.EnumerateArray().Any(static rule => rule.GetProperty("InCycle").GetBoolean());
+
+    private static Task<Agent> StartAsync(string datacenter, (string Source, string Prefix, string Destination) rule, Agent? join) =>
+        Agent.StartAsync(new AgentOptions { NodeName = datacenter, Config = Configure(datacenter, rule, join) });
+
     private static Task WriteAsync(Agent source, string key) =>
         Until.True(async () => (await source.Api.Put($"/v1/kv/global/{key}?{Token}", "1")).Status == 200, $"a write of {key}");
 

@@ -30,7 +30,9 @@ internal sealed class KvReplicationExamination(DoctorClient client, Diagnosis di
     {
         string subject = $"replication of {status.Text("Prefix")} from {status.Text("SourceDatacenter")}";
         double lag = status.Field("LagSeconds").Real();
-        if (status.Text("Error") is { Length: > 0 } error) return $"{subject} is failing, and lags by {lag:F0} s: {error}";
+        string error = status.Text("Error");
+        if (status.Field("InCycle").ValueKind == JsonValueKind.True) return $"{subject} is stopped: {error}";
+        if (error.Length > 0) return $"{subject} is failing, and lags by {lag:F0} s: {error}";
         if (lag > LagToleranceSeconds) return $"{subject} lags by {lag:F0} s";
         ulong retained = status.Number("RetainedKeys");
         return retained == 0 ? null : $"{subject} retains keys that the source lacks ({retained}), because {status.Text("RetainedReason")}";

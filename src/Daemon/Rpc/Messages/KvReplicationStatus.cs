@@ -21,6 +21,9 @@ public sealed record KvReplicationStatus
     /// <summary>Why the last attempt failed; empty if it succeeded.</summary>
     public string Error { get; init; } = "";
 
+    /// <summary>Whether the rule is stopped because its keys would be replicated back to it. <see cref="Error"/> has the details.</summary>
+    public bool InCycle { get; init; }
+
     /// <summary>The number of local keys that the source lacks, but that are not safe to delete.</summary>
     public int RetainedKeys { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 
@@ -13,6 +14,14 @@ internal static class KvReplicationMethods
         "KVS.Lineage", MethodRoute.Read, RpcScheduling.Inline, KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
+    };
+
+    /// <summary>Returns the rules that write under a prefix, in this datacenter and upstream of it.</summary>
+    public static readonly ServiceMethod<KvUpstreamRequest, KvUpstream> Upstream = new(
+        "KVS.ReplicationUpstream", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        KvUpstreamRequestCodec.Write, KvUpstreamRequestCodec.Read, ReplyForm.Plain<KvUpstream>(KvUpstreamCodec.Write, KvUpstreamCodec.Read))
+    {
+        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(Encoding.UTF8.GetBytes(request.Prefix)) },
     };
 
     /// <summary>Served by the leader, because only the leader replicates.</summary>

@@ -1,6 +1,8 @@
 using System.Text;
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Server.Replication.Core;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -21,6 +23,11 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
     private readonly byte[][] _excludes =
         [.. rule.Excludes.Select(exclude => Encoding.UTF8.GetBytes(rule.DestinationPrefix + exclude[rule.Prefix.Length..]))];
 
+    /// <summary>The indexes of the transactions written since the last check for local writes.</summary>
+    private readonly HashSet<ulong> _ownCommits = [];
+
+    private ulong _checkedIndex = store.Current.LastIndex;
+
     /// <summary>Returns the operations that repeat a commit of the source.</summary>
     public List<TxnOp> Translate(KvCommit commit)
     {
@@ -40,7 +47,10 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
     {
         List<TxnOp> writes = [], deletes = [];
         int listed = 0;
-        KvRange local = store.Current.KvWalk(_prefix, watches: null);
+        ClusterState state = store.Current;
+        // The comparison covers all local writes so far.
+        _checkedIndex = state.LastIndex;
+        KvRange local = state.KvWalk(_prefix, watches: null);
         bool hasLocal = local.MoveNext();
         foreach (DirEntry entry in listing)
         {
@@ -69,11 +79,38 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         foreach (List<TxnOp> ops in Pack(groups))
         {
             leading.ThrowIfCancellationRequested();
-            if (ProposalError.Of(await commands.ProposeAsync(new TxnRequest { Ops = ops })) is { } error) return error;
+            ProposalResult result = await commands.ProposeAsync(new TxnRequest { Ops = ops });
+            if (ProposalError.Of(result) is { } error) return error;
+            _ownCommits.Add(result.Index);
         }
 
         return null;
     }
+
+    /// <summary>Looks in the local change log for a write that replication did not make, since the last check or comparison.</summary>
+    /// <param name="key">A replicated key that was written locally; null if there is none.</param>
+    /// <returns>False if the log no longer has all the changes.</returns>
+    public bool TryFindLocalWrite(out byte[]? key)
+    {
+        ClusterState state = store.Current;
+        var changes = new List<KvLogEntry>();
+        bool isComplete = state.TryReadKvChanges(_checkedIndex, new KvSelector(_prefix, isPrefix: true), long.MaxValue, changes, out _);
+        key = isComplete ? changes.Find(change => !_ownCommits.Contains(change.Index) && !IsExcluded(change.Key)).Key : null;
+        _checkedIndex = state.LastIndex;
+        _ownCommits.Clear();
+        return isComplete;
+    }
+
+    /// <summary>Returns a source key that has gone round a cycle of nested prefixes many times, or null.</summary>
+    public byte[]? FindRunawayKey(KvChangeSet changes) => changes.Entries
+        .Concat(changes.Commits.SelectMany(static commit => commit.Changes).Select(static change => change.Entry).OfType<DirEntry>())
+        .FirstOrDefault(IsRunaway)?.Key;
+
+    /// <summary>Such a key repeats a folder, and is a copy of the local key that has one repetition fewer.</summary>
+    private bool IsRunaway(DirEntry source) =>
+        source.Key.AsSpan().Count((byte)'/') >= KvCycles.RepetitionsMin && MapKey(source.Key) is var key && !IsExcluded(key)
+        && KvCycles.RemoveRepetition(key) is { } shorter
+        && store.Current.KvGet(shorter, watches: null) is { } local && IsCopy(local, source);
 
     private static IEnumerable<List<TxnOp>> Pack(IEnumerable<List<TxnOp>> groups)
     {

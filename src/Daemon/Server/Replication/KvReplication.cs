@@ -16,7 +16,10 @@ internal sealed class KvReplication(RpcContext rpc, ILogger logger) : ILeaderRou
     private readonly BackgroundTask _task = new("KV replication", rpc.Server.Time, logger);
     private volatile KvReplicator[] _replicators = [];
 
-    public void AddTo(MethodTable table) => table.Serve(
+    private readonly KvUpstreamTracer _tracer =
+        new(rpc.Server, rpc.Server.Config.KvReplication, rpc.Others, rpc.Server.Agent.ReplicationToken);
+
+    public void AddTo(MethodTable table) => _tracer.AddTo(table).Serve(
         KvReplicationMethods.Status,
         _ => new(RpcResult<IReadOnlyList<KvReplicationStatus>>.Ok([.. _replicators.Select(static replicator => replicator.Status)])));
 
@@ -27,10 +30,11 @@ internal sealed class KvReplication(RpcContext rpc, ILogger logger) : ILeaderRou
         _replicators =
         [
             .. server.Config.KvReplication.Select(rule =>
-                new KvReplicator(rule, server, rpc.Commands, rpc.Others, server.Agent.ReplicationToken, logger)),
+                new KvReplicator(rule, server, rpc.Commands, rpc.Others, _tracer, logger)),
         ];
         List<Func<CancellationToken, Task>> loops = [];
-        foreach (KvReplicator replicator in _replicators) loops.AddRange([replicator.RunAsync, stop => ReportAsync(replicator, stop)]);
+        foreach (KvReplicator replicator in _replicators)
+            loops.AddRange([replicator.RunAsync, replicator.Cycles.RunAsync, stop => ReportAsync(replicator, stop)]);
         _task.Start(loops, leadership);
         return default;
     }
@@ -50,17 +54,20 @@ internal sealed class KvReplication(RpcContext rpc, ILogger logger) : ILeaderRou
         IMetricSeries works = metrics.Series(MetricKind.Gauge, "leader.replication.kv.status", labels);
         IMetricSeries lag = metrics.Series(MetricKind.Gauge, "leader.replication.kv.lag", labels);
         IMetricSeries retained = metrics.Series(MetricKind.Gauge, "leader.replication.kv.retained", labels);
+        IMetricSeries cycle = metrics.Series(MetricKind.Gauge, "leader.replication.kv.cycle", labels);
         while (!stop.IsCancellationRequested)
         {
             KvReplicationStatus status = replicator.Status;
             works.Record(status.Error.Length == 0 ? 1 : 0);
             lag.Record(status.LagSeconds);
             retained.Record(status.RetainedKeys);
+            cycle.Record(status.InCycle ? 1 : 0);
             await Task.Delay(s_gaugeInterval, rpc.Server.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         works.Record(double.NaN);
         lag.Record(double.NaN);
         retained.Record(double.NaN);
+        cycle.Record(double.NaN);
     }
 }

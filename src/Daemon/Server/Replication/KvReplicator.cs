@@ -1,9 +1,11 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
@@ -17,46 +19,62 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <remarks>
 /// A delete in the source's change log is always replicated. A key that is merely absent from a listing is deleted only if the listing is
 /// complete and not empty, and continues the history that the local keys came from; <see cref="KvReplicationMark"/> records that history.
-/// All reads are consistent, so a lagging server cannot serve them.
+/// All reads are consistent, so a lagging server cannot serve them. Nothing is written while <see cref="Cycles"/> reports a cycle.
 /// </remarks>
-/// <param name="replicationToken">Returns the token to use if the rule has none.</param>
 internal sealed class KvReplicator(
-    KvReplicationRule rule, IServerContext server, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken,
+    KvReplicationRule rule, IServerContext server, CommandProposer commands, DatacenterCaller others, KvUpstreamTracer tracer,
     ILogger logger)
 {
     public const string UnknownHistory = "the source is new, or was rebuilt or restored";
     public const string HiddenKeys = "the token cannot read all keys under the prefix";
     public const string EmptySource = "the source is empty";
 
-    private const string TimedOut = "the source datacenter did not reply in time";
+    private const string TimedOut = KvUpstreamTracer.TimedOut;
     private const long UpToDate = long.MaxValue;
+
+    /// <summary>After a local write, the next listing waits this many times as long as the last one took.</summary>
+    private const int RepairPauseFactor = 10;
 
     private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often a full listing is compared. This repairs local writes to the destination.</summary>
+    /// <summary>How often a full listing is compared without a reason.</summary>
     private static readonly TimeSpan s_reconcileInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>The interval while keys are retained, so that the status soon reflects a repair.</summary>
-    private static readonly TimeSpan s_retainingInterval = TimeSpan.FromMinutes(1);
+    /// <summary>The interval while keys are retained, or after a local write may have been missed.</summary>
+    private static readonly TimeSpan s_recheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly string _name = $"kv:{rule.DestinationPrefix}";
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(rule.Prefix);
     private readonly KvDestination _destination = new(rule, server.Store, commands);
     private readonly KvReplicationMark _mark = new(rule, server.Store, commands);
+    private readonly LogPause _localWriteLog = new(server.Time);
 
     private volatile KvReplicationStatus _status =
         new() { SourceDatacenter = rule.SourceDatacenter, Prefix = rule.Prefix, DestinationPrefix = rule.DestinationPrefix };
 
     private long _behindSince = server.Time.GetTimestamp();
     private long _reconciledAt;
+    private TimeSpan _repairPause;
+
+    /// <summary>How long after the last comparison the next one is due.</summary>
+    private TimeSpan _reconcileAfter;
+
     private string _lineage = "";
+
+    /// <summary>The error with which the rule last stopped for a cycle.</summary>
+    private string? _cycle;
 
     /// <summary>Where the next read resumes. Index 0 requests a full listing.</summary>
     private (ulong Index, string View) _cursor = (0, "");
 
-    /// <summary>How long a read waits for changes in the source.</summary>
-    public TimeSpan WaitTime { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>How long a read waits for changes in the source. Local writes are noticed after each read.</summary>
+    public TimeSpan WaitTime { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>The shortest time between two listings that repair local writes.</summary>
+    public TimeSpan RepairPauseMin { get; init; } = TimeSpan.FromSeconds(1);
+
+    public KvCycleWatch Cycles { get; } = new(rule, tracer, server.Time, logger);
 
     public KvReplicationStatus Status => Volatile.Read(ref _behindSince) is not UpToDate and long since
         ? _status with { LagSeconds = Math.Round(server.Time.GetElapsedTime(since).TotalSeconds, 3) } : _status;
@@ -81,11 +99,16 @@ internal sealed class KvReplicator(
         leading.ThrowIfCancellationRequested();
         if (error is not null) FallBehind();
         if (error is not null && error != _status.Error) ReplicationLog.Failed(logger, _name, error);
-        _status = _status with { Error = error ?? "" };
+        if (error is null && _status.InCycle) ReplicationLog.CycleGone(logger, rule.DestinationPrefix);
+        _status = _status with { Error = error ?? "", InCycle = error is not null && error == _cycle };
     }
 
     private async ValueTask<string?> FollowAsync(CancellationToken leading)
     {
+        // A rule that closes a cycle must stop before its first write.
+        if (!Cycles.IsChecked && await Cycles.CheckAsync(leading) is { } untraced) return Explain(untraced);
+        if (Cycles.Error is { } known) return await StopAsync(known);
+        long startedAt = server.Time.GetTimestamp();
         // The changes belong to a lineage only if the source reports that lineage both before and after it returns them.
         if (_cursor.Index == 0 && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
         string lineage = _lineage;
@@ -104,10 +127,38 @@ internal sealed class KvReplicator(
         if (!changes.IsEmpty) FallBehind();
         if (await ReadLineageAsync(leading) is { } unconfirmed) return unconfirmed;
         if (_lineage != lineage) return null;
+        if ((Cycles.Error ?? FindRunaway(changes)) is { } cycle) return await StopAsync(cycle);
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
             return $"failed to write the keys: {error}";
+        // A read that follows changes includes its wait.
+        if (request.MinQueryIndex == 0) _repairPause = server.Time.GetElapsedTime(startedAt) * RepairPauseFactor;
+        CheckLocalWrites();
         Advance(changes);
         return null;
+    }
+
+    /// <summary>Recognizes a cycle by its keys where a datacenter upstream is too old to report its rules.</summary>
+    private string? FindRunaway(KvChangeSet changes) => Cycles.HasOldUpstream && _destination.FindRunawayKey(changes) is { } key
+        ? $"a replication cycle keeps nesting keys, such as {GoText.Quote(Encoding.UTF8.GetString(key))}; "
+            + "remove the rule that replicates them back, then delete them in the source"
+        : null;
+
+    /// <summary>Both sides accept writes during a cycle, so the mark is cleared, and keys that exist only here will be retained.</summary>
+    private async ValueTask<string> StopAsync(string cycle)
+    {
+        (_cursor, _cycle) = ((0, ""), cycle);
+        return await _mark.ClearAsync() is { } error ? $"failed to write the keys: {error}" : cycle;
+    }
+
+    /// <summary>Brings the next comparison forward if a replicated key was written locally.</summary>
+    private void CheckLocalWrites()
+    {
+        bool isComplete = _destination.TryFindLocalWrite(out byte[]? key);
+        if (isComplete && key is null) return;
+        TimeSpan pause = key is null ? s_recheckInterval : _repairPause > RepairPauseMin ? _repairPause : RepairPauseMin;
+        if (pause < _reconcileAfter) _reconcileAfter = pause;
+        if (key is not null && _localWriteLog.TryTake())
+            ReplicationLog.LocalWrite(logger, rule.DestinationPrefix, rule.SourceDatacenter, GoText.Quote(Encoding.UTF8.GetString(key)));
     }
 
     private void Advance(KvChangeSet changes)
@@ -116,8 +167,7 @@ internal sealed class KvReplicator(
         _status = _status with { ReplicatedIndex = changes.Index };
         if (changes.More || changes.Behind) return;
         Volatile.Write(ref _behindSince, UpToDate);
-        TimeSpan interval = _status.RetainedKeys > 0 ? s_retainingInterval : s_reconcileInterval;
-        if (server.Time.GetElapsedTime(_reconciledAt) >= interval) _cursor = (0, "");
+        if (server.Time.GetElapsedTime(_reconciledAt) >= _reconcileAfter) _cursor = (0, "");
     }
 
     private async ValueTask<string?> ApplyAsync(IReadOnlyList<KvCommit> commits, CancellationToken leading)
@@ -147,7 +197,7 @@ internal sealed class KvReplicator(
 
         if (retained > 0 && retained != _status.RetainedKeys) ReplicationLog.KeysRetained(logger, rule.DestinationPrefix, retained, reason);
         _status = _status with { RetainedKeys = retained, RetainedReason = reason };
-        _reconciledAt = server.Time.GetTimestamp();
+        (_reconciledAt, _reconcileAfter) = (server.Time.GetTimestamp(), retained > 0 ? s_recheckInterval : s_reconcileInterval);
         return null;
     }
 
@@ -166,15 +216,16 @@ internal sealed class KvReplicator(
         using var limit = new CancellationTokenSource(timeout, server.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(leading, limit.Token);
         request.Datacenter = rule.SourceDatacenter;
-        request.Token = rule.Token.Length > 0 ? rule.Token : replicationToken();
+        request.Token = tracer.GetToken(rule);
         request.RequireConsistent = true;
         request.Cancellation = either.Token;
         RpcResult<TReply> result = await others.CallAsync(method, request, rule.SourceDatacenter);
-        return result.Error is not { } error ? result : RpcResult<TReply>.Fail(
-            limit.IsCancellationRequested ? TimedOut
-            : RpcErrors.IsUnknownMethod(error) ? "a server in the source datacenter does not support KV replication; upgrade it"
-            : RpcErrors.IsAclDenied(error) ? $"the token needs key:read on the prefix in the source datacenter: {error}" : error);
+        return result.Error is not { } error ? result : RpcResult<TReply>.Fail(limit.IsCancellationRequested ? TimedOut : Explain(error));
     }
+
+    private static string Explain(string error) =>
+        RpcErrors.IsUnknownMethod(error) ? "a server in the source datacenter does not support KV replication; upgrade it"
+        : RpcErrors.IsAclDenied(error) ? $"the token needs key:read on the prefix in the source datacenter: {error}" : error;
 
     private void FallBehind() => Interlocked.CompareExchange(ref _behindSince, server.Time.GetTimestamp(), UpToDate);
 }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Server.Replication.Core;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -21,6 +22,17 @@ internal static partial class ReplicationLog
     [LoggerMessage(5586, LogLevel.Warning,
         "KV replication retains keys that the source lacks: prefix={Prefix} keys={Keys} reason=\"{Reason}\"")]
     public static partial void KeysRetained(ILogger logger, string prefix, int keys, string reason);
+
+    [LoggerMessage(5587, LogLevel.Warning,
+        "KV replication reverts local writes to replicated keys; write to the source instead: prefix={Prefix} source={Source} key={Key}")]
+    public static partial void LocalWrite(ILogger logger, string prefix, string source, string key);
+
+    [LoggerMessage(5588, LogLevel.Warning,
+        "KV replication has a cycle unless an earlier release excludes its keys; check the rules: prefix={Prefix} rules=\"{Rules}\"")]
+    public static partial void PossibleCycle(ILogger logger, string prefix, KvCycle rules);
+
+    [LoggerMessage(5589, LogLevel.Information, "KV replication resumed, because its cycle is gone: prefix={Prefix}")]
+    public static partial void CycleGone(ILogger logger, string prefix);
 
     [LoggerMessage(5583, LogLevel.Information, "started ACL replication: source={Datacenter} type={Kind}")]
     public static partial void Started(ILogger logger, string datacenter, string kind);

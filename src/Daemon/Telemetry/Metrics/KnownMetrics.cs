@@ -130,6 +130,7 @@ internal static class KnownMetrics
         new(Gauge, "leader.replication.federation-state.status", "1 while replication works, 0 after an error", ServerOnly: true),
         new(Gauge, "leader.replication.config-entries.index", "Last replicated config entry index of the primary", ServerOnly: true),
         new(Gauge, "leader.replication.config-entries.status", "1 while config entries replicate, 0 after a failure", ServerOnly: true),
+        new(Gauge, "leader.replication.kv.cycle", "1 while a rule is stopped because it is part of a cycle", ServerOnly: true),
         new(Gauge, "leader.replication.kv.lag", "Seconds for which a replicated key prefix has been behind its source", ServerOnly: true),
         new(Gauge, "leader.replication.kv.retained", "Replicated keys that the source lacks but that are retained", ServerOnly: true),
         new(Gauge, "leader.replication.kv.status", "1 while a key prefix is replicated, 0 after a failure", ServerOnly: true),

@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Daemon.Server.Replication.Core;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -8,7 +9,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server.Replication;
 
-/// <summary>Replicates <c>src/</c> to <c>dst/</c> round by round, between two datacenters with ACLs.</summary>
+/// <summary>
+/// Replicates <c>src/</c> to <c>dst/</c> round by round, between two datacenters with ACLs. The source does not report its rules.
+/// </summary>
 public sealed class KvReplicatorTests : IAsyncLifetime
 {
     private const string ReadAll = """key_prefix "src/" { policy = "read" }""";
@@ -68,6 +71,53 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         await ChangeLeaderAsync();
         Expect("a");
         Assert.Equal("1"u8.ToArray(), Copies[0].Value);
+    }
+
+    [Theory]
+    [InlineData(KvsOp.Set, "dst/a")]
+    [InlineData(KvsOp.Set, "dst/new")]
+    [InlineData(KvsOp.Delete, "dst/b")]
+    public async Task Local_write_is_repaired_without_a_change_in_the_source(string op, string key)
+    {
+        await WriteLocalAsync(key, op);
+        await Until.True(async () =>
+        {
+            await SyncAsync();
+            return Keys == "a b" && Copies[0].Value is [(byte)'1'];
+        });
+    }
+
+    [Fact]
+    public async Task Replicated_and_excluded_writes_are_not_local_writes()
+    {
+        var destination = new KvDestination(_rule, _fixture.Secondary.Store, _fixture.Secondary.Commands);
+        var entry = new DirEntry { Key = "dst/c"u8.ToArray() };
+        Assert.Null(await destination.WriteAsync([[new TxnOp { Kv = new(KvsOp.Set, entry) }]], default));
+        await WriteLocalAsync("dst/local/own");
+        await WriteLocalAsync("other");
+        Assert.Equal((true, null), (destination.TryFindLocalWrite(out byte[]? key), key));
+
+        // A write that changes nothing must not hide the local write before it.
+        await WriteLocalAsync("dst/a");
+        Assert.Null(await destination.WriteAsync([[new TxnOp { Kv = new(KvsOp.Set, entry) }]], default));
+        Assert.True(destination.TryFindLocalWrite(out key));
+        Assert.Equal("dst/a"u8.ToArray(), key);
+    }
+
+    [Fact]
+    public async Task Keys_that_keep_nesting_stop_replication_from_a_source_that_hides_its_rules()
+    {
+        string folders = string.Concat(Enumerable.Repeat("x/", KvCycles.RepetitionsMin - 1));
+        await _fixture.PutAsync($"/v1/kv/src/{folders}k", "v");
+        await SyncAsync();
+        await _fixture.PutAsync($"/v1/kv/src/{folders}x/k", "v");
+        await _replicator.ReplicateAsync(default);
+        Assert.Equal((true, $"a b {folders}k"), (_replicator.Status.InCycle, Keys));
+
+        await _fixture.DeleteAsync("/v1/kv/src/x/x/?recurse");
+        await SyncAsync();
+        Assert.False(_replicator.Status.InCycle);
+        Expect($"a b {folders}k", retained: 1, KvReplicator.UnknownHistory);
     }
 
     [Fact]
@@ -173,8 +223,10 @@ public sealed class KvReplicatorTests : IAsyncLifetime
     private Task ChangeLeaderAsync()
     {
         TestServer server = _fixture.Secondary;
-        _replicator = new KvReplicator(_rule, server, server.Commands, server.OtherDatacenters, () => _fixture.Token, NullLogger.Instance)
+        var tracer = new KvUpstreamTracer(server, [_rule], server.OtherDatacenters, () => _fixture.Token);
+        _replicator = new KvReplicator(_rule, server, server.Commands, server.OtherDatacenters, tracer, NullLogger.Instance)
         {
+            RepairPauseMin = TimeSpan.Zero,
             WaitTime = TimeSpan.FromMilliseconds(1),
         };
         return SyncAsync();
@@ -188,8 +240,8 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         Assert.Equal(("", 0d), (_replicator.Status.Error, _replicator.Status.LagSeconds));
     }
 
-    private async Task WriteLocalAsync(string key) => await _fixture.Secondary.Commands.ProposeAsync(
-        new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.UTF8.GetBytes(key) } });
+    private async Task WriteLocalAsync(string key, string op = KvsOp.Set) => await _fixture.Secondary.Commands.ProposeAsync(
+        new KvsRequest { Op = op, DirEnt = new DirEntry { Key = Encoding.UTF8.GetBytes(key) } });
 
     private async Task SetInSourceAsync(string prefix, int count)
     {
