@@ -39,7 +39,7 @@ internal sealed class TxnEndpoint(RpcServices services)
         WriteId? id = exchange.IdentifyWrite(body.Span);
         var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token(), WriteId = id };
         if (exchange.MustQueue(request) && !await exchange.TryEnterQueueAsync(request)) return;
-        Answer(exchange, await services.CallAsync(TxnMethods.Apply, request), readOnly: false);
+        Answer(exchange, await services.WriteAsync(exchange, TxnMethods.Apply, request), readOnly: false);
     }
 
     private async ValueTask ReadAsync(HttpExchange exchange, TxnReadRequest request, string datacenter)
