@@ -34,29 +34,33 @@ public sealed class OverloadTests : IDisposable
         string session = created.GetProperty("ID").GetString()!;
         (string secret, string accessor) = (token.GetProperty("SecretID").GetString()!, token.GetProperty("AccessorID").GetString()!);
 
-        // The client agent pays for encoding a large list, and the server for evaluating a filter.
+        // The client agent pays for encoding a large list, and the server for evaluating a filter. A write costs both.
         string list = $"{OverloadSetup.LargeList}&token={secret}";
         string filter = $"/v1/health/state/any?token={secret}&filter={Uri.EscapeDataString(@"Output matches `(\w+\s*){1,300}error`")}";
         string value = new('v', 256 * 1024);
-        (Func<Task<Answer>> Send, Agent Limiting)[] floods =
+        (Func<Task<Answer>> Send, Agent[] Limiting)[] floods =
         [
-            (() => client.Api.Get(list), client),
-            (() => client.Api.Get(filter), server),
-            (() => client.Api.Get($"{list}&index=1"), client),
-            (() => client.Api.Put($"/v1/kv/large?token={secret}", value), client),
+            (() => client.Api.Get(list), [client]),
+            (() => client.Api.Get(filter), [server]),
+            (() => client.Api.Get($"{list}&index=1"), [client]),
+            (() => client.Api.Put($"/v1/kv/large?token={secret}", value), [client, server]),
         ];
-        foreach ((Func<Task<Answer>> send, Agent limiting) in floods)
+        foreach ((Func<Task<Answer>> send, Agent[] limiting) in floods)
         {
             await FloodAsync(client.Api, send, session, async rejections =>
             {
-                await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting.Name}", Deadline);
+                await Until.True(() => !rejections.IsEmpty, $"a rejection by {limiting[0].Name}", Deadline);
                 Assert.Equal("5", rejections.First().Headers["Retry-After"]);
                 Assert.StartsWith("too many expensive requests from this client", rejections.First().Text, StringComparison.Ordinal);
-                await Until.True(() => limiting.Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", Deadline);
-                await Until.True(() => IsQueuedAsync(limiting, accessor), "the token in operator top", Deadline);
+                await Until.True(() => limiting[0].Output.Contains($"client=127.0.0.1 accessorID={accessor} "), "the log line", Deadline);
+                await Until.True(
+                    async () => Array.IndexOf(await Task.WhenAll(limiting.Select(agent => IsQueuedAsync(agent, accessor))), true) >= 0,
+                    "the token in operator top",
+                    Deadline);
             });
-            Assert.DoesNotContain(secret, limiting.Output.Text, StringComparison.Ordinal);
         }
+
+        Assert.DoesNotContain(secret, client.Output.Text + server.Output.Text, StringComparison.Ordinal);
     }
 
     private static async Task<bool> IsQueuedAsync(Agent agent, string accessor) =>
