@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -9,7 +10,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>
 /// Collects the replication rules through which keys reach this datacenter. Each leader queries the sources of its own rules, with their
-/// tokens, so the search needs no permission that replication lacks. Nothing is cached, and each rule is followed once. Thread safe.
+/// tokens, so the search needs no permission that replication lacks. Rules are not cached, and each is followed once. Thread safe.
 /// </summary>
 /// <param name="rules">This datacenter's rules.</param>
 /// <param name="replicationToken">Returns the token to use if a rule has none.</param>
@@ -22,6 +23,12 @@ internal sealed class KvUpstreamTracer(
     private const double TimeShare = 0.7;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>An earlier release logs an error for each unknown RPC, so it is only checked for an upgrade at this interval.</summary>
+    private static readonly TimeSpan s_upgradeCheckInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>When each datacenter last rejected <see cref="KvReplicationMethods.Upstream"/> as unknown.</summary>
+    private readonly ConcurrentDictionary<string, long> _foundOldAt = new();
 
     private string Datacenter => server.Config.Node.Datacenter;
 
@@ -72,9 +79,17 @@ internal sealed class KvUpstreamTracer(
     /// <returns>The error, or null.</returns>
     private async Task<string?> QuerySourceAsync(Search search, KvReplicationLink link, string token)
     {
+        if (_foundOldAt.TryGetValue(link.SourceDatacenter, out long since) && server.Time.GetElapsedTime(since) < s_upgradeCheckInterval)
+            return await QueryOldSourceAsync(search, link, token);
         var request = new KvUpstreamRequest { Prefix = link.Prefix, Known = search.Found.Links, Token = token };
         RpcResult<KvUpstream> result = await CallAsync(search, KvReplicationMethods.Upstream, request, link.SourceDatacenter);
-        if (result.Error is { } error) return RpcErrors.IsUnknownMethod(error) ? await QueryOldSourceAsync(search, link, token) : error;
+        if (result.Error is { } error)
+        {
+            if (!RpcErrors.IsUnknownMethod(error)) return error;
+            _foundOldAt[link.SourceDatacenter] = server.Time.GetTimestamp();
+            return await QueryOldSourceAsync(search, link, token);
+        }
+
         search.Found = result.Value with
         {
             IsIncomplete = search.Found.IsIncomplete || result.Value.IsIncomplete,
