@@ -19,7 +19,7 @@ public sealed class OverloadGuardTests
     private const int Large = ExpensiveReads.ResponseBytesMin;
 
     private static readonly Requester Flooder = new(IPAddress.Parse("10.0.0.7"), "s3cr3t");
-    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
 
     private readonly FakeTimeProvider _time = new();
     private readonly LogLines _log = new();
@@ -36,7 +36,7 @@ public sealed class OverloadGuardTests
         Assert.False(late.IsCompleted);
         _time.Advance(OverloadGuard.RejectionDelay);
         Assert.Null(await late.WaitAsync(Until.Deadline));
-        Assert.True(EnterAsync(Flooder with { Address = IPAddress.Loopback }).IsCompletedSuccessfully);
+        Assert.False((await EnterAsync(Flooder with { Address = IPAddress.Loopback }).WaitAsync(Until.Deadline))!.HasWaited);
         Assert.Equal(2, _log.Lines.Count);
         Assert.All(_log.Lines, static line => Assert.Contains("client=10.0.0.7 ", line, StringComparison.Ordinal));
         Assert.All(_log.Lines, static line => Assert.DoesNotContain(Flooder.Secret, line, StringComparison.Ordinal));
@@ -176,11 +176,11 @@ public sealed class OverloadGuardTests
     private async Task FloodAsync(int seconds, Requester other)
     {
         for (int i = 0; i < 200; i++) _reads.Enqueue(EnterAsync(Flooder));
-        for (int step = 0; step < seconds * 2; step++)
+        for (int step = 0; step < seconds * 4; step++)
         {
             for (int i = 0; i < ContentionMeter.RequestsMin; i++) _guard.Count(other);
             _time.Advance(Step);
-            for (int i = 0; i < 2; i++) (await _reads.Dequeue().WaitAsync(Until.Deadline))!.Release(hasSucceeded: true);
+            (await _reads.Dequeue().WaitAsync(Until.Deadline))!.Release(hasSucceeded: true);
         }
     }
 }

@@ -117,7 +117,7 @@ internal sealed class FairQueue<TKey>(int cores)
         ticket.Flow.Running--;
         TimeSpan unpaid = now - since - ticket.PrepaidWork;
         ticket.PrepaidWork = unpaid < TimeSpan.Zero ? -unpaid : TimeSpan.Zero;
-        if (unpaid > TimeSpan.Zero) Charge(ticket.Flow, unpaid, now);
+        if (unpaid > TimeSpan.Zero) Charge(ticket, unpaid);
     }
 
     /// <summary>Queues a paused request for a slot, ahead of the requests of its flow that have not started.</summary>
@@ -226,14 +226,15 @@ internal sealed class FairQueue<TKey>(int cores)
         flow.BytesInFlight += ticket.Cost.Bytes;
         _bytesInFlight += ticket.Cost.Bytes;
         (ticket.StartedAt, ticket.PrepaidWork, flow.NextStartAt) = (now, ticket.Cost.WorkMin, now);
-        Charge(flow, ticket.PrepaidWork, now);
+        ticket.IsPaced = flow.IsThrottled(now);
+        Charge(ticket, ticket.PrepaidWork);
     }
 
     /// <summary>Accounts for work. A throttled flow starts nothing until its share of the cores could have done that work.</summary>
-    private void Charge(Flow<TKey> flow, TimeSpan work, TimeSpan now)
+    private void Charge(Ticket<TKey> ticket, TimeSpan work)
     {
-        flow.Work += work;
-        if (flow.IsThrottled(now)) flow.NextStartAt += work * ThrottleDivisor / cores;
+        ticket.Flow.Work += work;
+        if (ticket.IsPaced) ticket.Flow.NextStartAt += work * ThrottleDivisor / cores;
     }
 
     private void NoteSuccess(Ticket<TKey> ticket, TimeSpan now)

@@ -55,6 +55,9 @@ internal class Ticket<TKey>(RequestCost cost)
     /// <summary>Since when the request has occupied a slot; null if it has none.</summary>
     public TimeSpan? RunningSince { get; set; }
 
+    /// <summary>Whether the request started while its flow was throttled, so that its work delays the flow's next request.</summary>
+    public bool IsPaced { get; set; }
+
     /// <summary>The part of <see cref="RequestCost.WorkMin"/> that the request has not yet spent in a slot.</summary>
     public TimeSpan PrepaidWork { get; set; }
 }
