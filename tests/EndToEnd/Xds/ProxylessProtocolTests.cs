@@ -63,16 +63,7 @@ public sealed class ProxylessProtocolTests(ProxylessProtocolTests.Cluster cluste
         Assert.Equal(1, Assert.Single(await ReceivePortsAsync(call)));
 
         (await cluster.Server.Api.Delete($"/v1/acl/token/{accessor}?token={Manager}")).Expect(200);
-        Task<string?> status = ReceiveStatusAsync(call);
-        await Until.True(
-            () =>
-            {
-                // A request makes the agent check the token before its periodic check.
-                Send(call, DeltaClient.Routes, []);
-                return status.IsCompleted;
-            },
-            static () => "the end of the stream");
-        Assert.Equal("16: unauthenticated: ACL not found", await status);
+        Assert.Equal("16: unauthenticated: ACL not found", await ReceiveStatusAsync(call));
     }
 
     [Fact]

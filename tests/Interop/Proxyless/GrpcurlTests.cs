@@ -47,7 +47,7 @@ public sealed class GrpcurlTests(ProxylessCluster mesh) : IClassFixture<Proxyles
         await WaitForAsync(client, "front", "a", "-plaintext");
     }
 
-    /// <summary>grpc-go validates the cluster's TLS settings, but grpcurl does not apply them, so its flags supply the certificate.</summary>
+    /// <summary>grpc-go validates the cluster's TLS settings, but grpcurl ignores them, so flags supply the certificate.</summary>
     [PeerFact(GrpcClient.Go)]
     public async Task A_cluster_with_mutual_TLS_is_accepted()
     {

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Watches;
+using Consul.Fast.Daemon.Xds.Watches.Core;
 
 namespace Consul.Fast.Daemon.Xds.Proxyless;
 
@@ -17,6 +18,7 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
         // Routes come last, because they depend on the assignments that have been sent.
         WatchedSubscription[] subscriptions = [Subscribe(ResourceType.Cluster), assignments, Subscribe(ResourceType.Listener), routes];
         using var rollouts = new RouteRollouts(routes.State, assignments.State, time, stream.Wake);
+        IDisposable? permissions = null;
         try
         {
             string? token = null;
@@ -29,6 +31,9 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
                 token ??= SelectToken(stream);
                 if (token != SelectToken(stream)) throw new AdsException(GrpcCode.Unavailable, "the token of the stream has changed");
                 await stream.AuthorizeAsync(token);
+
+                // Wakes the loop when the token is deleted, which then ends the stream.
+                permissions ??= watcher.Watch(new PermissionsQuery(), token, stream.Wake);
                 foreach (WatchedSubscription subscription in subscriptions)
                 {
                     subscription.UpdateWatches(token);
@@ -40,6 +45,7 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
         }
         finally
         {
+            permissions?.Dispose();
             foreach (WatchedSubscription subscription in subscriptions) subscription.Dispose();
         }
     }
