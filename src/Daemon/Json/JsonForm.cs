@@ -14,4 +14,7 @@ internal enum JsonForm
 
     /// <summary>The catalog format with the field names of newer Consul versions, some of which are lowercase.</summary>
     Newer,
+
+    /// <summary>The catalog format, plus the lowercase names of <see cref="Newer"/>.</summary>
+    BothSpellings,
 }

@@ -106,7 +106,7 @@ internal sealed class ApiVersion
     /// <summary>Whether a <c>mesh</c> or <c>peering</c> rule of <c>read</c> overrides <c>operator:write</c>.</summary>
     public bool RestrictsByMeshRead => _is121;
 
-    /// <summary>Whether JSON responses spell the variable of a templated policy or binding rule <c>name</c>, not <c>Name</c>.</summary>
+    /// <summary>Whether JSON responses have the variable of a templated policy or binding rule as <c>name</c>.</summary>
     public bool LowercasesTemplateVariables => _is121;
 
     /// <summary>The description that the leader gives to the token from <c>acl.tokens.initial_management</c>.</summary>

@@ -42,22 +42,26 @@ public sealed class AclVersionTests
     }
 
     [Theory]
-    [InlineData("1.10", "Name")]
-    [InlineData("1.21", "name")]
-    public async Task Template_variables_are_lowercase_only_in_1_21(string version, string spelling)
+    [InlineData("1.10", """{"Name":"web"}""", """{"Name":"web"}""")]
+    [InlineData("1.21", """{"name":"web"}""", """{"Name":"web","name":"web"}""")]
+    public async Task Template_variables_are_lowercase_only_in_1_21(string version, string written, string read)
     {
         const string Policies = "'TemplatedPolicies':[{'TemplateName':'builtin/service','TemplateVariables':{'name':'web'}}]";
         await using VersionedAclServer acl = await VersionedAclServer.StartAsync(version);
         string token = "acl/token/" + AclFixture.Accessor;
-        Reply[] replies =
+        Reply[] writes =
         [
             await acl.SendAsync("PUT", "acl/token", $"{{'AccessorID':'{AclFixture.Accessor}',{Policies}}}"),
-            await acl.SendAsync("GET", token), await acl.SendAsync("GET", token + "?expanded=true"),
-            await acl.SendAsync("PUT", token + "/clone", "{}"), await acl.SendAsync("GET", "acl/tokens"),
-            await acl.SendAsync("PUT", "acl/role", $"{{'Name':'r',{Policies}}}"),
-            await acl.SendAsync("GET", "acl/role/name/r"), await acl.SendAsync("GET", "acl/roles"),
+            await acl.SendAsync("PUT", token + "/clone", "{}"), await acl.SendAsync("PUT", "acl/role", $"{{'Name':'r',{Policies}}}"),
         ];
-        Assert.All(replies, reply => Assert.Contains($"Variables\":{{\"{spelling}\":\"web\"}}", reply.Body, StringComparison.Ordinal));
+        Assert.All(writes, reply => Assert.Contains($"Variables\":{written}", reply.Body, StringComparison.Ordinal));
+        foreach (string path in (string[])[token, token + "?expanded=true", "acl/tokens", "acl/role/name/r", "acl/roles"])
+            Assert.Contains($"Variables\":{read}", (await acl.SendAsync("GET", path)).Body, StringComparison.Ordinal);
+
+        Reply rewritten = await acl.Server.SendAsync(
+            HttpMethod.Put, "/v1/" + token, System.Text.Encoding.UTF8.GetBytes((await acl.SendAsync("GET", token)).Body),
+            ("X-Consul-Token", AclFixture.Master));
+        Assert.Contains($"Variables\":{written}", rewritten.Body, StringComparison.Ordinal);
     }
 
     [Theory]

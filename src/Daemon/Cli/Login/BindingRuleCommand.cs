@@ -44,7 +44,8 @@ internal abstract class BindingRuleCommand : ObjectCommand
         output.WriteLine($"{indent}BindType:     {rule.Text("BindType")}");
         output.WriteLine($"{indent}BindName:     {TerminalText.Escape(rule.Text("BindName"))}");
         // The spelling depends on the agent's API version.
-        if (rule.Field("BindVars").Text("Name") + rule.Field("BindVars").Text("name") is { Length: > 0 } variable)
+        string variable = rule.Field("BindVars").Text("name") is { Length: > 0 } newer ? newer : rule.Field("BindVars").Text("Name");
+        if (variable.Length > 0)
             output.WriteLine($"{indent}BindVars:     name={TerminalText.Escape(variable)}");
         output.WriteLine($"{indent}Selector:     {TerminalText.Escape(rule.Text("Selector"))}");
         if (hasIndexes) WriteIndexes(output, rule, indent);

@@ -6,13 +6,17 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Encodes ACL objects, whose template variables are spelled according to the agent's API version.</summary>
 internal static class AclJson
 {
-    public static Action<Utf8JsonWriter, T> CreateWriter<T>(HttpOptions options, Action<Utf8JsonWriter, T, JsonForm> write)
+    /// <summary>Creates the writer for a read. A stored object keeps every field that an earlier release returned for it.</summary>
+    public static Action<Utf8JsonWriter, T> CreateWriter<T>(HttpOptions options, Action<Utf8JsonWriter, T, JsonForm> write) =>
+        Bind(options, write, JsonForm.BothSpellings);
+
+    /// <summary>Responds to a write with its result or its error.</summary>
+    public static void RespondAcl<T>(this HttpExchange exchange, in RpcResult<T> result, Action<Utf8JsonWriter, T, JsonForm> write) =>
+        exchange.Respond(result, Bind(exchange.Options, write, JsonForm.Newer));
+
+    private static Action<Utf8JsonWriter, T> Bind<T>(HttpOptions options, Action<Utf8JsonWriter, T, JsonForm> write, JsonForm newer)
     {
-        JsonForm form = options.ApiVersion.LowercasesTemplateVariables ? JsonForm.Newer : JsonForm.Catalog;
+        JsonForm form = options.ApiVersion.LowercasesTemplateVariables ? newer : JsonForm.Catalog;
         return (writer, value) => write(writer, value, form);
     }
-
-    /// <summary>Responds with the result or its error, without query metadata.</summary>
-    public static void RespondAcl<T>(this HttpExchange exchange, in RpcResult<T> result, Action<Utf8JsonWriter, T, JsonForm> write) =>
-        exchange.Respond(result, CreateWriter(exchange.Options, write));
 }

@@ -34,8 +34,13 @@ internal static class JsonWriterCode
         foreach (FieldModel field in fields)
         {
             string name = $"{model.Name}Names.{field.Identifier}";
-            if (field.Options.Has(FieldFlags.LowercaseInNewerJson)) name = $"form == JsonForm.Newer ? {name}Lowercase : {name}";
             string write = Value(field, name, field.Of("value"));
+            if (field.Options.Has(FieldFlags.LowercaseInNewerJson))
+            {
+                write = $"if (form != JsonForm.Newer) {{ {write} }} "
+                    + $"if (form is JsonForm.Newer or JsonForm.BothSpellings) {{ {Value(field, name + "Lowercase", field.Of("value"))} }}";
+            }
+
             code.Line(Condition(field, field.Of("value")) is { } condition ? $"if ({condition}) {{ {write} }}" : write);
         }
 
