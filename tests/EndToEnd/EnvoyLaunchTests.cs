@@ -12,6 +12,7 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
     /// <summary>Prints its arguments, the type of its configuration file and that file's content, and exits with 7.</summary>
     private const string FakeEnvoy = """
         #!/bin/sh
+        [ "$1" = --version ] && printf '\nenvoy  version: 7c2e5a1/1.36.2-dev/Clean/RELEASE/BoringSSL\n\n' && exit
         echo "$@"
         readlink "$2"
         cat "$2"
@@ -35,7 +36,10 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
         Assert.Equal("Registered service: edge", lines[0]);
         Assert.Matches($@"^--config-path /dev/fd/\d+ {expected}$", lines[1]);
         Assert.StartsWith("/memfd:", lines[2], StringComparison.Ordinal);
-        Assert.Equal("edge", JsonElement.Parse(lines[3]).GetProperty("node").GetProperty("id").GetString());
+        var bootstrap = JsonElement.Parse(lines[3]);
+        Assert.Equal("edge", bootstrap.GetProperty("node").GetProperty("id").GetString());
+        Assert.Equal("1.36.2", bootstrap.GetProperty("node").GetProperty("metadata").GetProperty("envoy_version").GetString());
+        Assert.True(bootstrap.TryGetProperty("overload_manager", out _));
         Assert.Contains(Token, lines[3], StringComparison.Ordinal);
 
         JsonElement service = (await shared.Agent.Api.Get("/v1/agent/service/edge")).Expect(200).Json;

@@ -41,15 +41,18 @@ public sealed class EnvoyBootstrapTests
     }
 
     [Fact]
-    public void Connection_limit_is_stated_unless_Envoy_is_too_old()
+    public void Connection_limit_is_stated_only_if_Envoy_is_known_to_accept_it()
     {
         const string Expected = """
             {"resource_monitors": [{"name": "envoy.resource_monitors.global_downstream_max_connections", "typed_config": {
              "@type": "type.googleapis.com/envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig",
              "max_active_downstream_connections": "9223372036854775807"}}]}
             """;
-        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(Expected), Generate("{}")["overload_manager"]));
-        Assert.Null(Generate("{}", s_settings with { EnvoyVersion = "1.27.7" })["overload_manager"]);
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(Expected), GenerateFor("1.28.0")));
+        Assert.Null(GenerateFor("1.27.7"));
+        Assert.Null(GenerateFor(null));
+
+        static JsonNode? GenerateFor(string? version) => Generate("{}", s_settings with { KnownEnvoyVersion = version })["overload_manager"];
     }
 
     [Fact]

@@ -46,8 +46,8 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
             "sidecar-for", "ID of the local service to proxy. It must have exactly one registered proxy. Overrides CONNECT_SIDECAR_FOR.");
         _bootstrap = Flags.Bool("bootstrap", "Print the bootstrap, which contains the ACL token, instead of running Envoy.");
         _binary = Flags.String("envoy-binary", "Path to the Envoy binary. By default, PATH is searched for envoy.");
-        _version = Flags.String(
-            "envoy-version", "Envoy's version. Set it if Envoy is older than 1.28.", BootstrapSettings.DefaultEnvoyVersion);
+        _version = Flags.String("envoy-version", "Envoy's version. By default, the binary is asked, and -bootstrap prints a configuration "
+            + "that suits every version.");
         _adminBind = Flags.String(
             "admin-bind", "Address of Envoy's admin API, which reveals the token and the certificates' keys.", "localhost:19000");
         _adminAccessLog = Flags.String("admin-access-log-path", "Path of the admin API's access log.", BootstrapSettings.NoAccessLog);
@@ -83,6 +83,8 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
               $ consul-fast connect envoy -gateway mesh -register -address 10.0.0.5:8443
         """;
 
+    private string Binary => _binary.Value.Length > 0 ? _binary.Value : "envoy";
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         using ConsulClient? client = Connect(context);
@@ -98,8 +100,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
             if (_logsInputs.Value) context.Error.WriteLine(Describe(settings));
             string json = EnvoyBootstrap.Generate(settings, warning => context.Error.WriteLine($"Warning: {warning}"));
             byte[] bootstrap = Encoding.UTF8.GetBytes(json + "\n\n");
-            if (!_bootstrap.Value)
-                return await EnvoyProcess.ExecAsync(_binary.Value.Length > 0 ? _binary.Value : "envoy", arguments, bootstrap);
+            if (!_bootstrap.Value) return await EnvoyProcess.ExecAsync(Binary, arguments, bootstrap);
             await context.RawOut.WriteAsync(bootstrap, context.Cancellation);
             return ExitCode.Success;
         }
@@ -138,7 +139,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
             AdminAccessLog = _adminAccessLog.Value.Length > 0 ? _adminAccessLog.Value : BootstrapSettings.NoAccessLog,
             Ready = _readyAddress.Value.Length > 0 && _readyPort.Value != 0 ? new ServiceAddress(_readyAddress.Value, _readyPort.Value)
                 : _gateway.Kind == ServiceKinds.IngressGateway ? _gateway.CheckAddress : null,
-            EnvoyVersion = _version.Value,
+            KnownEnvoyVersion = _version.IsSet ? _version.Value : _bootstrap.Value ? null : await EnvoyProcess.ReadVersionAsync(Binary),
             OmitDeprecatedTags = _omitDeprecatedTags.Value,
             NodeName = _lookup.Node,
             HasPartitionTags = context.Environment(EnvironmentSource.Variable("api-version")) == ApiVersion.V121.Name,

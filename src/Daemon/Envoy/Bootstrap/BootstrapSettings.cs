@@ -32,7 +32,10 @@ internal sealed record BootstrapSettings
     /// <summary>The address on which to serve <c>/ready</c>, if any.</summary>
     public ServiceAddress? Ready { get; init; }
 
-    public string EnvoyVersion { get; init; } = DefaultEnvoyVersion;
+    /// <summary>Null if the version is unknown. The bootstrap must then work with every supported version.</summary>
+    public string? KnownEnvoyVersion { get; init; }
+
+    public string EnvoyVersion => KnownEnvoyVersion ?? DefaultEnvoyVersion;
 
     public bool OmitDeprecatedTags { get; init; }
 

@@ -46,7 +46,7 @@ internal static class EnvoyBootstrap
                     ["static_layer"] = new JsonObject { ["re2.max_program_size.error_level"] = MaxRegexProgramSize },
                 }),
             },
-            ["overload_manager"] = CreateOverloadManager(settings.EnvoyVersion),
+            ["overload_manager"] = CreateOverloadManager(settings.KnownEnvoyVersion),
             ["static_resources"] = StaticResources.Create(settings, config),
             ["stats_sinks"] = BootstrapStats.CreateSinks(settings, config) is { Count: > 0 } sinks ? sinks : null,
             ["stats_config"] = BootstrapStats.CreateConfig(settings, config),
@@ -84,7 +84,7 @@ internal static class EnvoyBootstrap
     });
 
     /// <summary>States that the number of connections is unlimited. Envoy logs a warning unless a limit is configured.</summary>
-    private static JsonObject? CreateOverloadManager(string envoyVersion)
+    private static JsonObject? CreateOverloadManager(string? envoyVersion)
     {
         if (!Version.TryParse(envoyVersion, out Version? version) || version < s_connectionMonitorVersion) return null;
         var monitor = new JsonObject

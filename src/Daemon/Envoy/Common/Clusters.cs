@@ -9,8 +9,6 @@ namespace Consul.Fast.Daemon.Envoy.Common;
 internal static class Clusters
 {
     private const long DefaultConnectTimeoutNs = 5 * GoDuration.Second;
-    private const ulong DefaultMinimumRingSize = 1024;
-    private const ulong RingSizeMax = 8 << 20;
     private const string HttpOptions = "envoy.extensions.upstreams.http.v3.HttpProtocolOptions";
 
     /// <param name="type">The discovery type, such as <c>STATIC</c>.</param>
@@ -68,19 +66,17 @@ internal static class Clusters
         if (balancer is { Policy: "least_request", LeastRequestConfig.ChoiceCount: > 1 and var choices })
             cluster["least_request_lb_config"] = new JsonObject { ["choice_count"] = choices };
         if (balancer is { Policy: "ring_hash", RingHashConfig: { } ring })
-            cluster["ring_hash_lb_config"] = CreateRingSizes(ring.MinimumRingSize, ring.MaximumRingSize);
+            cluster["ring_hash_lb_config"] = CreateRingSizes(ring);
     }
 
-    /// <summary>Lowers the sizes that Envoy would reject: a size above its limit, and a minimum above the maximum.</summary>
-    /// <param name="minimum">Zero for Envoy's default.</param>
-    /// <param name="maximum">Zero for Envoy's default.</param>
-    private static JsonObject CreateRingSizes(ulong minimum, ulong maximum)
+    /// <summary>Omits a size that is not configured, unless Envoy would reject its default.</summary>
+    private static JsonObject CreateRingSizes(RingHashConfig ring)
     {
-        ulong limit = maximum > 0 ? Math.Min(maximum, RingSizeMax) : RingSizeMax;
+        (ulong minimum, ulong maximum) = RingSizes.Of(ring);
         return new JsonObject
         {
-            ["minimum_ring_size"] = minimum > 0 ? Math.Min(minimum, limit) : limit < DefaultMinimumRingSize ? limit : null,
-            ["maximum_ring_size"] = maximum > 0 ? limit : null,
+            ["minimum_ring_size"] = ring.MinimumRingSize > 0 || minimum < RingSizes.DefaultMinimum ? minimum : null,
+            ["maximum_ring_size"] = ring.MaximumRingSize > 0 ? maximum : null,
         };
     }
 }

@@ -20,9 +20,6 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     /// <summary>The Go and Java clients reject a cluster whose transport socket has another name.</summary>
     private const string TransportSocketName = "envoy.transport_sockets.tls";
 
-    private const ulong DefaultMinimumRingSize = 1024;
-    private const ulong LargestRingSize = 8 * 1024 * 1024;
-
     public override ProxylessResource? Compute(IMeshSnapshot snapshot)
     {
         if (Type == ResourceType.Listener) return Encode(CreateListener());
@@ -59,8 +56,7 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     /// <summary>Clients fail every call unless the minimum, which has a default, is at most the maximum, and both are in range.</summary>
     private static JsonObject CreateRingConfig(RingHashConfig ring)
     {
-        ulong maximum = ring.MaximumRingSize is > 0 and < LargestRingSize ? ring.MaximumRingSize : LargestRingSize;
-        ulong minimum = Math.Min(ring.MinimumRingSize > 0 ? ring.MinimumRingSize : DefaultMinimumRingSize, maximum);
+        (ulong minimum, ulong maximum) = RingSizes.Of(ring);
         return new JsonObject { ["minimum_ring_size"] = minimum, ["maximum_ring_size"] = maximum };
     }
 

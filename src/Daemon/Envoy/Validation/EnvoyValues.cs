@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -11,7 +12,6 @@ namespace Consul.Fast.Daemon.Envoy.Validation;
 /// </summary>
 internal static class EnvoyValues
 {
-    private const ulong RingSizeMax = 8 * 1024 * 1024;
     private const int HeaderBytesMax = 16 * 1024;
 
     /// <summary>The length of <c>REQ</c>. Shorter names, as in <c>%C3%A9</c>, are percent-encoded text.</summary>
@@ -31,8 +31,8 @@ internal static class EnvoyValues
     public static IEnumerable<string> FindProblems(RingHashConfig? ring)
     {
         if (ring is null) yield break;
-        if (Math.Max(ring.MinimumRingSize, ring.MaximumRingSize) is > RingSizeMax and var size)
-            yield return $"the ring size {size} exceeds the limit of {RingSizeMax}";
+        if (Math.Max(ring.MinimumRingSize, ring.MaximumRingSize) is > RingSizes.Limit and var size)
+            yield return $"the ring size {size} exceeds the limit of {RingSizes.Limit}";
         else if (ring.MaximumRingSize > 0 && ring.MinimumRingSize > ring.MaximumRingSize)
             yield return $"MinimumRingSize {ring.MinimumRingSize} exceeds MaximumRingSize {ring.MaximumRingSize}";
     }

@@ -8,6 +8,25 @@ internal static class EnvoyProcess
     private static readonly string[] s_hotRestartOptions =
         ["--restart-epoch", "--hot-restart-version", "--drain-time-s", "--parent-shutdown-time-s"];
 
+    private static readonly TimeSpan s_versionTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns null if the binary does not report a version. If it cannot be started, <see cref="ExecAsync"/> says why.</summary>
+    public static async Task<string?> ReadVersionAsync(string binary)
+    {
+        var launch = new ProcessLaunch([binary, "--version"]) { Output = ProcessOutputMode.Merged };
+        using SpawnedProcess? process = CurrentPlatform.Processes.Start(launch, out _);
+        if (process is null) return null;
+        using var timeout = new CancellationTokenSource(s_versionTimeout);
+        await using CancellationTokenRegistration kill = timeout.Token.Register(() => process.Kill());
+        using var reader = new StreamReader(process.Output);
+        string output = await reader.ReadToEndAsync(CancellationToken.None);
+        await process.ReapAsync();
+
+        // The output is "envoy  version: COMMIT/1.36.2/Clean/RELEASE/BoringSSL". The number may have a suffix, such as "-dev".
+        return output.Split("version: ") is [_, string build] && build.Split('/', '-') is [_, string number, ..]
+            && Version.TryParse(number, out _) ? number : null;
+    }
+
     /// <summary>Returns Envoy's exit code, on a platform where it runs as a child.</summary>
     /// <param name="binary">A path, or a name to search in <c>PATH</c>.</param>
     /// <exception cref="CommandException">Envoy cannot be started.</exception>
