@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Streams;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -21,6 +22,8 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     private static readonly KnownParameters s_parameters = KnownParameters.Read.With(["index", "view", .. s_unsupported])
         .WithHint("wait", "a stream stays open until the client closes it");
 
+    private static readonly ExpensiveReads s_expensive = new();
+
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/stream/kv/", "GET", StreamKeysAsync);
@@ -35,7 +38,11 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         HttpExchange exchange, EventStreams streams, QueryRequest request, string subject, IEventFeed feed)
     {
         if (!TryParsePosition(exchange, request.MinQueryIndex, out StreamPosition start)) return;
-        RpcResult<EventStream> opened = await streams.OpenAsync(subject, request.Datacenter, request.Token, start, feed);
+        QueryRequest first = request.Copy();
+        first.MinQueryIndex = start.Index;
+        RpcResult<EventStream> opened = await exchange.OpenQueuedAsync(
+            s_expensive, first, () => streams.OpenAsync(subject, request.Datacenter, request.Token, start, feed),
+            static stream => stream.PendingBytes);
         if (opened.Error is not { } error)
         {
             exchange.DisableProxyBuffering();
@@ -99,7 +106,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     {
         byte[] key = exchange.ArgumentBytes.ToArray();
         bool recurse = exchange.Query.Has("recurse");
-        var request = new KeyRequest();
+        var request = new KeyRequest { Key = key };
         if (!TryParseOptions(exchange, request) || !(recurse || exchange.RequireArgument("Missing key name"))) return default;
         string subject = $"kv {recurse} {request.AllowStale} {request.MaxStale} {Encoding.Latin1.GetString(key)}";
         return RespondAsync(exchange, streams, request, subject, new KvFeed(CreateSource(request), key, recurse));

@@ -52,6 +52,9 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
     /// <summary>All events up to this index have been sent.</summary>
     public ulong Index => Volatile.Read(ref _index);
 
+    /// <summary>The size of the events that have been read and not yet sent.</summary>
+    public long PendingBytes => _batch?.Bytes ?? 0;
+
     private StreamPosition Position => new(_index, _view);
 
     /// <summary>Reads the next batch from the feed. The first call validates the client's position.</summary>
