@@ -2,7 +2,6 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Config;
 using Consul.Fast.Daemon.Tests.Server;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;

@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Xds.Ads;
@@ -18,7 +19,7 @@ internal sealed class ProxylessService(MeshWatcher watcher, Func<string> default
         // Routes come last, because they depend on the assignments that have been sent.
         WatchedSubscription[] subscriptions = [Subscribe(ResourceType.Cluster), assignments, Subscribe(ResourceType.Listener), routes];
         using var rollouts = new RouteRollouts(routes.State, assignments.State, time, stream.Wake);
-        IDisposable? permissions = null;
+        MeshWatch<ResolvedToken>? permissions = null;
         try
         {
             string? token = null;
