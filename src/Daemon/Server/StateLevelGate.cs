@@ -58,7 +58,8 @@ internal sealed class StateLevelGate(
         if ((await consensus.BarrierAsync()).Error is { } error) return new ProposalResult(0, null, error);
         ClusterState state = store.Current;
         // If another write has raised the level, an earlier attempt of this one may have been recorded.
-        return state.Level < level && TrialRun.Fails(state, command, level, out object? result) ? new ProposalResult(0, result, null) : null;
+        if (state.Level >= level) return null;
+        return TrialRun.Fails(state, command, level, out object? result) ? new ProposalResult(0, result, null) : null;
     }
 
     /// <summary>Raises the level to that of a feature, unless the cluster has reached it.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Net.Platform;
@@ -31,6 +32,14 @@ public abstract class SpawnedProcess : IDisposable
         ProcessEnd end;
         while (!TryReap(out end)) await Task.Delay(backoff.Next()).ConfigureAwait(false);
         return end;
+    }
+
+    /// <summary>Reads all of <see cref="Output"/> as text, then waits for the exit status. Only for programs with little output.</summary>
+    public async Task<(string Output, ProcessEnd End)> ReadToEndAsync()
+    {
+        using var buffer = new MemoryStream();
+        await Output.CopyToAsync(buffer).ConfigureAwait(false);
+        return (Encoding.UTF8.GetString(buffer.ToArray()), await ReapAsync().ConfigureAwait(false));
     }
 
     /// <summary>Ties the process and its descendants to this process, in place of <see cref="ReapAsync"/>. Only for CLI commands.</summary>

@@ -45,6 +45,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
     {
         acl ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
         TestServer server = await TestServer.StartAsync(name: Node, access: acl);
+        Assert.Null(await server.Levels.RecordServersAsync());
         var connect = new ConnectContext(server, server.Commands, server.OtherDatacenters, new ConnectOptions());
         new ConnectCaService(connect, server.Queries, new CertificateAuthority(connect, NullLogger.Instance)).AddTo(server.Local);
         server.Local.Serve(OperatorMethods.Servers, static _ => new ValueTask<RpcResult<IReadOnlyList<ServerCondition>>>(

@@ -18,9 +18,7 @@ internal static class EnvoyProcess
         if (process is null) return null;
         using var timeout = new CancellationTokenSource(s_versionTimeout);
         await using CancellationTokenRegistration kill = timeout.Token.Register(() => process.Kill());
-        using var reader = new StreamReader(process.Output);
-        string output = await reader.ReadToEndAsync(CancellationToken.None);
-        await process.ReapAsync();
+        (string output, _) = await process.ReadToEndAsync();
 
         // The output is "envoy  version: COMMIT/1.36.2/Clean/RELEASE/BoringSSL". The number may have a suffix, such as "-dev".
         return output.Split("version: ") is [_, string build] && build.Split('/', '-') is [_, string number, ..]

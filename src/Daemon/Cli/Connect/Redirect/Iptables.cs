@@ -27,10 +27,7 @@ internal sealed class Iptables(string networkNamespace)
         if (networkNamespace.Length > 0) command = ["nsenter", $"--net={networkNamespace}", "--", .. command];
         var launch = new ProcessLaunch(command) { Input = Encoding.UTF8.GetBytes(input), Output = ProcessOutputMode.Merged };
         using SpawnedProcess process = CurrentPlatform.Processes.Start(launch, out string error) ?? throw new CommandException(error);
-        using var buffer = new MemoryStream();
-        await process.Output.CopyToAsync(buffer);
-        string output = Encoding.UTF8.GetString(buffer.ToArray());
-        ProcessEnd end = await process.ReapAsync();
+        (string output, ProcessEnd end) = await process.ReadToEndAsync();
         return end.Code == 0 ? null : $"failed to run command: {string.Join(' ', command)}, err: {end}, output: {output.Trim()}";
     }
 }
