@@ -66,6 +66,20 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
+    public async Task Reload_that_blocks_an_endpoint_ends_its_open_streams()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = "{}" });
+        using var client = new HttpClient { BaseAddress = new Uri($"http://{agent.HttpAddress}") };
+        using var stream = new StreamReader(await client.GetStreamAsync("/v1/stream/kv/secret"));
+
+        await File.WriteAllTextAsync(agent.ConfigFile, """{"http_config":{"block_endpoints":["/v1/kv/"]}}""");
+        (await agent.Api.Put("/v1/agent/reload")).Expect(200);
+
+        Assert.DoesNotContain("event: error", await stream.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
+        (await agent.Api.Get("/v1/stream/kv/secret")).Expect(403);
+    }
+
+    [Fact]
     public async Task Json_log_lines_are_objects()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = ["-log-json"] });

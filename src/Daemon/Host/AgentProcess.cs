@@ -182,6 +182,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             if (await _http.OpenPendingHttpsAsync() is { } reason)
                 return await RollBackTlsAsync($"Failed opening the HTTPS port: {reason}");
             if (await _local.Agent.Changes.RunAsync(() => _local.Reload(config)) is { } error) return await RollBackTlsAsync(error);
+            bool blocksMore = config.Http.BlockEndpoints.Except(_config.Http.BlockEndpoints).Any();
             _config = config;
             _context.ReloadTelemetry(config);
             _pools.Reload(config);
@@ -191,6 +192,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _kept.Reload(config);
             _grpc.Reload(config);
             _http.Reload(HttpSettingsOf(config));
+            // Only new requests are checked against the blocked endpoints.
+            if (blocksMore) _kept.Events.EndAll();
             _dns.Reload(config);
             _watches.Start(config, watches);
             return null;

@@ -73,17 +73,22 @@ internal sealed class EventStreams : IDisposable
     }
 
     /// <summary>Ends all streams without an error, so that their clients reconnect and resume.</summary>
-    public void Dispose()
+    public void EndAll()
     {
         StreamTopic[] topics;
+        lock (_gate) topics = [.. _topics.Values];
+        foreach (StreamTopic topic in topics) topic.End(null);
+    }
+
+    public void Dispose()
+    {
         lock (_gate)
         {
             _isDisposed = true;
             _timer.Dispose();
-            topics = [.. _topics.Values];
         }
 
-        foreach (StreamTopic topic in topics) topic.End(null);
+        EndAll();
     }
 
     /// <summary>Returns null if a topic's token still has the permissions that the topic started with, otherwise the error.</summary>
