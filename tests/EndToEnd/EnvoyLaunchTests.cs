@@ -59,6 +59,18 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
         Assert.Matches(error, run.Error);
     }
 
+    [Theory]
+    [InlineData("-admin-bind=x", 1, "Invalid admin bind address \"x\": missing port")]
+    [InlineData("-envoy-ready-bind-address=x -envoy-ready-bind-port=80", 1, "must be an IP address")]
+    [InlineData("-envoy-ready-bind-address=::1 -envoy-ready-bind-port=99999", 1, "must be between 1 and 65535")]
+    [InlineData("-envoy-version=v1.30.0", 0, "Warning: -envoy-version is not a number")]
+    public async Task Invalid_flag_is_named(string flags, int exit, string message)
+    {
+        CommandResult run = await RunAsync("/none", ["-bootstrap", .. flags.Split(' ')]);
+        Assert.Equal(exit, run.Exit);
+        Assert.Contains(message, run.Error, StringComparison.Ordinal);
+    }
+
     private Task<CommandResult> RunAsync(string path, string[] arguments) => CommandResult.Of(
         [
             "connect", "envoy", "-gateway=mesh", "-register", "-service=edge", $"-address=127.0.0.1:{Loopback.ClosedPort().Port}",

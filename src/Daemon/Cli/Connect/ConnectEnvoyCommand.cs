@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
@@ -91,6 +92,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         if (client is null) return ExitCode.Error;
         try
         {
+            ValidateFlags(context);
             _gateway.Validate();
             _lookup.Validate(Given(_proxyId, "CONNECT_PROXY_ID", context));
             (string id, string cluster) = await SelectProxyAsync(client, context);
@@ -108,6 +110,18 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         {
             return context.Fail(ex.Message);
         }
+    }
+
+    private void ValidateFlags(CommandContext context)
+    {
+        if (_version.IsSet && !Version.TryParse(_version.Value, out _))
+            context.Error.WriteLine("Warning: -envoy-version is not a number such as 1.36.4, so Envoy's version counts as unknown.");
+        if (_readyAddress.Value.Length > 0 != (_readyPort.Value != 0))
+            context.Error.WriteLine("Warning: -envoy-ready-bind-address and -envoy-ready-bind-port are ignored unless both are set.");
+        else if (_readyPort.Value is < 0 or > ushort.MaxValue)
+            throw new CommandException($"-envoy-ready-bind-port must be between 1 and {ushort.MaxValue}");
+        else if (_readyPort.Value != 0 && !IPAddress.TryParse(_readyAddress.Value, out _))
+            throw new CommandException("-envoy-ready-bind-address must be an IP address");
     }
 
     /// <summary>Returns the proxy's ID, and the node's cluster name for a registration that names no destination service.</summary>
@@ -145,8 +159,6 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
             HasPartitionTags = context.Environment(EnvironmentSource.Variable("api-version")) == ApiVersion.V121.Name,
             Variables = context.Environment,
         };
-        if (_readyAddress.Value.Length > 0 != (_readyPort.Value != 0))
-            context.Error.WriteLine("Warning: -envoy-ready-bind-address and -envoy-ready-bind-port are ignored unless both are set.");
         (JsonElement service, string datacenter) = await _lookup.ReadAsync(client, id, "failed fetch proxy config from local agent");
         return AddRegistration(_prometheus.AddTo(settings) with { Datacenter = datacenter }, service);
     }
