@@ -27,6 +27,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
             await state.CopyToAsync(Stream.Null, cancellation);
             List<string> notes = [.. state.Warnings, .. compatibility.Warnings];
             if (isDataDirectory) notes.Add($"is taken from the server's latest Raft snapshot; to include later changes, {Hint}");
+            else if (notes.Count == 0 && compatibility.Error is null) notes.Add($"nothing in {path} will stop working");
             return new(compatibility, compatibility.Error, notes);
         }
         catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException || GoErrors.IsFileFault(ex))
