@@ -15,6 +15,7 @@ public sealed class StateLevelTests
         Assert.Equal(1, capped.Exit);
         Assert.Contains("key TTLs need state level 2, but max_state_level is 0 on n1", capped.Error, StringComparison.Ordinal);
         Assert.Equal(1, (await agent.Run("operator", "raft", "raise-level", "1")).Exit);
+        Assert.Contains("max_state_level is 0 on n1", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(agent.ConfigFile, "{}");
         (await agent.Api.Put("/v1/agent/reload")).Expect(200);
@@ -22,6 +23,15 @@ public sealed class StateLevelTests
         await Until.True(async () => (raised = await agent.Run("kv", "put", "-ttl=1h", "a", "1")).Exit == 0, "the cap is lifted");
         Assert.Contains(Raised, raised.Error, StringComparison.Ordinal);
         Assert.Equal("", (await agent.Run("kv", "put", "-ttl=1h", "a", "2")).Error);
+    }
+
+    [Fact]
+    public async Task Raise_level_warns_only_if_it_raises_the_level()
+    {
+        using Agent agent = await Agent.StartAsync();
+        Assert.Contains(Raised, (await agent.Run("operator", "raft", "raise-level", "3")).Error, StringComparison.Ordinal);
+        CommandResult repeated = await agent.Run("operator", "raft", "raise-level", "3");
+        Assert.Equal(new CommandResult(0, "The cluster has state level 3 or higher\n", ""), repeated);
     }
 
     [Fact]

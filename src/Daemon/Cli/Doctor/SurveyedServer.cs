@@ -31,6 +31,9 @@ internal sealed class SurveyedServer(JsonElement item)
     public int? MaxStateLevel { get; } =
         item.Field("MaxStateLevel") is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;
 
+    public int? StateLevelCap { get; } =
+        item.Field("StateLevelCap") is { ValueKind: JsonValueKind.Number } cap ? (int)cap.Real() : null;
+
     public int StateLevel { get; } = (int)item.Field("Report").Number("StateLevel");
 
     public TimeSpan ClockAhead { get; } = TimeSpan.FromTicks((long)item.Field("ClockAhead").Real() / TimeSpan.NanosecondsPerTick);

@@ -48,7 +48,7 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
         }
 
         var request = new RaftRaiseLevelRequest(exchange.Datacenter(), level, exchange.Token());
-        RpcResult<bool> result = await services.CallAsync(OperatorMethods.RaftRaiseLevel, request);
+        RpcResult<bool> result = await services.WriteAsync(exchange, OperatorMethods.RaftRaiseLevel, request);
         if (result.Error is { } error && RpcErrors.IsUnknownMethod(error))
             exchange.BadRequest($"State level {level} needs newer servers: {error}");
         else exchange.RespondTrue(result);

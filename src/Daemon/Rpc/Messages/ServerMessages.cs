@@ -80,6 +80,9 @@ public sealed record ServerCondition
     /// <summary>The highest state level that the server supports, from its gossip tags; null if it is not in the pool.</summary>
     public int? MaxStateLevel { get; init; }
 
+    /// <summary>The server's <c>max_state_level</c>, from its gossip tags; null if it is not set.</summary>
+    public int? StateLevelCap { get; init; }
+
     /// <summary>Whether the server responded to the RPC, even if only with an error.</summary>
     public bool Answers { get; init; }
 

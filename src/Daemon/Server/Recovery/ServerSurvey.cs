@@ -110,7 +110,8 @@ internal sealed class ServerSurvey(
             if (isNew ? member.Status == MemberStatus.Left : each.Known.Status == "alive") continue;
             ServerCondition known = each.Known ?? new ServerCondition { Id = tags.Id };
             known = known with { Node = tags.ShortName, Address = tags.Address.ToString(), Status = StatusOf(member.Status) };
-            known = known with { BootstrapExpect = tags.Expect, MaxStateLevel = tags.Level, ReadReplica = tags.ReadReplica };
+            known = known with { BootstrapExpect = tags.Expect, ReadReplica = tags.ReadReplica };
+            known = known with { MaxStateLevel = tags.Level, StateLevelCap = tags.LevelCap };
             found[tags.Id] = (known, tags.RpcAddress);
         }
 

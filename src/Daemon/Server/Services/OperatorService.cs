@@ -74,9 +74,9 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
 
     private async ValueTask<RpcResult<bool>> RaftRaiseLevelAsync(RaftRaiseLevelRequest request)
     {
-        var feature = new StateFeature(request.Level, $"the features of state level {request.Level}");
-        (_, string? error) = await commands.Levels!.RaiseAsync(feature, RaiseCause.Operator);
-        return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
+        var feature = new StateFeature(request.Level, "the requested features");
+        (int raised, string? error) = await commands.Levels!.RaiseAsync(feature, RaiseCause.Operator);
+        return error is null ? RpcResult<bool>.Ok(true).With(new WriteNotices { RaisedLevel = raised }) : RpcResult<bool>.Fail(error);
     }
 
     private RaftServer? Find(Func<RaftServer, bool> isMeant) =>
