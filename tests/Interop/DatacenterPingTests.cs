@@ -10,14 +10,20 @@ public sealed class DatacenterPingTests
     {
         using ConsulAgent theirs = await ConsulAgent.StartAsync("theirs", "-server", "-bootstrap", "-datacenter=dc2");
         using Agent server = await Agent.StartAsync(new AgentOptions { NodeName = "server" });
-        using Agent client = await Agent.StartAsync(new AgentOptions { NodeName = "client", Server = false });
+        string data = Path.Combine(Leftovers.NewFolder("client"), "data");
+        using Agent client = await Agent.StartAsync(new AgentOptions
+        {
+            NodeName = "client",
+            Server = false,
+            DataDir = data,
+            Flags = ["-node=client", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}", $"-retry-join={server.LanAddress}"],
+        });
         (await server.Api.Put($"/v1/agent/join/127.0.0.1:{theirs.WanPort}?wan=1")).Expect(200);
-        (await client.Api.Put($"/v1/agent/join/127.0.0.1:{server.LanPort}")).Expect(200);
-        const string Path = "/v1/health/service/web?dc=dc2";
-        await Until.True(async () => (await client.Api.Get(Path)).Status == 200, "the client reaches the other datacenter");
-        ulong index = (await client.Api.Get(Path + "&cached")).Expect(200).Index;
+        const string Query = "/v1/health/service/web?dc=dc2";
+        await Until.True(async () => (await client.Api.Get(Query)).Status == 200, "the client reaches the other datacenter");
+        ulong index = (await client.Api.Get(Query + "&cached")).Expect(200).Index;
 
-        Answer response = (await client.Api.Get($"{Path}&index={index}&wait=25s")).Expect(200);
+        Answer response = (await client.Api.Get($"{Query}&index={index}&wait=25s")).Expect(200);
         Assert.Equal(index, response.Index);
     }
 }
