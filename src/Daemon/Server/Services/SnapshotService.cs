@@ -137,7 +137,7 @@ internal sealed class SnapshotService(
             _readiness.IsRestoring = false;
         }
 
-        if (await retakeLeadership(cancellation) is { } fault) return RpcResult<IReadOnlyList<string>>.Fail(fault);
+        if (await retakeLeadership(cancellation) is { } failure) return RpcResult<IReadOnlyList<string>>.Fail(failure);
         return RpcResult<IReadOnlyList<string>>.Ok(
             levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
 
