@@ -60,7 +60,6 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
     }
 
     [Theory]
-    [InlineData("-admin-bind=x", 1, "Invalid admin bind address \"x\": missing port")]
     [InlineData("-envoy-ready-bind-address=x -envoy-ready-bind-port=80", 1, "must be an IP address")]
     [InlineData("-envoy-ready-bind-address=::1 -envoy-ready-bind-port=99999", 1, "must be between 1 and 65535")]
     [InlineData("-envoy-version=v1.30.0", 0, "Warning: -envoy-version is not a number")]

@@ -43,7 +43,7 @@ internal static class EnvoyAddresses
     {
         string? error = HostPort.Divide(address, out string host, out string port);
         if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number)) error ??= "invalid port";
-        if (error is not null) throw new CommandException($"Invalid {purpose} address {GoText.Quote(address)}: {error}");
+        if (error is not null) throw new CommandException($"Invalid Consul HTTP address: address {address}: {error}");
         NameAnswer names = await NameResolver.Cluster.ResolveAsync(host, cancellation);
         return names.Addresses.OrderBy(static ip => ip.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault() is { } resolved
             ? new ServiceAddress(resolved.ToString(), number)
