@@ -140,8 +140,10 @@ public sealed class UpgradeTests
         await Until.True(
             async () =>
             {
-                Answer answer = (await server.Api.Get("/v1/kv/writer/?keys&stale")).Expect(200);
-                keys = [.. JsonSerializer.Deserialize<string[]>(answer.Text)!];
+                // A server that has just restarted serves stale reads before it has applied its log.
+                Answer response = await server.Api.Get("/v1/kv/writer/?keys&stale");
+                if (response.Status == 404) return false;
+                keys = [.. JsonSerializer.Deserialize<string[]>(response.Expect(200).Text)!];
                 return written.Keys.All(keys.Contains);
             },
             $"{server.Name} has all {written.Count} keys",
