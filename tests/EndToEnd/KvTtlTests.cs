@@ -44,6 +44,9 @@ public sealed class KvTtlTests
         Agent leader = servers.Single(server => address == $"127.0.0.1:{server.ServerPort}");
         Agent follower = servers.First(server => server != leader);
 
+        // The first TTL raises the state level. A follower retries interrupted writes only after it has applied that change.
+        (await follower.Api.Put("/v1/kv/first?ttl=1h", "1")).Expect(200);
+        await Until.True(async () => (await follower.Api.Get("/v1/kv/first?stale")).Status == 200, "the follower has the new level");
         (await follower.Api.Put("/v1/kv/alive?ttl=3s", "up")).Expect(200);
         ulong created = await ReadCreateIndexAsync();
         leader.Send(Signal.Stop);
