@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Datacenters.Core;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
@@ -29,7 +30,7 @@ internal sealed class DatacenterRoutes(
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<string, Way> _ways = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
-    private readonly LogPause _noPathLog = new(time);
+    private readonly LogThrottle _noPathLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), time);
     private readonly List<Task> _checks = [];
     private volatile FrozenDictionary<string, Published> _published = FrozenDictionary<string, Published>.Empty;
     private ITimer? _timer;
@@ -53,13 +54,13 @@ internal sealed class DatacenterRoutes(
     {
         if (!_published.TryGetValue(datacenter, out Published? route))
         {
-            if (_noPathLog.TryTake()) DatacenterLog.NoPath(_callLogger, datacenter);
+            if (_noPathLog.ShouldLog()) DatacenterLog.NoPath(_callLogger, datacenter);
             return new RouteChoice(null, 0, RpcErrors.NoPathToDatacenter);
         }
 
         if (route.IsOffline)
         {
-            if (route.Way.OfflineLog.TryTake()) DatacenterLog.Offline(_callLogger, datacenter);
+            if (route.Way.OfflineLog.ShouldLog()) DatacenterLog.Offline(_callLogger, datacenter);
             return new RouteChoice(null, route.Servers, RpcErrors.DatacenterUnreachable);
         }
 
@@ -127,7 +128,7 @@ internal sealed class DatacenterRoutes(
     private Way NewWay(string datacenter) => new(
         new DatacenterRoute(Now, Random.Shared.Next),
         metrics.Series(MetricKind.Counter, "rpc.cross-dc", new MetricLabel("datacenter", datacenter)),
-        new LogPause(time));
+        LogThrottle.OncePer(TimeSpan.FromSeconds(1), time));
 
     private void Change(RpcServerAddress server, Action<DatacenterRoute, RpcServerAddress, TimeSpan> change)
     {
@@ -217,7 +218,7 @@ internal sealed class DatacenterRoutes(
     }
 
     /// <summary>The state for one datacenter. The route is guarded by <c>_gate</c>.</summary>
-    private sealed record Way(DatacenterRoute Route, IMetricSeries Calls, LogPause OfflineLog);
+    private sealed record Way(DatacenterRoute Route, IMetricSeries Calls, LogThrottle OfflineLog);
 
     private sealed record Published(Way Way, RpcServerAddress Front, int Servers, bool IsOffline)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Http.Direct;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
@@ -22,7 +23,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
     private readonly Socket _listener;
     private readonly bool _isEncrypted;
     private readonly ILogger _logger;
-    private readonly Spell _failures = new();
+    private readonly LogThrottle _failures = LogThrottle.OncePerSeries(TimeProvider.System);
     private readonly CancellationTokenSource _stop = new();
     private readonly SocketConnectionContextFactory _connections = new(
         new SocketConnectionFactoryOptions
@@ -73,7 +74,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
             catch (Exception exception)
             {
                 // A system resource is exhausted. Back off, because retrying immediately would only spin.
-                if (_failures.Begins()) HttpLog.AcceptFailed(_logger, EndPoint, exception.Message);
+                if (_failures.ShouldLog()) HttpLog.AcceptFailed(_logger, EndPoint, exception.Message);
                 await Task.Delay(backoff.Next(), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

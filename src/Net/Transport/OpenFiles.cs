@@ -35,7 +35,7 @@ public sealed class OpenFiles
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly IDescriptorTable _table;
-    private readonly Spell _shortage = new();
+    private readonly LogThrottle _shortage = LogThrottle.OncePerSeries(TimeProvider.System);
 
     internal OpenFiles(IDescriptorTable table) => _table = table;
 
@@ -84,6 +84,6 @@ public sealed class OpenFiles
 
     private void Note(ILogger logger)
     {
-        if (_shortage.Begins()) TransportLog.OutOfFiles(logger, _table.Limit);
+        if (_shortage.ShouldLog()) TransportLog.OutOfFiles(logger, _table.Limit);
     }
 }

@@ -35,7 +35,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly Socket _listener;
     private readonly OpenFiles _files;
-    private readonly Spell _failures = new();
+    private readonly LogThrottle _failures = LogThrottle.OncePerSeries(TimeProvider.System);
     private readonly ConnectionUse _use;
     private readonly Func<CancellationToken, ValueTask<Socket>> _accept;
     private readonly CancellationTokenSource _stop = new();
@@ -168,7 +168,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
             catch (Exception exception)
             {
                 // The OS is out of some resource, so back off instead of spinning.
-                if (_failures.Begins()) TransportLog.AcceptFailed(_logger, LocalEndPoint, exception.Message);
+                if (_failures.ShouldLog()) TransportLog.AcceptFailed(_logger, LocalEndPoint, exception.Message);
                 await Task.Delay(backoff.Next(), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
 using Consul.Fast.Net.Tasks;
@@ -27,6 +28,7 @@ internal sealed class DatagramListener : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly ReplyWriter _writer = new((ulong)Random.Shared.NextInt64());
     private readonly BackgroundTask _task;
+    private readonly LogThrottle _droppedLog = LogThrottle.OncePer(TimeSpan.FromSeconds(10), TimeProvider.System);
 
     /// <summary>Allocated on first use, so that an agent without DNS traffic needs no response buffers.</summary>
     private DatagramBatch? _answers;
@@ -34,7 +36,6 @@ internal sealed class DatagramListener : IAsyncDisposable
     /// <summary>A buffer for the rare larger responses; allocated on first use.</summary>
     private byte[]? _longAnswer;
     private long _dropped;
-    private long _nextLog;
 
     public DatagramListener(IDatagramEndpoint endpoint, LateAnswers late, ILogger logger)
     {
@@ -112,11 +113,8 @@ internal sealed class DatagramListener : IAsyncDisposable
 
     private void NoteDropped(int count)
     {
-        const int LogPeriodMs = 10_000;
         _dropped += count;
-        long now = Environment.TickCount64;
-        if (now < _nextLog) return;
-        _nextLog = now + LogPeriodMs;
+        if (!_droppedLog.ShouldLog()) return;
         DnsLog.Shedding(_logger, LocalEndPoint, _dropped);
         _dropped = 0;
     }

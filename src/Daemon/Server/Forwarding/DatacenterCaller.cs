@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -16,7 +17,7 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class DatacenterCaller(
     IDatacenterRoutes routes, RpcPool pool, TimeSpan hold, Func<string, bool> isLocalToken, TimeProvider time, ILogger logger)
 {
-    private readonly LogPause _logPause = new(time);
+    private readonly LogThrottle _failureLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), time);
 
     public IDatacenterRoutes Routes => routes;
 
@@ -61,7 +62,7 @@ internal sealed class DatacenterCaller(
         if (!isReached)
         {
             routes.NotifyFailed(server);
-            if (_logPause.TryTake()) ForwardingLog.DatacenterCallFailed(logger, server.EndPoint, server.Datacenter, method, error);
+            if (_failureLog.ShouldLog()) ForwardingLog.DatacenterCallFailed(logger, server.EndPoint, server.Datacenter, method, error);
         }
         else if (RetryRule.IsServerSpecific(error))
         {

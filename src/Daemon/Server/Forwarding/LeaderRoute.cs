@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
@@ -14,10 +15,9 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<string, ServerTags?> findServer, ILogger logger)
 {
     /// <summary>Rate limit for logging, because many RPCs may be waiting for the same reason.</summary>
-    private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(1);
+    private readonly LogThrottle _untrackedLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), server.Time);
 
     private volatile Found? _found;
-    private long _loggedAt = long.MinValue;
 
     public LeaderWrites Writes { get; } = new(server);
 
@@ -65,7 +65,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
         if (status.LeaderAddress.Length == 0) return RouteStep.Wait(RpcErrors.NoLeader);
         if (findServer(status.LeaderAddress) is not { } leader)
         {
-            Log(status.LeaderAddress);
+            if (_untrackedLog.ShouldLog()) ForwardingLog.LeaderNotTracked(logger, status.LeaderAddress);
             return RouteStep.Wait(RpcErrors.LeaderNotTracked);
         }
 
@@ -79,14 +79,6 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
         if (found is null || !ReferenceEquals(found.Tags, leader))
             _found = found = new Found(leader, leader.RpcAddress);
         return found.Address;
-    }
-
-    private void Log(string leader)
-    {
-        long now = server.Time.GetTimestamp();
-        long logged = Volatile.Read(ref _loggedAt);
-        if (logged != long.MinValue && server.Time.GetElapsedTime(logged, now) < LogPeriod) return;
-        if (Interlocked.CompareExchange(ref _loggedAt, now, logged) == logged) ForwardingLog.LeaderNotTracked(logger, leader);
     }
 
     private sealed record Found(ServerTags Tags, RpcServerAddress Address);
