@@ -37,7 +37,8 @@ public sealed class GoServerTests : AsyncDisposableTest
         var limiter = new RpcLimiter(new RateLimiter(-1, 1, TimeProvider.System), NoMetrics.Instance);
         var caller = new ServerCaller(_pool, _servers, limiter, s_hold, _timers, TimeProvider.System);
         _services = new RpcServices(
-            new RemoteMethods(caller, new(), "dc1"), new RemoteSnapshots(new SnapshotCaller(dialer, "dc1"), _servers, limiter));
+            new RemoteMethods(caller, new(), "dc1", TimeProvider.System),
+            new RemoteSnapshots(new SnapshotCaller(dialer, "dc1"), _servers, limiter));
     }
 
     public override async ValueTask DisposeAsync()

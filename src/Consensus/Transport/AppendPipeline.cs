@@ -121,7 +121,7 @@ internal sealed class AppendPipeline(
     {
         lock (_gate)
         {
-            connection.IdleSince = Environment.TickCount64;
+            connection.MarkIdle();
             _connection = connection;
             _closing = false;
         }
@@ -279,7 +279,7 @@ internal sealed class AppendPipeline(
     private AppendRequest? TakeAnswered(PeerConnection connection)
     {
         bool wasFull = _inflight.Count >= Peer.MaxInflight;
-        connection.IdleSince = Environment.TickCount64;
+        connection.MarkIdle();
         if (_inflight.TakeAnswered(connection, out long sent) is not { } request) return null;
         if (wasFull) _wake.Set();
         reports.AppendAnswered(sent);

@@ -31,7 +31,7 @@ internal sealed class IdleConnections
         lock (_gate)
         {
             if (_idle.Count >= KeptMax) return false;
-            connection.IdleSince = Environment.TickCount64;
+            connection.MarkIdle();
             _idle.Add(connection);
             return true;
         }

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Wire;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
@@ -9,7 +10,7 @@ namespace Consul.Fast.Consensus.Transport;
 /// Sends single round-trip RPCs: heartbeats, votes, pre-votes and TimeoutNow. Each RPC has exclusive use of a connection, so it never waits
 /// behind another RPC or behind log data. Thread safe.
 /// </summary>
-internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpan timeout)
+internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpan timeout, TimeProvider time)
 {
     /// <summary>How long to remember that a peer does not support pre-vote.</summary>
     private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(5);
@@ -38,7 +39,7 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
     /// </summary>
     private async ValueTask<CallResult> AskAsync(PreVoteRequest question, DialAddress address)
     {
-        if (_preVotes == PreVoteKnowledge.NotKnown && Environment.TickCount64 >= Volatile.Read(ref _forgetAt)) Forget();
+        if (_preVotes == PreVoteKnowledge.NotKnown && time.GetTickCount() >= Volatile.Read(ref _forgetAt)) Forget();
         switch (_preVotes)
         {
             case PreVoteKnowledge.Unknown:
@@ -73,7 +74,7 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
                 connection, output => RequestEncoder.Write(output, question), RaftRpc.PreVote).ConfigureAwait(false);
             if (answer.Kind == AnswerKind.NoByte && !connection.HasTimedOut && !dialer.IsStopping)
             {
-                Volatile.Write(ref _forgetAt, Environment.TickCount64 + (long)ForgetAfter.TotalMilliseconds);
+                Volatile.Write(ref _forgetAt, time.GetTickCount() + (long)ForgetAfter.TotalMilliseconds);
                 _preVotes = PreVoteKnowledge.NotKnown;
                 await dialer.CloseAsync(connection).ConfigureAwait(false);
                 return Granted;

@@ -30,13 +30,15 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     /// <summary>The state level that the peer reported when the connection was opened.</summary>
     public int PeerLevel { get; set; }
 
-    /// <summary>When the connection became idle. Used by the owner of the idle connection.</summary>
-    public long IdleSince { get; set; }
+    /// <summary>The tick count of the last <see cref="MarkIdle"/>. Used by the owner of the idle connection.</summary>
+    public long IdleSince { get; private set; }
 
     /// <summary>The reason the connection closed, as text for the log.</summary>
     public string ReasonText => connection.CloseReason?.Text ?? "connection closed";
 
     public bool HasTimedOut => connection.CloseReason?.Kind == CloseKind.Timeout;
+
+    public void MarkIdle() => IdleSince = timers.Time.GetTickCount();
 
     /// <summary>Sets a deadline for the current operation, after which the connection is aborted. Null clears the deadline.</summary>
     public void LimitWrite(TimeSpan? limit) => Limit(ref _writeBy, limit);
@@ -89,7 +91,7 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
         lock (_gate)
         {
             long next = Next();
-            long now = Environment.TickCount64;
+            long now = timers.Time.GetTickCount();
             _wakeAt = next > now ? next : 0;
             if (next == 0) return;
             if (next > now)
@@ -115,7 +117,7 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
                 return;
             }
 
-            deadline = Environment.TickCount64 + (long)wait.TotalMilliseconds;
+            deadline = timers.Time.GetTickCount() + (long)wait.TotalMilliseconds;
             if (_wakeAt != 0 && _wakeAt <= deadline) return;
             _wakeAt = deadline;
             timers.Schedule(this, wait);

@@ -28,7 +28,7 @@ internal sealed class PeerLink
         _dialer = dialer;
         _inbox = inbox;
         _reports = new PeerReports(peerId, settings.Logger, settings.Metrics);
-        _calls = new PeerCalls(dialer, _idle, settings.Timeout);
+        _calls = new PeerCalls(dialer, _idle, settings.Timeout, settings.Timers.Time);
         _snapshots = new SnapshotSender(settings, dialer);
         _pipeline = new AppendPipeline(peerId, settings, dialer, inbox, _reports);
     }

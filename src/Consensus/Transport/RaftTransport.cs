@@ -86,7 +86,7 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
     {
         protected override void OnTimer()
         {
-            long ticks = Environment.TickCount64 - (long)transport._settings.IdleLimit.TotalMilliseconds;
+            long ticks = transport._settings.Timers.Time.GetTickCount() - (long)transport._settings.IdleLimit.TotalMilliseconds;
             foreach (PeerLink link in transport._links.Values) link.CloseIdle(ticks);
             if (!transport._stopping) transport._settings.Timers.Schedule(this, transport._settings.IdleLimit);
         }

@@ -52,8 +52,9 @@ internal sealed class ClientNode : IAsyncDisposable
         };
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, logger);
         _replicas = new ReplicaSelector(Servers, config.Node.Name, MeasureLagAsync, time, metrics, logger);
+        var methods = new RemoteMethods(_caller, Outdated, config.Node.Datacenter, time);
         Services = new RpcServices(
-            new GrpcLeaderTransfer(new RemoteMethods(_caller, Outdated, config.Node.Datacenter), Servers, OwnDialer.CreateTcp(config, tls)),
+            new GrpcLeaderTransfer(methods, Servers, OwnDialer.CreateTcp(config, tls), time),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (!config.Acl.Enabled) return;
         var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Client;
 /// Repeats <c>Operator.RaftTransferLeader</c> as a gRPC call if the servers do not know the RPC, because Consul's servers have only that
 /// call. Passes all other methods through. Thread safe.
 /// </summary>
-internal sealed class GrpcLeaderTransfer(IMethodBinder methods, ServerList servers, TcpDialer dialer) : IMethodBinder
+internal sealed class GrpcLeaderTransfer(IMethodBinder methods, ServerList servers, TcpDialer dialer, TimeProvider time) : IMethodBinder
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
@@ -38,7 +38,7 @@ internal sealed class GrpcLeaderTransfer(IMethodBinder methods, ServerList serve
 
     private async Task<GrpcStatus> CallAsync(RpcServerAddress server, RaftTransferLeaderRequest request)
     {
-        using var timeout = new CancellationTokenSource(s_timeout);
+        using var timeout = new CancellationTokenSource(s_timeout, time);
         using var client = new HttpMessageInvoker(new SocketsHttpHandler
         {
             UseProxy = false,

@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns;
@@ -34,6 +35,7 @@ internal sealed class Responder
     private readonly AnswerFinder _finder;
     private readonly Recursors _recursors;
     private readonly Func<bool, ulong> _version;
+    private readonly TimeProvider _time;
     private readonly DnsResponseCache _store = new();
     private readonly IMetricSeries _zoneTimes;
     private readonly IMetricSeries _reverseTimes;
@@ -45,13 +47,14 @@ internal sealed class Responder
     /// whether a stale read is allowed.
     /// </param>
     public Responder(
-        AgentConfig config, CatalogReader catalog, Func<bool, ulong> version, IMetrics metrics, ILogger logger)
+        AgentConfig config, CatalogReader catalog, Func<bool, ulong> version, TimeProvider time, IMetrics metrics, ILogger logger)
     {
         _settings = new DnsSettings(config);
         _recursors = new Recursors(logger);
         _recursors.Use(config.Dns.Recursors);
         _finder = new AnswerFinder(new ZoneSearch(catalog, _recursors, logger));
         _version = version;
+        _time = time;
         var node = new MetricLabel("node", config.Node.Name);
         _zoneTimes = metrics.Series(MetricKind.Sample, "dns.domain_query", node);
         _reverseTimes = metrics.Series(MetricKind.Sample, "dns.ptr_query", node);
@@ -81,7 +84,7 @@ internal sealed class Responder
         Span<byte> question = stackalloc byte[DnsName.BytesMax + 3];
         question = question[..WriteKey(query, question)];
         ulong version = _version(settings.Config.AllowStale);
-        long now = Environment.TickCount64;
+        long now = _time.GetTickCount();
         bool isKnown = _store.TryFind(question, version, settings, now, out StoredAnswer? answer, out object? rows) && version != 0;
         if (!isKnown)
         {
@@ -149,7 +152,7 @@ internal sealed class Responder
 
     private async ValueTask<StoredAnswer?> FindAsync(Inquiry inquiry, byte[] key, ulong version)
     {
-        long now = Environment.TickCount64;
+        long now = _time.GetTickCount();
         StoredAnswer? answer = await _finder.FindAsync(inquiry);
         if (answer is not null && inquiry.IsStorable && (inquiry.IsLocal || inquiry.Rows is not null))
             _store.Keep(key, inquiry.IsLocal ? version : 0, inquiry.Settings, now, answer, inquiry.Rows);
@@ -173,7 +176,7 @@ internal sealed class Responder
         return length + 3;
     }
 
-    private static AnswerForm FormOf(in DnsQuery query, DnsSettings settings, bool isStream)
+    private AnswerForm FormOf(in DnsQuery query, DnsSettings settings, bool isStream)
     {
         bool isPlain = !isStream && query.Edns.PayloadSize <= PlainBytesMax;
         int bytes = isStream ? StreamBytesMax : isPlain ? PlainBytesMax : Math.Min((int)query.Edns.PayloadSize, DatagramBytesMax);
@@ -183,7 +186,7 @@ internal sealed class Responder
             settings.IsRecursive,
             !settings.Config.DisableCompression,
             settings.Config.EnableTruncate,
-            (uint)DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+            (uint)_time.GetUtcNow().ToUnixTimeSeconds());
     }
 
     private void Served(in DnsQuery query, in DnsRequest request, (int Kept, int Total) answers, long start)

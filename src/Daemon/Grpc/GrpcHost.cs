@@ -40,8 +40,8 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
     /// <summary>Consumes the HTTP/2 connection preface, which must arrive in time.</summary>
     private async Task<Greeting> TakePrefaceAsync(PipeReader input, bool rejectsSubscribers)
     {
-        using var deadline = new CancellationTokenSource();
-        if (config.Limits.RpcHandshakeTimeout > TimeSpan.Zero) deadline.CancelAfter(config.Limits.RpcHandshakeTimeout);
+        TimeSpan timeout = config.Limits.RpcHandshakeTimeout;
+        using var deadline = new CancellationTokenSource(timeout > TimeSpan.Zero ? timeout : Timeout.InfiniteTimeSpan, timers.Time);
         try
         {
             while (true)

@@ -111,7 +111,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             context.Logging);
         Mesh = CreateMeshWatcher();
         _grpc = CreateGrpcPorts(callers);
-        _poolMetrics = new PoolMetrics(context.Metrics);
+        _poolMetrics = new PoolMetrics(context.Metrics, context.Time);
         ListenToPools();
         if (!config.Node.DisableRemoteExec)
         {
@@ -342,7 +342,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
         var catalog = new CatalogReader(servers, _server is null ? _kept.Cache : null, () => _tokens.Dns, _context.Metrics, logger);
         Func<bool, ulong> version = _server is null ? static _ => 0 : VersionToRead;
-        return new DnsServer(_config, new Responder(_config, catalog, version, _context.Metrics, logger), _timers, logger);
+        return new DnsServer(_config, new Responder(_config, catalog, version, _context.Time, _context.Metrics, logger), _timers, logger);
     }
 
     /// <summary>
@@ -387,7 +387,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         if (_server is not null) await _server.DisposeAsync();
         if (_client is not null) await _client.DisposeAsync();
         ProcessLog.Down(_logger, _server is null ? "client" : "server");
-        using (var drain = new CancellationTokenSource(HttpDrainTime)) await _http.StopAsync(drain.Token);
+        using (var drain = new CancellationTokenSource(HttpDrainTime, _context.Time)) await _http.StopAsync(drain.Token);
         await _http.DisposeAsync();
         if (_audit is not null) await _audit.DisposeAsync();
         _timers.Dispose();

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>Reports gossip pool events and statistics under the metric names that Serf and memberlist use.</summary>
-internal sealed class PoolMetrics(IMetrics metrics)
+internal sealed class PoolMetrics(IMetrics metrics, TimeProvider time)
 {
     /// <summary>Samples twice per metrics interval.</summary>
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(5);
@@ -29,7 +29,7 @@ internal sealed class PoolMetrics(IMetrics metrics)
 
     /// <summary>Polls the pools' statistics until the pools stop.</summary>
     public void Watch(IGossipPool lan, IGossipPool? wan, ILogger logger) =>
-        _ = BackgroundTask.SuperviseAsync("gossip metrics", _ => PollAsync(lan, wan), TimeProvider.System, logger, CancellationToken.None);
+        _ = BackgroundTask.SuperviseAsync("gossip metrics", _ => PollAsync(lan, wan), time, logger, CancellationToken.None);
 
     private async Task PollAsync(IGossipPool lan, IGossipPool? wan)
     {
@@ -48,7 +48,7 @@ internal sealed class PoolMetrics(IMetrics metrics)
                 metrics.IncrCounter("memberlist.udp.sent", now.Sent - before.Sent);
                 metrics.IncrCounter("memberlist.udp.received", now.Received - before.Received);
                 before = now;
-                await Task.Delay(WatchInterval);
+                await Task.Delay(WatchInterval, time);
             }
         }
         catch (OperationCanceledException)

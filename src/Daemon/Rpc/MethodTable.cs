@@ -52,12 +52,13 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
     }
 
     /// <summary>Builds the registry that serves these methods over the network, dispatching through <paramref name="services"/>.</summary>
+    /// <param name="time">Expires the result versions that are remembered for conditional reads.</param>
     /// <param name="watch">Counts RPCs while a <c>/v1/agent/top</c> request is active; null to disable counting.</param>
     /// <param name="overload">Queues expensive requests; null to run all RPCs immediately.</param>
-    public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null, OverloadGuard? overload = null)
+    public RpcRegistry OnWire(RpcServices services, TimeProvider time, RequestWatch? watch = null, OverloadGuard? overload = null)
     {
         var registry = new RpcRegistry();
-        var sent = new SentVersions(TimeProvider.System);
+        var sent = new SentVersions(time);
         foreach (ServiceMethod method in _answers.Keys)
         {
             RpcMethod handler = method.OnWire(services, sent, overload);

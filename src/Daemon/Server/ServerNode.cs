@@ -115,7 +115,7 @@ internal sealed class ServerNode : IAsyncDisposable
         (_server, _mesh, _leadership, _keyrings, _coordinates) = (server, mesh, leadership, keyrings, coordinates);
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
-        RpcRegistry registry = methods.OnWire(routed.Others, Watch, Overload);
+        RpcRegistry registry = methods.OnWire(routed.Others, time, Watch, Overload);
         _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers, audit);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);

@@ -18,7 +18,7 @@ public sealed class TimerWheel : IDisposable
     private const long Never = long.MaxValue;
 
     /// <summary>How early a system timer may fire. Added to each sleep so that the wheel does not wake twice for one deadline.</summary>
-    private static readonly TimeSpan Earliness = TimeSpan.FromMilliseconds(4);
+    private static readonly TimeSpan SystemEarliness = TimeSpan.FromMilliseconds(4);
 
     private static readonly TimeSpan LongestSleep = TimeSpan.FromHours(1);
     private static readonly TimeSpan LongestDelay = TimeSpan.MaxValue / 2;
@@ -28,9 +28,9 @@ public sealed class TimerWheel : IDisposable
 
     /// <summary>For each slot, a lower bound on its entries' due ticks.</summary>
     private readonly long[] _earliest = new long[SlotCount];
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _longestSleep;
+    private readonly TimeSpan _earliness;
     private readonly long _start;
 
     /// <summary>The tick that the timer is set for.</summary>
@@ -42,18 +42,24 @@ public sealed class TimerWheel : IDisposable
     public TimerWheel(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
-        // A custom clock can advance without a timer firing, so it has to be polled.
-        _longestSleep = _time == TimeProvider.System ? LongestSleep : Resolution;
+        _earliness = _time == TimeProvider.System ? SystemEarliness : TimeSpan.Zero;
         _start = _time.GetTimestamp();
         Array.Fill(_earliest, Never);
-        _timer = new Timer(static state => ((TimerWheel)state!).OnWake(), this, Timeout.Infinite, Timeout.Infinite);
+        _timer = _time.CreateTimer(
+            static state => ((TimerWheel)state!).OnWake(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The clock used for deadlines.</summary>
     public TimeProvider Time => _time;
 
     /// <summary>Number of scheduled entries.</summary>
-    public int Scheduled => Volatile.Read(ref _scheduled);
+    public int Scheduled
+    {
+        get
+        {
+            lock (_gate) return _scheduled;
+        }
+    }
 
     /// <summary>Schedules an entry, replacing its previous deadline if it has one.</summary>
     public void Schedule(TimerEntry entry, TimeSpan delay)
@@ -122,9 +128,10 @@ public sealed class TimerWheel : IDisposable
     private void SleepUntil(long tick, TimeSpan now)
     {
         _wakeTick = tick;
-        TimeSpan wait = (tick * Resolution) - now + Earliness;
-        if (wait > _longestSleep) wait = _longestSleep;
-        _timer.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        TimeSpan wait = (tick * Resolution) - now + _earliness;
+        if (wait > TimeSpan.Zero) _timer.Change(wait < LongestSleep ? wait : LongestSleep, Timeout.InfiniteTimeSpan);
+        // A fake clock would run a timer that is already due on this thread, which holds the lock.
+        else ThreadPool.UnsafeQueueUserWorkItem(static wheel => wheel.OnWake(), this, preferLocal: false);
     }
 
     /// <summary>Removes and returns the due entries, oldest first.</summary>

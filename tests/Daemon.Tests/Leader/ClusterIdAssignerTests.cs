@@ -32,7 +32,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
         _store = new StateStore(new WatchHub(_timers), TimeProvider.System);
         _raft = new FakeConsensus(_store, new MemorySnapshotStore(TimeProvider.System));
         _identity = Open();
-        _naming = new ClusterIdAssigner(_store, new CommandProposer(_raft), _identity, IsComplete, NullLogger.Instance);
+        _naming = new ClusterIdAssigner(_store, new CommandProposer(_raft), _identity, IsComplete, TimeProvider.System, NullLogger.Instance);
     }
 
     private string? Stored => _store.Current.SystemMetadata(SystemMetadataEntry.ClusterId, null);
@@ -55,7 +55,8 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
         Assert.True(Guid.TryParseExact(name, "D", out _));
         Assert.Equal((name, 1), (Stored, _raft.Proposals));
         var next = new ClusterIdentity(null, NullLogger.Instance);
-        await using var later = new ClusterIdAssigner(_store, new CommandProposer(_raft), next, static () => true, NullLogger.Instance);
+        await using var later = new ClusterIdAssigner(
+            _store, new CommandProposer(_raft), next, static () => true, TimeProvider.System, NullLogger.Instance);
         Assert.Null(await later.StartAsync(default));
         Assert.Equal((name, name, 1), (next.Id, Stored, _raft.Proposals));
     }

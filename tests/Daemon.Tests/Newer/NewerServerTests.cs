@@ -40,7 +40,8 @@ public sealed class NewerServerTests : IMethodBinder
                 : new GrpcStatus(GrpcCode.PermissionDenied, request.Id));
         var servers = new ServerList();
         servers.Add(new RpcServerAddress("dc1", "s1", port.Address, 2));
-        var transfer = new GrpcLeaderTransfer(this, servers, new TcpDialer()).Bind(OperatorMethods.RaftTransferLeader);
+        var transfer = new GrpcLeaderTransfer(this, servers, new TcpDialer(), TimeProvider.System)
+            .Bind(OperatorMethods.RaftTransferLeader);
         RpcResult<bool> result = await transfer(new RaftTransferLeaderRequest(datacenter, "s2", token));
         if (error is null) Assert.Null(result.Error);
         else Assert.Contains(error, result.Error, StringComparison.Ordinal);

@@ -105,7 +105,7 @@ public sealed class RpcAllocationTests
         prepare?.Invoke(state);
         using var timers = new TimerWheel();
         await using var server = new RpcServer(
-            state.Local.OnWire(state.PortServices), new RpcServerSettings(), timers, NullLogger.Instance, state.Metrics);
+            state.Local.OnWire(state.PortServices, timers.Time), new RpcServerSettings(), timers, NullLogger.Instance, state.Metrics);
         var connection = new MemoryDuplex();
         Task served = server.ServeSessionAsync(connection.Right, connection.Right.Input, new IPEndPoint(IPAddress.Loopback, 1));
 

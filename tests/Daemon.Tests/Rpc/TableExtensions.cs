@@ -8,5 +8,5 @@ internal static class TableExtensions
     /// <summary>Exposes the table as RPC services, without snapshot support.</summary>
     public static RpcServices AsServices(this MethodTable table) => new(table, snapshots: null!);
 
-    public static RpcRegistry AsRegistry(this MethodTable table) => table.OnWire(table.AsServices());
+    public static RpcRegistry AsRegistry(this MethodTable table) => table.OnWire(table.AsServices(), TimeProvider.System);
 }

@@ -29,7 +29,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     /// Returns whether the cached response is valid for the given state. An outdated entry still yields its response and source rows.
     /// </summary>
     /// <param name="version">The current state version.</param>
-    /// <param name="now">The current <see cref="Environment.TickCount64"/>, in milliseconds.</param>
+    /// <param name="now">The monotonic time, in milliseconds.</param>
     public bool TryFind(
         ReadOnlySpan<byte> question, ulong version, DnsSettings settings, long now, out StoredAnswer? answer, out object? rows)
     {

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// <param name="ask">Reads a token from the leader. Supports cancellation.</param>
 internal sealed class LeaderFallbackResolver(
     LocalTokenResolver stored, StateStore store, Func<bool> isBehind, Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> ask,
-    string datacenter) : ITokenResolver
+    string datacenter, TimeProvider time) : ITokenResolver
 {
     /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests are resolved from local state.</summary>
     private const int AskingMax = 64;
@@ -49,7 +49,7 @@ internal sealed class LeaderFallbackResolver(
 
     private async Task<bool> IsKnownAsync(string secret)
     {
-        using var limit = new CancellationTokenSource(s_patience);
+        using var limit = new CancellationTokenSource(s_patience, time);
         RpcResult<TokenResponse> answer = await ask(new TokenGetRequest
         {
             Datacenter = datacenter,

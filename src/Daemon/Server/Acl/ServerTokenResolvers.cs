@@ -45,7 +45,7 @@ internal static class ServerTokenResolvers
         var stored = new LeaderFallbackResolver(
             new LocalTokenResolver(config, raft.Store, agent.MasterToken, agent.Time, logger), raft.Store,
             () => raft.Node.Status is { Role: not RaftRole.Leader, LeaderAddress.Length: > 0 },
-            request => routes.Value.Others.CallAsync(AclTokenMethods.Read, request), config.Node.Datacenter);
+            request => routes.Value.Others.CallAsync(AclTokenMethods.Read, request), config.Node.Datacenter, agent.Time);
         if (routing.IsPrimary) return stored;
         var primary = new ServerTokenSource(() => routes.Value.Own, config.Node.Datacenter, routing.Primary);
         var remote = new RemoteTokenResolver(

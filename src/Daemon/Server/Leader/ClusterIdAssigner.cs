@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Server.Leader;
 /// Whether this server has seen all committed entries. Earlier entries in the log may contain an outdated ID.
 /// </param>
 internal sealed class ClusterIdAssigner(
-    StateStore store, CommandProposer commands, ClusterIdentity identity, Func<bool> isComplete, ILogger logger)
+    StateStore store, CommandProposer commands, ClusterIdentity identity, Func<bool> isComplete, TimeProvider time, ILogger logger)
     : ILeaderRoutine, IAsyncDisposable
 {
     /// <summary>The poll interval while this server is catching up on the log.</summary>
@@ -26,7 +26,7 @@ internal sealed class ClusterIdAssigner(
     /// <summary>The poll interval when nothing changes.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(1);
 
-    private readonly BackgroundTask _task = new("cluster ID watch", TimeProvider.System, logger);
+    private readonly BackgroundTask _task = new("cluster ID watch", time, logger);
 
     /// <summary>Starts watching the state store for the ID, which arrives in a log entry or a snapshot.</summary>
     public void Start() => _task.Start([LearnAsync]);
@@ -76,7 +76,7 @@ internal sealed class ClusterIdAssigner(
             string id = Stored(watches);
             if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_pause, stop);
             else if (isNewest) await identity.LearnAsync(id);
-            else await Task.Delay(s_joiningPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            else await Task.Delay(s_joiningPause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -18,7 +18,8 @@ internal sealed record ServerLeadership(
             agent.Config, raft.Node, agent.Lan, agent.Wan, server.Store, commands, server.Network.Probe, admission, server.Time,
             server.Metrics, agent.Loggers);
         var sessions = new SessionTimers(server.Store, commands, agent.Timers, logger, server.Metrics);
-        var clusterId = new ClusterIdAssigner(server.Store, commands, agent.Cluster, () => raft.Node.Status.CompleteAt is not null, logger);
+        var clusterId = new ClusterIdAssigner(
+            server.Store, commands, agent.Cluster, () => raft.Node.Status.CompleteAt is not null, server.Time, logger);
         var grace = new RestoreGrace(server.Store, commands, raft.Node, server.Time);
         var members = new MemberReconciler(
             agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers,

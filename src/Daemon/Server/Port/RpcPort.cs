@@ -63,7 +63,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         RpcRegistry insecure = InsecureMethods.Create(
             services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : ConfigureAsync);
         _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
-        _snapshots = new SnapshotExchange(services.Snapshots);
+        _snapshots = new SnapshotExchange(services.Snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
         _switch = new ProtocolSwitch(this, tls, timers, _logger) { HandshakeTimeout = config.Limits.RpcHandshakeTimeout };
 

@@ -2,12 +2,13 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Server.Port;
 
 /// <summary>The server side of a snapshot connection, which saves or restores one snapshot.</summary>
-internal sealed class SnapshotExchange(ISnapshots snapshots)
+internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
 {
     /// <summary>The size limit of a request, which holds only two short strings; the token is the longer one.</summary>
     private const int RequestBytesMax = 64 * 1024;
@@ -88,10 +89,9 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
     /// Discards the rest of a rejected snapshot. Closing with unread data resets the connection, and a caller that is still sending then
     /// reports a broken pipe instead of the error.
     /// </summary>
-    private static async Task DrainAsync(TcpConnection connection, CancellationToken cancellation)
+    private async Task DrainAsync(TcpConnection connection, CancellationToken cancellation)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        timeout.CancelAfter(s_drainTimeout);
+        using var timeout = new TimeoutSource(s_drainTimeout, time, cancellation);
         try
         {
             await connection.ShutdownSendAsync();

@@ -92,7 +92,7 @@ internal sealed class MajorityRecovery(
     private async Task<string?> TellAsync(ServerCondition target, RaftGoOnRequest request)
     {
         if (target.Node == server.NodeName) return (await GoOnAsync(request)).Error;
-        using var deadline = new CancellationTokenSource(s_patience * 3);
+        using var deadline = new CancellationTokenSource(s_patience * 3, server.Time);
         return await survey.CallAsync(OperatorMethods.RaftGoOn, target, request, deadline.Token);
     }
 

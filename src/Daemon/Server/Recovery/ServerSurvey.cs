@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Server.Recovery;
@@ -37,8 +38,7 @@ internal sealed class ServerSurvey(
     /// <summary>Queries all servers and returns them sorted by name, including live servers that a recovery abandoned.</summary>
     public async Task<IReadOnlyList<ServerCondition>> AskAsync(string token, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(s_patience);
+        using var deadline = new TimeoutSource(s_patience, server.Time, cancellation);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
         ServerCondition[] found = await Task.WhenAll(servers.Select(each => AskAsync(each.Known, each.Address, token, deadline.Token)));
         // The replies may reveal a recovery that this server or the replying servers did not know about.

@@ -259,7 +259,8 @@ public sealed class AnswerRuleTests
         public Responder ResponderOf(DnsConfig dns, AgentCache? cache)
         {
             var catalog = new CatalogReader(Services, cache, static () => "", NoMetrics.Instance, NullLogger.Instance);
-            return new Responder(new AgentConfig { Dns = dns }, catalog, static _ => 0, NoMetrics.Instance, NullLogger.Instance);
+            return new Responder(
+                new AgentConfig { Dns = dns }, catalog, static _ => 0, TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
         }
 
         public Task<DnsMessage> AskAsync(DnsConfig dns, byte[] question) => AskAsync(ResponderOf(dns, null), question);

@@ -31,7 +31,7 @@ public sealed class ClientLookupTests : IAsyncLifetime
         _client = await ConditionalClient.StartAsync(_port.Address);
         _token = _leader.Manager;
         var catalog = new CatalogReader(_client.Services, null, () => _token, NoMetrics.Instance, NullLogger.Instance);
-        _responder = new Responder(new AgentConfig(), catalog, static _ => 0, NoMetrics.Instance, NullLogger.Instance);
+        _responder = new Responder(new AgentConfig(), catalog, static _ => 0, TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
         await RegisterAsync("a", 1);
         await RegisterAsync("b", 2);
         await _leader.ManageAsync("POST", "/v1/query", """{"Name":"q","Service":{"Service":"web"}}""");

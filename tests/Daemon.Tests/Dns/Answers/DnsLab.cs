@@ -21,7 +21,8 @@ internal sealed class DnsLab : IAsyncDisposable
         Server = server;
         Config = config;
         var catalog = new CatalogReader(server.Services, null, () => Token, server.Metrics, NullLogger.Instance);
-        Responder = new Responder(config, catalog, _ => IsRemote ? 0 : server.Store.Current.Version, server.Metrics, NullLogger.Instance);
+        Responder = new Responder(
+            config, catalog, _ => IsRemote ? 0 : server.Store.Current.Version, TimeProvider.System, server.Metrics, NullLogger.Instance);
     }
 
     public TestServer Server { get; }

@@ -25,7 +25,7 @@ public sealed class ResponseReuseTests : IMethodBinder
     {
         var catalog = new CatalogReader(new RpcServices(this, null!), null, static () => "", NoMetrics.Instance, NullLogger.Instance);
         // The local state never changes, as on an idle server that reads from another datacenter.
-        _responder = new Responder(new AgentConfig(), catalog, static _ => 7, NoMetrics.Instance, NullLogger.Instance);
+        _responder = new Responder(new AgentConfig(), catalog, static _ => 7, TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
     }
 
     [Fact]

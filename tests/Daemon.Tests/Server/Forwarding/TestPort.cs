@@ -19,7 +19,7 @@ internal sealed class TestPort : IProtocolHandlers, IAsyncDisposable
 
     private TestPort(RpcRegistry methods, ISnapshots snapshots)
     {
-        _snapshots = new SnapshotExchange(snapshots);
+        _snapshots = new SnapshotExchange(snapshots, _timers.Time);
         _server = new RpcServer(methods, new RpcServerSettings(), _timers, NullLogger.Instance, NoMetrics.Instance);
         var byMode = new ProtocolSwitch(this, tls: null, _timers, NullLogger.Instance);
         _acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), byMode, new ConnectionLimiter(0), NullLogger.Instance);
@@ -31,7 +31,8 @@ internal sealed class TestPort : IProtocolHandlers, IAsyncDisposable
     public int InFlight => _server.InFlight;
 
     /// <summary>Opens a port that serves all of the server's RPC endpoints.</summary>
-    public static TestPort Open(TestServer server) => new(server.Local.OnWire(server.PortServices), server.PortServices.Snapshots);
+    public static TestPort Open(TestServer server) =>
+        new(server.Local.OnWire(server.PortServices, TimeProvider.System), server.PortServices.Snapshots);
 
     public static TestPort Open(MethodTable methods) => new(methods.AsRegistry(), snapshots: null!);
 
