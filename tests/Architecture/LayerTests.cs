@@ -12,7 +12,8 @@ public sealed class LayerTests
     private static readonly string[] s_layers =
     [
         "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools", "Grpc",
-        "Outbound", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Xds", "Dns", "Http", "Cli", "Watch", "Host",
+        "Role", "Outbound", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Xds", "Dns", "Http", "Cli", "Watch",
+        "Host",
     ];
 
     /// <summary>Files that depend on a higher layer. The list may only shrink.</summary>

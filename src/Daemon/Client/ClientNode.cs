@@ -1,10 +1,14 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
@@ -15,7 +19,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>The client-only parts of an agent: its server connections and the RPC services that use them.</summary>
-internal sealed class ClientNode : IAsyncDisposable
+internal sealed class ClientNode : IAgentRole
 {
     /// <summary>Detects a partitioned server within seconds, while one server can still handle the pings of thousands of clients.</summary>
     private static readonly YamuxSettings PoolYamux =
@@ -27,6 +31,8 @@ internal sealed class ClientNode : IAsyncDisposable
     private readonly ServerRebalancer _rebalancer;
     private readonly ReplicaSelector _replicas;
     private readonly LagMonitor _monitor;
+    private readonly OutdatedServers _outdated = new();
+    private readonly WriteIdSupport _writeIds;
     private readonly AgentConfig _config;
     private readonly TimeProvider _time;
 
@@ -34,53 +40,74 @@ internal sealed class ClientNode : IAsyncDisposable
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public ClientNode(
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TlsContext tls, TimerWheel timers, TimeProvider time,
-        IMetrics metrics, ILoggerFactory loggers)
+        IMetrics metrics, ILoggerFactory loggers, AuditLog? audit)
     {
         (_config, _time) = (config, time);
         RpcDialer dialer = OwnDialer.Create(config, tls);
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
-        WriteIds = new WriteIdSupport(Outdated, config.Node.Datacenter);
+        _writeIds = new WriteIdSupport(_outdated, config.Node.Datacenter);
         ILogger logger = loggers.CreateLogger("agent.client");
+        Finder = new ServerFinder(Servers, config.Node.Datacenter, logger);
         _monitor = new LagMonitor(Servers, MeasureLagAsync, time, logger);
         _caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time)
         {
             Timeout = config.Limits.RpcClientTimeout,
-            WriteIds = WriteIds,
+            WriteIds = _writeIds,
             LagSeen = _monitor.RequestCheck,
         };
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, logger);
         _replicas = new ReplicaSelector(Servers, config.Node.Name, MeasureLagAsync, time, metrics, logger);
-        var methods = new RemoteMethods(_caller, Outdated, config.Node.Datacenter, time);
-        Services = new RpcServices(
+        var methods = new RemoteMethods(_caller, _outdated, config.Node.Datacenter, time);
+        var services = new RpcServices(
             new GrpcLeaderTransfer(methods, Servers, OwnDialer.CreateTcp(config, tls), time),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
-        if (!config.Acl.Enabled) return;
-        var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);
-        Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
+        if (config.Acl.Enabled)
+        {
+            var source = new ServerTokenSource(() => services, config.Node.Datacenter, config.Node.Datacenter);
+            Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
+        }
+
+        Services = AuditedServices.Wrap(services, audit, Tokens);
+        Overload = OverloadGuard.Create(config, Tokens, time, metrics, loggers);
+        Grpc = new GrpcHost(config, timers, metrics, loggers.CreateLogger("agent.grpc"));
     }
 
     /// <summary>The servers of the local datacenter; empty until they are discovered.</summary>
     public ServerList Servers { get; } = new();
 
-    public OutdatedServers Outdated { get; } = new();
-
-    public WriteIdSupport WriteIds { get; }
+    public ServerFinder Finder { get; }
 
     public RpcServices Services { get; }
 
-    /// <summary>Resolves ACL tokens for this agent's own endpoints.</summary>
     public ITokenResolver Tokens { get; } = OpenAccess.Instance;
 
-    public StatGroup Stats => new("consul",
-    [
-        new("acl", _config.Acl.Enabled ? "enabled" : "disabled"),
-        new("known_servers", Servers.Count.ToString(CultureInfo.InvariantCulture)),
-        new("server", "false"),
-    ]);
+    public OverloadGuard Overload { get; }
 
-    /// <summary>Applies the reloadable settings.</summary>
+    public GrpcHost Grpc { get; }
+
+    public ulong VersionToRead(bool allowStale) => 0;
+
+    public IEnumerable<StatGroup> GetStats()
+    {
+        yield return new StatGroup("consul",
+        [
+            new("acl", _config.Acl.Enabled ? "enabled" : "disabled"),
+            new("known_servers", Servers.Count.ToString(CultureInfo.InvariantCulture)),
+            new("server", "false"),
+        ]);
+    }
+
+    public void Subscribe(GossipPools pools)
+    {
+        pools.LanEvents.MemberChanged += _outdated.OnMemberEvent;
+        pools.LanEvents.MemberChanged += _writeIds.OnMemberEvent;
+        pools.LanEvents.MemberChanged += Finder.OnMemberEvent;
+    }
+
+    public Task<(int RpcPort, string RestoreChecksum)> ListenAsync(CancellationToken cancellation) => Task.FromResult((0, ""));
+
     public void Reload(AgentConfig config)
     {
         _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
@@ -88,12 +115,15 @@ internal sealed class ClientNode : IAsyncDisposable
     }
 
     /// <summary>Starts rebalancing RPCs across the servers.</summary>
-    public void Start()
+    public Task StartAsync(Task firstJoin)
     {
         _rebalancer.Start();
         _replicas.Start();
         _monitor.Start();
+        return Task.CompletedTask;
     }
+
+    public Task LeaveAsync(GossipPools pools) => pools.LeaveAsync();
 
     public async ValueTask DisposeAsync()
     {

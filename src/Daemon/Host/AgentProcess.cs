@@ -14,8 +14,8 @@ using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Watch;
@@ -50,9 +50,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly CertificateWatch _certificates;
     private readonly TokenStore _tokens;
     private readonly AuditLog? _audit;
-    private readonly ServerNode? _server;
-    private readonly ClientNode? _client;
-    private readonly OverloadGuard _overload;
+    private readonly IAgentRole _role;
     private readonly AgentCaches _kept;
     private readonly LocalAgentHost _local;
     private readonly GrpcPorts _grpc;
@@ -85,25 +83,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _tokens = new TokenStore(_logger);
         _tokens.Load(config);
         _audit = AuditLog.Open(config, context.Time, context.Metrics, context.Logging);
-        if (config.Server.Enabled)
-        {
-            _server = new ServerNode(
-                config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
-                context.Time, context.Metrics, context.Logging, _audit);
-            _server.LeaveWhenExcluded(LeaveAsync);
-        }
-        else
-        {
-            _client = new ClientNode(
-                config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, _tls.Cluster, _timers, context.Time, context.Metrics,
-                context.Logging);
-        }
-
-        RpcServices services = _server?.Services ?? AuditedServices.Wrap(_client!.Services, _audit, _client.Tokens);
-        ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
-        _overload = _server?.Overload ?? OverloadGuard.Create(config, callers, context.Time, context.Metrics, context.Logging);
-        _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, _timers, context);
-        _certificate = _client is null ? null : CertificateOf(_client);
+        _role = config.Server.Enabled ? CreateServer() : CreateClient();
+        (RpcServices services, ITokenResolver callers) = (_role.Services, _role.Tokens);
+        _kept = new AgentCaches(config, services, callers, _role as ClientNode, _tls.Cluster, _timers, context);
+        _certificate = _role is ClientNode client ? CertificateOf(client) : null;
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
         _trust = certifies ? new CaRootsWatcher(_kept.Cache, _tls, context.Time, _logger) : null;
         _local = new LocalAgentHost(
@@ -123,9 +106,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CoordinateSenderOf(services, callers);
-        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(_server, context.Time)) : null;
+        var server = _role as ServerNode;
+        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
-            services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, _server?.Watch);
+            services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Watch);
         if (_audit is not null) Routes.Audit = new HttpAudit(_audit, callers);
         _http = new HttpServer(Routes, HttpSettingsOf(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
         _dns = DnsServerOf(services);
@@ -145,19 +129,19 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     OpenGrpcPorts IAgentControl.GrpcPorts => _grpc.Open;
 
+    private bool IsServer => _role is ServerNode;
+
     public async Task StartAsync(CancellationToken cancellation)
     {
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
-        string restoreChecksum = _server is null ? "" : await _server.PrepareBootstrapAsync(cancellation);
-        int serverPort = _server?.Listen() ?? 0;
+        (int rpcPort, string restoreChecksum) = await _role.ListenAsync(cancellation);
         _grpc.Start(_tls.Grpc);
-        await _pools.StartAsync(serverPort, restoreChecksum, _server is null ? null : _grpc.Tags);
+        await _pools.StartAsync(rpcPort, restoreChecksum, IsServer ? _grpc.Tags : null);
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
-        if (_server is not null) await _server.StartAsync(_join.FirstLanAttempt);
-        _client?.Start();
+        await _role.StartAsync(_join.FirstLanAttempt);
         if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);
-        if (_context.Demo) await new DemoData(_server!.Services, _config, _context.Time).WriteAsync();
+        if (_context.Demo) await new DemoData(_role.Services, _config, _context.Time).WriteAsync();
         cancellation.ThrowIfCancellationRequested();
         _dns.Start();
         await _http.StartAsync(cancellation);
@@ -186,9 +170,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _config = config;
             _context.ReloadTelemetry(config);
             _pools.Reload(config);
-            _server?.Reload(config);
-            _client?.Reload(config);
-            _overload.Reload(config.Limits);
+            _role.Reload(config);
+            _role.Overload.Reload(config.Limits);
             _kept.Reload(config);
             _grpc.Reload(config);
             _http.Reload(HttpSettingsOf(config));
@@ -238,10 +221,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;
 
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
-    [
-        .. _server is null ? [_client!.Stats] : ServerStats.Of(_server, _config), .. await _pools.StatsAsync(),
-        .. SettingStats.Of(_config), .. _join.GetStats(),
-    ];
+        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Of(_config), .. _join.GetStats()];
 
     private Task<string?> ReloadTlsAsync(AgentConfig config) => ConfigFileQueue.Shared.RunAsync(() => _tls.Reload(config));
 
@@ -266,31 +246,30 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     /// <summary>Subscribes the components to gossip pool events.</summary>
     private void ListenToPools()
     {
-        if (_server is not null)
-        {
-            _pools.LanEvents.MemberChanged += _server.OnMemberEvent;
-            _pools.WanEvents.MemberChanged += _server.OnWanEvent;
-            _server.Elected += _pools.AnnounceLeader;
-            _server.LevelReached += _pools.AnnounceLevel;
-        }
-        else
-        {
-            var finder = new ServerFinder(_client!.Servers, _config.Node.Datacenter, _context.Logging.CreateLogger("agent.client"));
-            finder.ServerUp += _local.Agent.Syncer.TriggerFull;
-            _pools.LanEvents.MemberChanged += _client.Outdated.OnMemberEvent;
-            _pools.LanEvents.MemberChanged += _client.WriteIds.OnMemberEvent;
-            _pools.LanEvents.MemberChanged += finder.OnMemberEvent;
-        }
-
+        _role.Subscribe(_pools);
+        if (_role is ClientNode client) client.Finder.ServerUp += _local.Agent.Syncer.TriggerFull;
         _pools.LanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.WanEvents.MemberChanged += _poolMetrics.OnMemberEvent;
         _pools.LanEvents.UserEventFired += _poolMetrics.OnUserEvent;
         _pools.Announcements.LeaderElected += _local.Agent.Syncer.TriggerFull;
     }
 
+    private ServerNode CreateServer()
+    {
+        var server = new ServerNode(
+            _config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
+            _context.Time, _context.Metrics, _context.Logging, _audit);
+        server.LeaveWhenExcluded(LeaveAsync);
+        return server;
+    }
+
+    private ClientNode CreateClient() => new(
+        _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, _tls.Cluster, _timers, _context.Time, _context.Metrics,
+        _context.Logging, _audit);
+
     private ClusterJoin CreateClusterJoin() => ClusterJoin.Of(
-        _pools, _config, () => _server!.Consensus.Status.LeaderAddress.Length > 0, _discovery, _context.Time, _context.Logging,
-        () => _ended.TrySetResult(Cli.ExitCode.Error));
+        _pools, _config, () => _role is ServerNode { Consensus.Status.LeaderAddress.Length: > 0 }, _discovery, _context.Time,
+        _context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
 
     private MeshWatcher CreateMeshWatcher() => new(
         MeshAgents.From(_config), new MeshSources(_kept.Cache, _kept.Views, _kept.Leaves, _local.Agent, _tokens), _context.Time,
@@ -298,21 +277,21 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {
-        ILogger logger = _context.Logging.CreateLogger(_server is null ? "agent.grpc" : "agent.server.grpc");
-        var ports = new GrpcPorts(_config, _server?.Grpc ?? new GrpcHost(_config, _timers, _context.Metrics, logger), _timers, logger);
+        ILogger logger = _context.Logging.CreateLogger(IsServer ? "agent.server.grpc" : "agent.grpc");
+        var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger);
         AgentXds.AddTo(ports.Methods, Mesh, callers, _tokens, _kept, _timers, _context);
         return ports;
     }
 
     private HttpOptions HttpSettingsOf(AgentConfig config) =>
-        HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _overload };
+        HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _role.Overload };
 
     /// <summary>
     /// Returns the applied index and the check counts: for the whole datacenter on a server, and for the local checks on a client.
     /// </summary>
-    private (ulong LogIndex, CheckCounts Checks) Progress() => _server is null
-        ? (0, CheckCounts.Of(_local.Agent.State.Checks()))
-        : (_server.Consensus.Status.AppliedIndex, _server.Store.Current.CountChecks());
+    private (ulong LogIndex, CheckCounts Checks) Progress() => _role is ServerNode server
+        ? (server.Consensus.Status.AppliedIndex, server.Store.Current.CountChecks())
+        : (0, CheckCounts.Of(_local.Agent.State.Checks()));
 
     private CoordinateSender CoordinateSenderOf(RpcServices servers, ITokenResolver callers)
     {
@@ -340,9 +319,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private DnsServer DnsServerOf(RpcServices servers)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
-        var catalog = new CatalogReader(servers, _server is null ? _kept.Cache : null, () => _tokens.Dns, _context.Metrics, logger);
-        Func<bool, ulong> version = _server is null ? static _ => 0 : VersionToRead;
-        return new DnsServer(_config, new Responder(_config, catalog, version, _context.Time, _context.Metrics, logger), _timers, logger);
+        var catalog = new CatalogReader(servers, IsServer ? null : _kept.Cache, () => _tokens.Dns, _context.Metrics, logger);
+        var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
+        return new DnsServer(_config, responder, _timers, logger);
     }
 
     /// <summary>
@@ -351,19 +330,17 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     /// </summary>
     private ulong VersionToRead(bool allowStale)
     {
-        ulong version = _server!.VersionToRead(allowStale);
+        ulong version = _role.VersionToRead(allowStale);
         return version == 0 || _tokens.Dns is not { Length: > 0 } token
             ? version : version ^ ((ulong)(uint)token.GetHashCode(StringComparison.Ordinal) << 32);
     }
 
     private async Task LeaveOnceAsync()
     {
-        if (_server is null) PoolLog.ClientLeaves(_logger);
-        else PoolLog.ServerLeaves(_logger);
+        if (IsServer) PoolLog.ServerLeaves(_logger);
+        else PoolLog.ClientLeaves(_logger);
         await _join.DisposeAsync();
-        if (_server is not null) await _server.PrepareLeaveAsync();
-        await _pools.LeaveAsync();
-        if (_server is not null) await _server.LeaveAsync();
+        await _role.LeaveAsync(_pools);
     }
 
     public async ValueTask DisposeAsync()
@@ -384,9 +361,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _kept.Dispose();
         await _join.DisposeAsync();
         await _pools.DisposeAsync();
-        if (_server is not null) await _server.DisposeAsync();
-        if (_client is not null) await _client.DisposeAsync();
-        ProcessLog.Down(_logger, _server is null ? "client" : "server");
+        await _role.DisposeAsync();
+        ProcessLog.Down(_logger, IsServer ? "server" : "client");
         using (var drain = new CancellationTokenSource(HttpDrainTime, _context.Time)) await _http.StopAsync(drain.Token);
         await _http.DisposeAsync();
         if (_audit is not null) await _audit.DisposeAsync();

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Rpc.Overload;
@@ -21,6 +22,7 @@ using Consul.Fast.Daemon.Server.Recovery;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -38,7 +40,7 @@ namespace Consul.Fast.Daemon.Server;
 /// The server part of an agent. It builds the <see cref="ServerContext"/>, assembles the subsystems from it, and starts and stops them.
 /// Started once and disposed once.
 /// </summary>
-internal sealed class ServerNode : IAsyncDisposable
+internal sealed class ServerNode : IAgentRole
 {
     /// <summary>
     /// How long in-flight RPCs may run when a leaving server closes its port. Waiting for blocking queries would take minutes.
@@ -124,15 +126,8 @@ internal sealed class ServerNode : IAsyncDisposable
         _bootstrapper = CreateBootstrapper(server);
     }
 
-    /// <summary>Raised when this server gains leadership.</summary>
-    public event Action? Elected
-    {
-        add => _leadership.Loop.Elected += value;
-        remove => _leadership.Loop.Elected -= value;
-    }
-
     /// <summary>Raised with the cluster's state level once client agents depend on it: at startup, and when it rises.</summary>
-    public event Action<int>? LevelReached;
+    private event Action<int>? LevelReached;
 
     public StateStore Store => _server.Store;
 
@@ -147,16 +142,13 @@ internal sealed class ServerNode : IAsyncDisposable
 
     public IReadOnlyList<string> Datacenters => _server.Datacenters;
 
-    /// <summary>The RPC services for requests that this agent originates.</summary>
     public RpcServices Services => _routes.Own;
 
     /// <summary>Counts this agent's RPC and HTTP requests.</summary>
     public RequestWatch Watch { get; } = new();
 
-    /// <summary>Queues the expensive requests from both RPC and HTTP.</summary>
     public OverloadGuard Overload { get; }
 
-    /// <summary>Has the methods that this server offers on the public gRPC ports.</summary>
     public GrpcHost Grpc => _grpc.Host;
 
     private AgentConfig Config => _server.Agent.Config;
@@ -167,27 +159,28 @@ internal sealed class ServerNode : IAsyncDisposable
 
     private ILogger Logger => _server.Logger;
 
-    /// <summary>Returns the state version if this server may currently serve reads from it; otherwise 0.</summary>
-    /// <param name="allowStale">Whether a stale read is acceptable.</param>
+    /// <inheritdoc/>
     /// <remarks>With request limits, the result is 0, because a cached DNS response would bypass them.</remarks>
     public ulong VersionToRead(bool allowStale) =>
         !_routes.Requests.IsEnabled && _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
 
-    /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it. Call before <see cref="Listen"/>.</summary>
-    /// <returns>The checksum to announce in the LAN pool; empty if there is nothing to restore.</returns>
-    /// <exception cref="ConfigException">The snapshot is unreadable or cannot be restored.</exception>
-    public async Task<string> PrepareBootstrapAsync(CancellationToken cancellation)
+    public IEnumerable<StatGroup> GetStats() => ServerStats.Of(this, Config);
+
+    public void Subscribe(GossipPools pools)
     {
-        _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
-        return _deferred?.Checksum ?? "";
+        pools.LanEvents.MemberChanged += OnMemberEvent;
+        pools.WanEvents.MemberChanged += OnWanEvent;
+        _leadership.Loop.Elected += pools.AnnounceLeader;
+        LevelReached += pools.AnnounceLevel;
     }
 
-    /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
-    /// <exception cref="IOException">The address cannot be bound.</exception>
-    public int Listen() => _port.Start();
+    /// <summary>Verifies the snapshot of <c>-restore</c>, if this server is going to use it, and then opens the RPC port.</summary>
+    public async Task<(int RpcPort, string RestoreChecksum)> ListenAsync(CancellationToken cancellation)
+    {
+        _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
+        return (_port.Start(), _deferred?.Checksum ?? "");
+    }
 
-    /// <summary>Starts participating in the cluster. Call after <see cref="Listen"/>, once the gossip pools have started.</summary>
-    /// <param name="firstJoin">See <see cref="ClusterJoin.FirstLanAttempt"/>.</param>
     public async Task StartAsync(Task firstJoin)
     {
         Raft.Fence.Raised += EndOpenQueries;
@@ -217,7 +210,7 @@ internal sealed class ServerNode : IAsyncDisposable
     }
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    private void OnMemberEvent(MemberEvent happened)
     {
         Network.Servers.OnMemberEvent(happened);
         Network.Outdated.OnMemberEvent(happened);
@@ -235,7 +228,7 @@ internal sealed class ServerNode : IAsyncDisposable
     }
 
     /// <summary>Handles a WAN member event. Does not block.</summary>
-    public void OnWanEvent(MemberEvent happened)
+    private void OnWanEvent(MemberEvent happened)
     {
         if (happened.Member.Tag("dc") != _server.Datacenter) Network.Outdated.OnMemberEvent(happened);
         Network.Datacenters.OnMemberEvent(happened);
@@ -256,7 +249,6 @@ internal sealed class ServerNode : IAsyncDisposable
         _ = Task.Run(leave);
     };
 
-    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
     {
         Raft.Node.SnapshotPolicy = RaftSettings.Snapshots(config);
@@ -266,15 +258,14 @@ internal sealed class ServerNode : IAsyncDisposable
         _schedule.Reload(config);
     }
 
-    /// <summary>Transfers leadership. Call before leaving the gossip pools.</summary>
-    public Task PrepareLeaveAsync() => _leave.HandOverAsync();
-
     /// <summary>
-    /// Rejects new RPCs, gives in-flight RPCs the drain time to finish, and waits until this server has been removed from the cluster. Call
-    /// after leaving the gossip pools.
+    /// Transfers leadership and leaves the pools. Then rejects new RPCs, gives in-flight RPCs the drain time to finish, and waits until
+    /// this server has been removed from the cluster.
     /// </summary>
-    public async Task LeaveAsync()
+    public async Task LeaveAsync(GossipPools pools)
     {
+        await _leave.HandOverAsync();
+        await pools.LeaveAsync();
         _server.Readiness.IsLeaving = true;
         ServerLog.WaitingToDrain(Logger, GoDuration.Format(Config.Server.LeaveDrainTime));
         await Task.Delay(Config.Server.LeaveDrainTime, Time);
