@@ -33,6 +33,7 @@ public sealed class WorkQueue(string name, int maxThreads = 1)
                 _threads++;
             }
 
+            DedicatedWork.Start();
             _waiting.Enqueue(work);
             Monitor.Pulse(_waiting);
         }
@@ -90,6 +91,7 @@ public sealed class WorkQueue(string name, int maxThreads = 1)
         }
 
         work();
+        DedicatedWork.Finish();
         return true;
     }
 }

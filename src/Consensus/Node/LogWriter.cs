@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -41,7 +42,11 @@ internal sealed class LogWriter
         set => _leads = value;
     }
 
-    public void Start() => _thread.Start();
+    public void Start()
+    {
+        DedicatedWork.Start();
+        _thread.Start();
+    }
 
     /// <summary>Queues the log write in a core output.</summary>
     public void Enqueue(RaftOutput output)
@@ -90,7 +95,10 @@ internal sealed class LogWriter
 
     private void Signal()
     {
-        if (_waiting) Monitor.Pulse(_lock);
+        if (!_waiting) return;
+        _waiting = false;
+        DedicatedWork.Start();
+        Monitor.Pulse(_lock);
     }
 
     private void Run()
@@ -104,11 +112,11 @@ internal sealed class LogWriter
                 while (_queued.IsEmpty && _truncateTo == 0 && !_stopping)
                 {
                     _waiting = true;
+                    DedicatedWork.Finish();
                     Monitor.Wait(_lock);
-                    _waiting = false;
                 }
 
-                if (_queued.IsEmpty && _truncateTo == 0) return;
+                if (_queued.IsEmpty && _truncateTo == 0) break;
                 batch = _queued;
                 _queued = _spare;
                 _spare = batch;
@@ -120,6 +128,8 @@ internal sealed class LogWriter
             batch.Clear();
             if (truncateTo > 0) Truncate(truncateTo);
         }
+
+        DedicatedWork.Finish();
     }
 
     private void Write(Batch batch)

@@ -19,8 +19,6 @@ internal static class RaftThread
         if (!WorkBatch.TryDefer(work)) Post(work);
     }
 
-    /// <summary>Creates a stopped one-shot timer. A clock other than the system's supplies its own timer.</summary>
-    public static ITimer CreateTimer(TimeProvider time, Action callback) => time == TimeProvider.System
-        ? s_poller.Value.CreateTimer(callback)
-        : time.CreateTimer(_ => callback(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    /// <inheritdoc cref="SocketPoller.CreateTimer"/>
+    public static ITimer CreateTimer(TimeProvider time, Action callback) => s_poller.Value.CreateTimer(callback, time);
 }

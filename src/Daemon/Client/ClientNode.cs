@@ -12,7 +12,7 @@ using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
-using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Net.Yamux;
 using Microsoft.Extensions.Logging;
 
@@ -39,11 +39,12 @@ internal sealed class ClientNode : IAgentRole
     /// <param name="masterToken">The agent master token, empty for none.</param>
     /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public ClientNode(
-        AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TlsContext tls, TimerWheel timers, TimeProvider time,
+        AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TcpDialer tcp, TimerWheel timers, TimeProvider time,
         IMetrics metrics, ILoggerFactory loggers, AuditLog? audit)
     {
         (_config, _time) = (config, time);
-        RpcDialer dialer = OwnDialer.Create(config, tls);
+        Dialer = tcp;
+        var dialer = new RpcDialer(tcp);
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
@@ -61,7 +62,7 @@ internal sealed class ClientNode : IAgentRole
         _replicas = new ReplicaSelector(Servers, config.Node.Name, MeasureLagAsync, time, metrics, logger);
         var methods = new RemoteMethods(_caller, _outdated, config.Node.Datacenter, time);
         var services = new RpcServices(
-            new GrpcLeaderTransfer(methods, Servers, OwnDialer.CreateTcp(config, tls), time),
+            new GrpcLeaderTransfer(methods, Servers, tcp, time),
             new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (config.Acl.Enabled)
         {
@@ -78,6 +79,8 @@ internal sealed class ClientNode : IAgentRole
     public ServerList Servers { get; } = new();
 
     public ServerFinder Finder { get; }
+
+    public TcpDialer Dialer { get; }
 
     public RpcServices Services { get; }
 

@@ -10,7 +10,6 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Http.Streams;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
-using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -22,7 +21,7 @@ internal sealed class AgentCaches : IDisposable
 
     /// <param name="client">Null on a server, whose views read the local state.</param>
     public AgentCaches(
-        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, TimerWheel timers,
+        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TimerWheel timers,
         AgentProcessContext context)
     {
         string datacenter = config.Node.Datacenter;
@@ -38,7 +37,7 @@ internal sealed class AgentCaches : IDisposable
         IViewFeed feed = new QueryFeed(services);
         if (client is not null)
         {
-            var streams = new ServerStreams(client.Servers, OwnDialer.CreateTcp(config, tls), context.Time, context.Metrics, logger);
+            var streams = new ServerStreams(client.Servers, client.Dialer, context.Time, context.Metrics, logger);
             feed = new SubscriptionFeed(streams, new QueryFeed(services) { IsOver = () => !streams.AreWithoutStreams });
             _streams = streams;
         }

@@ -148,7 +148,8 @@ internal sealed class AgentCommand : ICommand
 
     private ConfigInput Input() => new(_flags.ToSource(), _flags.ConfigFiles, _flags.Format, _flags.Hcl, _flags.Dev);
 
-    private static AgentConfig Prepare(AgentConfig config)
+    /// <summary>Checks the configuration against the host, prepares the data directory and fills in the node ID.</summary>
+    public static AgentConfig Prepare(AgentConfig config)
     {
         StartupChecks.Check(config);
         if (!config.Node.DevMode) DataDirectory.Prepare(config.Node.DataDir);

@@ -76,7 +76,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _leave = new Lazy<Task>(LeaveOnceAsync);
         _logger = context.Logging.CreateLogger("agent");
         _timers = new TimerWheel(context.Time);
-        _pools = new GossipPools(config, context.Time, context.Logging);
+        _pools = new GossipPools(config, context.Time, context.Logging) { Network = context.Network };
         _discovery = new ServerDiscovery(DiscoveryEnvironment.ForProcess(context.Time));
         _join = CreateClusterJoin();
         _tls = AgentTls.Load(config, context.Logging.CreateLogger("agent.tlsutil"));
@@ -85,7 +85,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _audit = AuditLog.Open(config, context.Time, context.Metrics, context.Logging);
         _role = config.Server.Enabled ? CreateServer() : CreateClient();
         (RpcServices services, ITokenResolver callers) = (_role.Services, _role.Tokens);
-        _kept = new AgentCaches(config, services, callers, _role as ClientNode, _tls.Cluster, _timers, context);
+        _kept = new AgentCaches(config, services, callers, _role as ClientNode, _timers, context);
         _certificate = _role is ClientNode client ? CertificateOf(client) : null;
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
         _trust = certifies ? new CaRootsWatcher(_kept.Cache, _tls, context.Time, _logger) : null;
@@ -120,6 +120,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     public Task<int> Ended => _ended.Task;
 
     public RouteTable Routes { get; }
+
+    public HttpApplication Api => _http.Application;
 
     public MeshWatcher Mesh { get; }
 
@@ -256,16 +258,17 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     private ServerNode CreateServer()
     {
-        var server = new ServerNode(
+        var dependencies = new ServerDependencies(
             _config, _pools.Lan, _pools.Wan, () => _tokens.AgentMaster, _pools.Cluster, _tls.Cluster, () => _tokens.Replication, _timers,
-            _context.Time, _context.Metrics, _context.Logging, _audit);
+            _context.Time, _context.Metrics, _context.Logging, _context.Network, _context.WrapLog);
+        var server = new ServerNode(dependencies, _audit);
         server.LeaveWhenExcluded(LeaveAsync);
         return server;
     }
 
     private ClientNode CreateClient() => new(
-        _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, _tls.Cluster, _timers, _context.Time, _context.Metrics,
-        _context.Logging, _audit);
+        _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, OwnDialer.Create(_config, _tls.Cluster, _context.Network),
+        _timers, _context.Time, _context.Metrics, _context.Logging, _audit);
 
     private ClusterJoin CreateClusterJoin() => ClusterJoin.Of(
         _pools, _config, () => _role is ServerNode { Consensus.Status.LeaderAddress.Length: > 0 }, _discovery, _context.Time,
@@ -311,7 +314,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
         if (_context.AutoConfig is { } given) given.TokenReplaced = _tokens.ReplaceGivenAsync;
         Enrollment? enrollment = _config.AutoEncrypt.Tls
-            ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _discovery, _context.Time, logger) : _context.AutoConfig;
+            ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _discovery, _context.Time, logger) { Network = _context.Network }
+            : _context.AutoConfig;
         return enrollment is null ? null : new AgentCertificate(
             enrollment, _tls, _kept.Leaves, _kept.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time, logger);
     }

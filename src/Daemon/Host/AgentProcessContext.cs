@@ -1,7 +1,9 @@
+using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -15,6 +17,12 @@ namespace Consul.Fast.Daemon.Host;
 internal sealed record AgentProcessContext(
     AgentConfig Config, AgentLogging Logging, MetricsRegistry Metrics, Func<AgentConfig> ReadConfig, TimeProvider Time)
 {
+    /// <summary>The network to other agents.</summary>
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
+
+    /// <summary>Decorates a server's Raft log on disk, so that tests can slow it down.</summary>
+    public Func<ILogStore, ILogStore>? WrapLog { get; init; }
+
     /// <summary>Files and directories that the configuration is read from.</summary>
     public IReadOnlyList<string> ConfigFiles { get; init; } = [];
 

@@ -38,7 +38,6 @@ internal sealed class HttpServer : IAsyncDisposable
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(3650);
 
     private readonly HttpOptions _options;
-    private readonly HttpApplication _application;
     private readonly HttpConnectionLimiter _limiter;
     private readonly ILogger _logger;
     private readonly TlsContext _tls;
@@ -56,12 +55,14 @@ internal sealed class HttpServer : IAsyncDisposable
     {
         _options = options;
         _logger = logger;
-        _application = new HttpApplication(routes, options, logger, meter);
+        Application = new HttpApplication(routes, options, logger, meter);
         _limiter = new HttpConnectionLimiter(options.Limits.HttpMaxConnectionsPerClient);
         _tls = tls ?? TlsContext.None;
         var handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
-        _direct = new DirectServer(_application, _limiter, handshakes, HeadMax, logger);
+        _direct = new DirectServer(Application, _limiter, handshakes, HeadMax, logger);
     }
+
+    public HttpApplication Application { get; }
 
     /// <summary>The bound endpoints, with the actual ports where port 0 was requested. Empty before startup.</summary>
     public IReadOnlyList<EndPoint> EndPoints { get; private set; } = [];
@@ -108,7 +109,7 @@ internal sealed class HttpServer : IAsyncDisposable
     public void Reload(HttpOptions options)
     {
         _limiter.Limit = options.Limits.HttpMaxConnectionsPerClient;
-        _application.Options = options;
+        Application.Options = options;
     }
 
     /// <summary>
@@ -134,7 +135,7 @@ internal sealed class HttpServer : IAsyncDisposable
         List<ListenOptions> listeners = [];
         var server = new KestrelServer(Options.Create(ServerOptions(addresses, listeners)), _direct, NullLoggerFactory.Instance);
         // Kestrel disposes itself when it fails to start.
-        await server.StartAsync(_application, cancellation);
+        await server.StartAsync(Application, cancellation);
         _servers = _servers.Add(server);
         EndPoints = [.. EndPoints, .. listeners.Select(static listener => listener.EndPoint)];
         foreach (ListenOptions listener in listeners)

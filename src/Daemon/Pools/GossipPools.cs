@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -57,6 +58,8 @@ internal sealed class GossipPools : IAsyncDisposable
         LanEvents.MemberChanged += _flooder.OnMemberEvent;
         WanEvents.MemberChanged += change => ConfirmKey(change, _wan);
     }
+
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
 
     public OwnPool Lan => _lan;
 
@@ -226,7 +229,7 @@ internal sealed class GossipPools : IAsyncDisposable
         try
         {
             if (options.SnapshotPath is { } path) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            return (await pool.StartAsync(options, logger)).Port;
+            return (await pool.StartAsync(options with { Network = Network }, logger)).Port;
         }
         catch (IOException fault)
         {

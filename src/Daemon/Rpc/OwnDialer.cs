@@ -5,18 +5,16 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Creates the dialers that this agent uses to connect to servers.</summary>
+/// <summary>Creates the dialer that this agent uses to connect to servers.</summary>
 internal static class OwnDialer
 {
-    public static RpcDialer Create(AgentConfig config, TlsContext tls) => new(CreateTcp(config, tls));
-
     /// <summary>
     /// Creates a dialer that uses the agent's bind address as the source address, so that servers can tell where RPCs come from.
     /// </summary>
-    public static TcpDialer CreateTcp(AgentConfig config, TlsContext tls)
+    public static TcpDialer Create(AgentConfig config, TlsContext tls, INetwork network)
     {
         IPAddress bind = config.Addresses.RpcBind.Address;
         bool isAny = bind.Equals(IPAddress.Any) || bind.Equals(IPAddress.IPv6Any);
-        return new TcpDialer(tls, isAny ? null : bind);
+        return new TcpDialer(tls, isAny ? null : bind) { Network = network };
     }
 }

@@ -9,6 +9,7 @@ using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
@@ -21,7 +22,8 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="ReplicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
 internal sealed record ServerDependencies(
     AgentConfig Config, OwnPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
-    Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers);
+    Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers, INetwork Network,
+    Func<ILogStore, ILogStore>? WrapLog);
 
 /// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
 internal sealed class ServerContext(

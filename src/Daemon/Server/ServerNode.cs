@@ -69,26 +69,14 @@ internal sealed class ServerNode : IAgentRole
     private DeferredBootstrap? _deferred;
 
     /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
-    /// <param name="masterToken">Returns the agent master token; empty if unset.</param>
-    /// <param name="replicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
     /// <exception cref="IOException">The data directory is corrupt, in use, unwritable, or from a newer version.</exception>
-    public ServerNode(
-        AgentConfig config,
-        OwnPool lan,
-        IGossipPool? wan,
-        Func<string> masterToken,
-        ClusterIdentity cluster,
-        TlsContext tls,
-        Func<string> replicationToken,
-        TimerWheel timers,
-        TimeProvider time,
-        IMetrics metrics,
-        ILoggerFactory loggers,
-        AuditLog? audit)
+    public ServerNode(ServerDependencies agent, AuditLog? audit)
     {
+        (AgentConfig config, OwnPool lan, TlsContext tls) = (agent.Config, agent.Lan, agent.Tls);
+        (TimerWheel timers, TimeProvider time, IMetrics metrics) = (agent.Timers, agent.Time, agent.Metrics);
+        ILoggerFactory loggers = agent.Loggers;
         var routes = new Deferred<ServerRoutes>();
-        ServerContext server = OpenContext(
-            new ServerDependencies(config, lan, wan, masterToken, cluster, tls, replicationToken, timers, time, metrics, loggers), routes);
+        ServerContext server = OpenContext(agent, routes);
         (ServerRaft raft, ServerNetwork network) = (server.Raft, server.Network);
         var rpc = RpcContext.Create(server);
         var methods = new MethodTable(server.Tokens, loggers.CreateLogger("agent.server.acl"));
@@ -178,7 +166,7 @@ internal sealed class ServerNode : IAgentRole
     public async Task<(int RpcPort, string RestoreChecksum)> ListenAsync(CancellationToken cancellation)
     {
         _deferred = await DeferredBootstrap.CreateAsync(_server, cancellation);
-        return (_port.Start(), _deferred?.Checksum ?? "");
+        return (_port.Start(_server.Agent.Network), _deferred?.Checksum ?? "");
     }
 
     public async Task StartAsync(Task firstJoin)
@@ -313,7 +301,7 @@ internal sealed class ServerNode : IAgentRole
 
     private static ServerContext OpenContext(ServerDependencies agent, Deferred<ServerRoutes> routes)
     {
-        var storage = ServerStorage.Open(agent.Config, agent.Time, agent.Loggers);
+        var storage = ServerStorage.Open(agent.Config, agent.Time, agent.Loggers, agent.WrapLog);
         var network = ServerNetwork.Create(agent);
         var raft = ServerRaft.Create(agent, storage, network);
         PrimaryRouting routing = ServerTokenResolvers.CreateRouting(agent);

@@ -64,7 +64,7 @@ internal sealed class ServerStorage : IDisposable
     /// <exception cref="IOException">
     /// The directory is corrupt, in use, unwritable, or from a newer version. The message gives the cause.
     /// </exception>
-    public static ServerStorage Open(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
+    public static ServerStorage Open(AgentConfig config, TimeProvider time, ILoggerFactory loggers, Func<ILogStore, ILogStore>? wrapLog)
     {
         if (!IsOnDisk(config)) return new ServerStorage(new MemoryRaftLog(), new MemorySnapshotStore(time), null, null);
         string directory = RaftDirectory(config);
@@ -74,7 +74,7 @@ internal sealed class ServerStorage : IDisposable
         {
             FasterRaftLog log = FasterRaftLog.Open(directory, loggers.CreateLogger("agent.server.raft.log"));
             var snapshots = new FileSnapshotStore(directory, time, loggers.CreateLogger("agent.server.snapshot"));
-            return new ServerStorage(log, snapshots, directory, held);
+            return new ServerStorage(wrapLog?.Invoke(log) ?? log, snapshots, directory, held);
         }
         catch
         {

@@ -83,7 +83,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         try
         {
             IPEndPoint advertised = AdvertisedOf(options, acceptor.LocalEndPoint);
-            if (options.SnapshotPath is { } path) snapshot = Snapshot.Open(path, options.RejoinAfterLeave, logger);
+            if (options.SnapshotPath is { } path) snapshot = Snapshot.Open(path, options.RejoinAfterLeave, logger, options.Network.Time);
             ProtocolVersions events = options.EventVersions;
             GossipCoreSettings settings = new(
                 options.Swim, options.Serf, Encoding.UTF8.GetBytes(options.Name), AddressForms.From(advertised), meta,
@@ -248,10 +248,11 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         // A port that is free for TCP may be in use for UDP. If the OS picked the port, retry with another.
         for (int attempt = 1; ; attempt++)
         {
-            TcpAcceptor acceptor = TcpAcceptor.Listen(options.Bind, server, new ConnectionLimiter(options.StreamsPerSource), logger);
+            TcpAcceptor acceptor = TcpAcceptor.Listen(
+                options.Bind, server, new ConnectionLimiter(options.StreamsPerSource), logger, network: options.Network);
             try
             {
-                return (acceptor, DatagramEndpoint.Bind(new DatagramOptions { LocalEndPoint = acceptor.LocalEndPoint }, logger));
+                return (acceptor, options.Network.BindUdp(new DatagramOptions { LocalEndPoint = acceptor.LocalEndPoint }, logger));
             }
             catch (SocketException exception)
             {

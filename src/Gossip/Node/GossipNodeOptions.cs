@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Node;
 
@@ -22,6 +23,9 @@ public sealed record GossipNodeOptions
 
     /// <summary>The node's tags; at most 512 bytes when encoded.</summary>
     public IReadOnlyCollection<KeyValuePair<string, string>> Tags { get; init; } = [];
+
+    /// <summary>The network, whose clock also drives the protocol.</summary>
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
 
     public SwimOptions Swim { get; init; } = SwimOptions.ConsulLan;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Gossip.Wire;
@@ -25,7 +24,7 @@ internal sealed partial class NodeLoop
     /// </summary>
     private void TakeBatch()
     {
-        TimeSpan receivedAt = Stopwatch.GetElapsedTime(_start, _batch.ReceivedAt);
+        TimeSpan receivedAt = _time.GetElapsedTime(_start, _batch.ReceivedAt);
         for (int i = 0; i < _batch.Count; i++)
         {
             _packetsReceived++;

@@ -5,6 +5,7 @@ using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Gossip.Wire.Streams;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Node;
@@ -20,8 +21,7 @@ internal sealed partial class NodeLoop
     /// <summary>Reads a stream's single request and replies to it. Connection errors propagate to the caller.</summary>
     public async Task ServeStreamAsync(TcpConnection connection)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        limit.CancelAfter(_options.Swim.StreamTimeout);
+        using var limit = new TimeoutSource(_options.Swim.StreamTimeout, _time, _stop.Token);
         using GossipCipher? cipher = NewCipher();
         using StreamMessageReader reader = new(_wire, cipher, isReply: false);
         StreamStatus status = await StreamTransfer.ReadAsync(connection, reader, limit.Token);
@@ -85,7 +85,7 @@ internal sealed partial class NodeLoop
         string? error;
         try
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+            using var limit = new TimeoutSource(Timeout.InfiniteTimeSpan, _time, _stop.Token);
             // Only pings need a timeout here: the dialer applies the stream timeout itself, with its own error message.
             if (stream.Kind == StreamKind.Ping) limit.CancelAfter(stream.Timeout);
             DialResult dial = await _dialer.DialPlainAsync(stream.Target, limit.Token);
@@ -104,7 +104,7 @@ internal sealed partial class NodeLoop
     }
 
     /// <returns>An error message, or null on success.</returns>
-    private async Task<string?> ExchangeAsync(OutgoingStream stream, TcpConnection connection, CancellationTokenSource limit)
+    private async Task<string?> ExchangeAsync(OutgoingStream stream, TcpConnection connection, TimeoutSource limit)
     {
         await using (connection)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Threading.Channels;
 using Consul.Fast.Gossip.Core;
 using Consul.Fast.Gossip.Core.Messages;
@@ -56,7 +55,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private readonly IDisposable _arrivals;
     private readonly ITimer _timer;
     private readonly Action _wake;
-    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly TimeProvider _time;
+    private readonly long _start;
     private readonly LoopCall<bool> _entry;
     private TimeSpan _timerDue = TimeSpan.MaxValue;
     private int _timerFired;
@@ -68,6 +68,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     public NodeLoop(GossipNodeOptions options, GossipCoreSettings settings, IDatagramEndpoint endpoint, Snapshot? snapshot, ILogger logger)
     {
         _options = options;
+        _time = options.Network.Time;
+        _start = _time.GetTimestamp();
         _logger = logger;
         _endpoint = endpoint;
         _snapshot = snapshot;
@@ -85,7 +87,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _writer = new PacketWriter(_wire, _cipher);
         _streamWriter = new StreamMessageWriter(_wire, _cipher);
         _sender = new PacketSender(endpoint, _wake);
-        _dialer = new TcpDialer(pool: PinnedBlockPool.Small) { Timeout = options.Swim.StreamTimeout };
+        _dialer = new TcpDialer(pool: PinnedBlockPool.Small) { Network = options.Network, Timeout = options.Swim.StreamTimeout };
         _events = Channel.CreateBounded<PoolEvent>(
             new BoundedChannelOptions(options.EventsMax) { FullMode = BoundedChannelFullMode.DropOldest },
             _ => OnEventDropped());
@@ -95,12 +97,12 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         };
         _entry = new LoopCall<bool>(Enter);
         _poller = new SocketPoller("gossip");
-        _timer = _poller.CreateTimer(OnTimer);
+        _timer = _poller.CreateTimer(OnTimer, _time);
         // Must come last: the loop may run as soon as the socket is watched.
         _arrivals = endpoint.Watch(_poller, _wake);
     }
 
-    public TimeSpan Now => Stopwatch.GetElapsedTime(_start);
+    public TimeSpan Now => _time.GetElapsedTime(_start);
 
     /// <summary>All members by name, as of the last change. Safe to read from any thread.</summary>
     public ImmutableDictionary<string, Member> Members

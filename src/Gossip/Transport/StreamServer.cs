@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
@@ -11,9 +10,9 @@ internal sealed class StreamServer(Func<TcpConnection, Task> serve) : ITcpServer
     private const int StreamsMax = 512;
     private int _open;
 
-    public async Task ServeAsync(Socket socket)
+    public async Task ServeAsync(ITcpSocket socket)
     {
-        var connection = new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, PinnedBlockPool.Small);
+        var connection = new TcpConnection(socket, PinnedBlockPool.Small);
         try
         {
             if (Interlocked.Increment(ref _open) <= StreamsMax) await serve(connection);

@@ -65,7 +65,7 @@ public sealed class DatagramBatch : IDisposable
 
     public bool IsFull => Count == Capacity;
 
-    /// <summary>When the datagrams were received, in ticks of <see cref="System.Diagnostics.Stopwatch"/>.</summary>
+    /// <summary>When the datagrams were received, as a timestamp of <see cref="Transport.INetwork.Time"/>.</summary>
     public long ReceivedAt { get; private set; }
 
     /// <summary>

@@ -8,16 +8,16 @@ namespace Consul.Fast.Net.Transport;
 /// Tracks an accepted connection from its first byte until it closes. Until a handler takes over, a deadline applies (this object is the
 /// timer entry), and bytes are read from the socket one at a time without buffering.
 /// </summary>
-internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IAsyncDisposable
+internal sealed class Arrival(ITcpSocket socket, TimerWheel timers) : TimerEntry, IAsyncDisposable
 {
     private readonly byte[] _byte = new byte[1];
     private CloseReason? _reason;
     private bool _hasSpoken;
     private TcpConnection? _connection;
 
-    public Socket Socket => socket;
+    public ITcpSocket Socket => socket;
 
-    public IPEndPoint Remote { get; } = SocketTuning.Plain(socket.RemoteEndPoint);
+    public IPEndPoint Remote { get; } = socket.RemoteEndPoint;
 
     /// <summary>The reason the connection was or will be closed; null while it is open.</summary>
     public CloseReason? Reason => Volatile.Read(ref _connection)?.CloseReason ?? Volatile.Read(ref _reason);
@@ -55,7 +55,7 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
     {
         Note(reason);
         if (Volatile.Read(ref _connection) is { } connection) connection.Abort(reason);
-        else socket.Close(0);
+        else socket.Abort();
     }
 
     public ValueTask DisposeAsync()

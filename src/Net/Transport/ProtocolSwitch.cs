@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
@@ -41,7 +40,7 @@ public sealed class ProtocolSwitch(
     /// <summary>Reads the mode byte off the thread pool, so that Raft peers can connect while the pool is saturated.</summary>
     public WorkQueue? StartQueue { get; } = new("rpc-accept");
 
-    public async Task ServeAsync(Socket socket)
+    public async Task ServeAsync(ITcpSocket socket)
     {
         var arrival = new Arrival(socket, timers);
         _open.TryAdd(arrival, true);
@@ -92,7 +91,7 @@ public sealed class ProtocolSwitch(
         if (mode == ProtocolMode.Tls) return await StartInsideAsync(arrival);
         if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(arrival);
         if (tls is { VerifiesIncoming: true }) return Refuse(arrival, "plaintext connection, but incoming connections require TLS", mode);
-        return await StartAsync(arrival, mode, Attach(arrival, new NetworkStream(arrival.Socket, ownsSocket: true), facts: null));
+        return await StartAsync(arrival, mode, Attach(arrival, arrival.Socket.OpenStream(), facts: null));
     }
 
     /// <summary>Handles mode byte 3. The deadline covers the TLS handshake and the inner mode byte.</summary>
@@ -130,7 +129,7 @@ public sealed class ProtocolSwitch(
 
     private async ValueTask<TcpConnection?> HandshakeAsync(Arrival arrival, TlsHandshake handshake)
     {
-        TlsOutcome outcome = await handshake.RunAsync(new SocketStream(arrival.Socket), CancellationToken.None);
+        TlsOutcome outcome = await handshake.RunAsync(arrival.Socket.OpenStream(forTls: true), CancellationToken.None);
         if (outcome.Stream is not null) return Attach(arrival, outcome.Stream, outcome.Facts);
         arrival.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
         TransportLog.HandshakeFailed(logger, arrival.Remote, arrival.Reason!);
@@ -178,7 +177,7 @@ public sealed class ProtocolSwitch(
     /// </summary>
     private bool MayServeClient(Arrival arrival)
     {
-        if (Files.MayServeClient(arrival.Socket, logger)) return true;
+        if (arrival.Socket.Native is not { } socket || Files.MayServeClient(socket, logger)) return true;
         arrival.Note(new CloseReason(CloseKind.Refused, "too many open files"));
         return false;
     }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
@@ -24,7 +23,7 @@ public sealed class SingleProtocolServer(
     /// <summary>Whether a port with TLS also accepts plaintext, which it recognizes by the first byte.</summary>
     public bool AllowsPlaintext { get; init; }
 
-    public async Task ServeAsync(Socket socket)
+    public async Task ServeAsync(ITcpSocket socket)
     {
         var arrival = new Arrival(socket, timers);
         _open.TryAdd(arrival, true);
@@ -60,15 +59,15 @@ public sealed class SingleProtocolServer(
     /// <returns>Null if the TLS handshake fails.</returns>
     private async ValueTask<TcpConnection?> ConnectAsync(Arrival arrival)
     {
-        Socket socket = arrival.Socket;
+        ITcpSocket socket = arrival.Socket;
         if (createHandshake is not null) arrival.StartDeadline(handshakeTimeout);
         if (createHandshake is null || (AllowsPlaintext && await arrival.PeekAsync() != HandshakeRecord))
         {
             arrival.EndDeadline();
-            return new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, PinnedBlockPool.Large);
+            return new TcpConnection(socket, PinnedBlockPool.Large);
         }
 
-        TlsOutcome outcome = await createHandshake().RunAsync(new SocketStream(socket), CancellationToken.None);
+        TlsOutcome outcome = await createHandshake().RunAsync(socket.OpenStream(forTls: true), CancellationToken.None);
         arrival.EndDeadline();
         if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Facts, PinnedBlockPool.Large);
         arrival.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));

@@ -80,13 +80,17 @@ public sealed class SocketPoller : IDisposable
             }
 
             _posted.Add(work);
-            if (_posted.Count == 1) _events.Interrupt();
+            if (_posted.Count > 1) return;
+            DedicatedWork.Start();
+            _events.Interrupt();
         }
     }
 
     /// <summary>Creates a stopped one-shot timer that fires on the poller's thread, unlike the runtime's thread pool timers.</summary>
     /// <param name="callback">Must neither block nor throw.</param>
-    public ITimer CreateTimer(Action callback) => _timers.Create(callback);
+    /// <param name="time">A clock other than the system's supplies its own timer.</param>
+    public ITimer CreateTimer(Action callback, TimeProvider time) => time == TimeProvider.System
+        ? _timers.Create(callback) : time.CreateTimer(_ => callback(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
     /// <summary>Stops the thread. Sockets that are still registered receive no further events.</summary>
     public void Dispose()
@@ -124,28 +128,34 @@ public sealed class SocketPoller : IDisposable
         _ofThread = this;
         for (bool goesOn = true; goesOn;)
         {
-            int count = _events.Wait(_timers.PlanWait());
-            using WorkBatch batch = WorkBatch.Begin();
-            for (int i = 0; i < count; i++)
-            {
-                (ulong tag, bool hasEnded) = _events.EventAt(i);
-                if (tag == 0) goesOn = RunPosted();
-                else Find(tag)?.OnArrival(hasEnded);
-            }
-
-            _timers.FireDue();
+            goesOn = RunBatch(_events.Wait(_timers.PlanWait()));
+            if (_running.Count == 0) continue;
+            _running.Clear();
+            DedicatedWork.Finish();
         }
 
         _events.Dispose();
     }
 
     /// <returns>False if the poller has been disposed.</returns>
-    private bool RunPosted()
+    private bool RunBatch(int count)
     {
-        bool goesOn;
-        lock (_gate) (_running, _posted, goesOn) = (_posted, _running, !_isDisposed);
-        foreach (IThreadPoolWorkItem work in _running) work.Execute();
-        _running.Clear();
-        return goesOn;
+        using WorkBatch batch = WorkBatch.Begin();
+        bool isInterrupted = false, isDisposed = false;
+        for (int i = 0; i < count; i++)
+        {
+            (ulong tag, bool hasEnded) = _events.EventAt(i);
+            if (tag == 0) isInterrupted = true;
+            else Find(tag)?.OnArrival(hasEnded);
+        }
+
+        if (isInterrupted)
+        {
+            lock (_gate) (_running, _posted, isDisposed) = (_posted, _running, _isDisposed);
+            foreach (IThreadPoolWorkItem work in _running) work.Execute();
+        }
+
+        _timers.FireDue();
+        return !isDisposed;
     }
 }

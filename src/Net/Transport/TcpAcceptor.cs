@@ -12,7 +12,7 @@ public interface ITcpServer
     WorkQueue? StartQueue => null;
 
     /// <summary>Takes ownership of the socket and completes when the connection has ended. Does not throw.</summary>
-    Task ServeAsync(Socket socket);
+    Task ServeAsync(ITcpSocket socket);
 
     /// <summary>Aborts all current and future connections.</summary>
     void AbortAll(CloseReason reason);
@@ -24,20 +24,17 @@ public interface ITcpServer
 /// </summary>
 public sealed class TcpAcceptor : IAsyncDisposable
 {
-    /// <summary>The listen backlog. The kernel's cap (somaxconn) is usually lower.</summary>
-    private const int Backlog = 4096;
-
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
     private readonly ITcpServer _server;
     private readonly ConnectionLimiter _limiter;
     private readonly ILogger _logger;
-    private readonly Socket _listener;
+    private readonly ITcpListener _listener;
+    private readonly TimeProvider _time;
     private readonly OpenFiles _files;
-    private readonly LogThrottle _failures = LogThrottle.OncePerSeries(TimeProvider.System);
+    private readonly LogThrottle _failures;
     private readonly ConnectionUse _use;
-    private readonly Func<CancellationToken, ValueTask<Socket>> _accept;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -46,26 +43,21 @@ public sealed class TcpAcceptor : IAsyncDisposable
     private int _connections;
 
     private TcpAcceptor(
-        Socket listener,
-        ITcpServer server,
-        ConnectionLimiter limiter,
-        ILogger logger,
-        ConnectionUse use,
-        OpenFiles? files,
-        Func<CancellationToken, ValueTask<Socket>>? accept)
+        ITcpListener listener, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use, TimeProvider time,
+        OpenFiles files)
     {
-        _use = use;
         _listener = listener;
         _server = server;
         _limiter = limiter;
         _logger = logger;
-        _files = files ?? OpenFiles.OfProcess;
-        _accept = accept ?? listener.AcceptAsync;
-        LocalEndPoint = SocketTuning.Plain(listener.LocalEndPoint);
+        _use = use;
+        _time = time;
+        _failures = LogThrottle.OncePerSeries(time);
+        _files = files;
     }
 
     /// <summary>The listen address, with the OS-assigned port if port 0 was requested.</summary>
-    public IPEndPoint LocalEndPoint { get; }
+    public IPEndPoint LocalEndPoint => _listener.LocalEndPoint;
 
     /// <summary>Number of connections being served.</summary>
     public int Connections => Volatile.Read(ref _connections);
@@ -73,23 +65,16 @@ public sealed class TcpAcceptor : IAsyncDisposable
     /// <summary>Binds the address and starts accepting.</summary>
     /// <param name="endPoint">An IP endpoint, or a Unix socket, whose clients all count as one source.</param>
     /// <param name="use">The kind of traffic, which sets the priority when file descriptors are scarce.</param>
+    /// <param name="network">Null for the operating system's network.</param>
+    /// <param name="files">Null for the file descriptors of this process.</param>
     /// <exception cref="IOException">Listening failed. The message includes the address and the cause.</exception>
     public static TcpAcceptor Listen(
-        EndPoint endPoint, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use = ConnectionUse.Cluster) =>
-        Listen(endPoint, server, limiter, logger, files: null, use: use);
-
-    /// <summary>Test overload that checks <paramref name="files"/> before accepting through <paramref name="accept"/>.</summary>
-    internal static TcpAcceptor Listen(
-        EndPoint endPoint,
-        ITcpServer server,
-        ConnectionLimiter limiter,
-        ILogger logger,
-        OpenFiles? files,
-        Func<CancellationToken, ValueTask<Socket>>? accept = null,
-        ConnectionUse use = ConnectionUse.Cluster)
+        EndPoint endPoint, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use = ConnectionUse.Cluster,
+        INetwork? network = null, OpenFiles? files = null)
     {
         ArgumentNullException.ThrowIfNull(endPoint);
-        var acceptor = new TcpAcceptor(Bind(endPoint), server, limiter, logger, use, files, accept);
+        network ??= SystemNetwork.Instance;
+        var acceptor = new TcpAcceptor(Bind(network, endPoint), server, limiter, logger, use, network.Time, files ?? OpenFiles.OfProcess);
         if (endPoint is IPEndPoint) TransportLog.Listening(logger, acceptor.LocalEndPoint);
         _ = Task.Run(acceptor.AcceptAsync);
         return acceptor;
@@ -109,7 +94,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         Stop();
         try
         {
-            await _idle.Task.WaitAsync(limit);
+            await _idle.Task.WaitAsync(limit, _time);
             return true;
         }
         catch (TimeoutException)
@@ -126,23 +111,16 @@ public sealed class TcpAcceptor : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static Socket Bind(EndPoint endPoint)
+    private static ITcpListener Bind(INetwork network, EndPoint endPoint)
     {
-        bool isTcp = endPoint is IPEndPoint;
-        Socket? listener = null;
         try
         {
-            listener = new Socket(endPoint.AddressFamily, SocketType.Stream, isTcp ? ProtocolType.Tcp : ProtocolType.Unspecified);
-            if (endPoint is IPEndPoint ip && ip.Address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
-            listener.Bind(endPoint);
-            listener.Listen(Backlog);
-            return listener;
+            return network.Listen(endPoint);
         }
         catch (SocketException exception)
         {
-            listener?.Dispose();
             string cause = SocketErrorText.Of(exception.SocketErrorCode);
-            throw new IOException($"listen {(isTcp ? "tcp" : "unix")} {endPoint}: bind: {cause}", exception);
+            throw new IOException($"listen {(endPoint is IPEndPoint ? "tcp" : "unix")} {endPoint}: bind: {cause}", exception);
         }
     }
 
@@ -154,7 +132,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
             try
             {
                 await _files.WaitForRoomAsync(_use, _logger, _stop.Token);
-                Admit(await _accept(_stop.Token));
+                Admit(await _listener.AcceptAsync(_stop.Token));
                 backoff.Reset();
             }
             catch (Exception) when (_stop.IsCancellationRequested)
@@ -169,16 +147,16 @@ public sealed class TcpAcceptor : IAsyncDisposable
             {
                 // The OS is out of some resource, so back off instead of spinning.
                 if (_failures.ShouldLog()) TransportLog.AcceptFailed(_logger, LocalEndPoint, exception.Message);
-                await Task.Delay(backoff.Next(), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(backoff.Next(), _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
         Ended();
     }
 
-    private void Admit(Socket socket)
+    private void Admit(ITcpSocket socket)
     {
-        IPEndPoint remote = SocketTuning.Plain(socket.RemoteEndPoint);
+        IPEndPoint remote = socket.RemoteEndPoint;
         if (!_limiter.TryEnter(remote.Address))
         {
             TransportLog.OverLimit(_logger, remote);
@@ -199,7 +177,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
     }
 
     /// <summary>Serves a connection off the accept loop, which must not run connection handlers.</summary>
-    private sealed class Work(TcpAcceptor acceptor, Socket socket, IPAddress source) : IThreadPoolWorkItem
+    private sealed class Work(TcpAcceptor acceptor, ITcpSocket socket, IPAddress source) : IThreadPoolWorkItem
     {
         public void Execute() => _ = RunAsync();
 
@@ -207,7 +185,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         {
             try
             {
-                SocketTuning.Apply(socket);
+                if (socket.Native is { } native) SocketTuning.Apply(native);
                 await acceptor._server.ServeAsync(socket);
             }
             catch (Exception exception) when (CloseReason.IsLoss(exception))

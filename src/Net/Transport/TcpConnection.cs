@@ -18,7 +18,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     /// <summary>Completing the writer with this exception makes it discard its buffer instead of flushing to a closed connection.</summary>
     private static readonly IOException Gone = new("connection closed");
 
-    private readonly Socket _socket;
+    private readonly ITcpSocket _socket;
     private readonly MemoryPool<byte> _pool;
     private CloseReason? _closeReason;
     private PipeWriter? _output;
@@ -26,10 +26,10 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     private int _disposed;
 
     /// <summary>Takes ownership of a connected socket and its stream. Both are closed with the connection.</summary>
-    /// <param name="stream">A network stream that owns the socket, or an authenticated TLS stream over one.</param>
+    /// <param name="stream">The socket's stream, or an authenticated TLS stream over it.</param>
     /// <param name="tls">The TLS handshake results; null for plaintext.</param>
     /// <param name="pool">The pool for read and write buffers. Its block size is the amount transferred per system call.</param>
-    public TcpConnection(Stream stream, Socket socket, TlsFacts? tls, MemoryPool<byte> pool)
+    public TcpConnection(Stream stream, ITcpSocket socket, TlsFacts? tls, MemoryPool<byte> pool)
     {
         ArgumentNullException.ThrowIfNull(socket);
         ArgumentNullException.ThrowIfNull(pool);
@@ -37,11 +37,17 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         _socket = socket;
         _pool = pool;
         Tls = tls;
-        RemoteEndPoint = SocketTuning.Plain(socket.RemoteEndPoint);
-        LocalEndPoint = SocketTuning.Plain(socket.LocalEndPoint);
-        bool plain = stream is NetworkStream;
-        if (plain) socket.Blocking = false;
-        Input = new ConnectionReader(stream, plain ? socket : null, pool);
+        RemoteEndPoint = socket.RemoteEndPoint;
+        LocalEndPoint = socket.LocalEndPoint;
+        Socket? plain = stream is NetworkStream ? socket.Native : null;
+        plain?.Blocking = false;
+        Input = new ConnectionReader(stream, plain, pool);
+    }
+
+    /// <summary>Takes ownership of a connected socket, for a plaintext connection.</summary>
+    public TcpConnection(ITcpSocket socket, MemoryPool<byte> pool)
+        : this(socket.OpenStream(), socket, tls: null, pool)
+    {
     }
 
     public Stream Stream { get; }
@@ -68,7 +74,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     private int BlockSize => Math.Min(_pool.MaxBufferSize, Buffers.PinnedBlockPool.LargeBlock);
 
     /// <summary>Sets whether the peer sees a reset instead of a graceful close if this process is killed.</summary>
-    public void ResetIfKilled(bool reset) => _socket.LingerState = new LingerOption(reset, 0);
+    public void ResetIfKilled(bool reset) => _socket.Native?.LingerState = new LingerOption(reset, 0);
 
     /// <summary>
     /// Half-closes the connection: the peer reads EOF after the written data, and reading can continue. If the connection fails, it is
@@ -97,7 +103,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     public void Abort(CloseReason reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        if (Interlocked.CompareExchange(ref _closeReason, reason, null) is null) _socket.Close(0);
+        if (Interlocked.CompareExchange(ref _closeReason, reason, null) is null) _socket.Abort();
     }
 
     /// <summary>
@@ -121,7 +127,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         Task farewell = Stream is SslStream ? ShutdownSendAsync().AsTask() : FlushAsync();
         try
         {
-            await farewell.WaitAsync(CloseLimit);
+            await farewell.WaitAsync(CloseLimit, _socket.Network.Time);
         }
         catch (TimeoutException)
         {

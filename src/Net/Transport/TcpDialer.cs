@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Net.Transport;
@@ -17,6 +18,8 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
 {
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
 
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
+
     /// <summary>Timeout for connecting, and separately for the TLS handshake.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -26,68 +29,48 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
     /// </summary>
     /// <param name="datacenter">The server's datacenter, which is part of the name that its certificate must have.</param>
     /// <returns>The connection or an error in Consul's wording. TLS errors do not include the address.</returns>
-    public async ValueTask<DialResult> DialAsync(
-        IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation = default)
-    {
-        ArgumentNullException.ThrowIfNull(endPoint);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Timeout);
-        Socket? socket = null;
-        try
-        {
-            socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            if (source is not null) socket.Bind(new IPEndPoint(source, 0));
-            await socket.ConnectAsync(endPoint, limit.Token);
-            SocketTuning.Apply(socket);
-            bool insecure = mode == ProtocolMode.TlsInsecure;
-            if (insecure || tls is { DialsTls: true })
-            {
-                limit.CancelAfter(Timeout);
-                return await UpgradeAsync(socket, endPoint, datacenter, mode, limit.Token);
-            }
-
-            await SendAsync(socket, mode, limit.Token);
-            return new DialResult(new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, _pool), null);
-        }
-        catch (Exception exception) when (CloseReason.IsLoss(exception))
-        {
-            bool connected = socket is { Connected: true };
-            bool bound = source is null || socket is { IsBound: true };
-            socket?.Dispose();
-            return new DialResult(null, $"{Prefix(endPoint)}{Cause(exception, bound, connected, cancellation)}");
-        }
-    }
+    public ValueTask<DialResult> DialAsync(
+        IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation = default) =>
+        ConnectAsync(endPoint, datacenter, mode, cancellation);
 
     /// <summary>Connects in plaintext without a mode byte, for protocols that have their own port.</summary>
-    public async ValueTask<DialResult> DialPlainAsync(IPEndPoint endPoint, CancellationToken cancellation = default)
+    public ValueTask<DialResult> DialPlainAsync(IPEndPoint endPoint, CancellationToken cancellation = default) =>
+        ConnectAsync(endPoint, datacenter: "", mode: null, cancellation);
+
+    private async ValueTask<DialResult> ConnectAsync(
+        IPEndPoint endPoint, string datacenter, ProtocolMode? mode, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(endPoint);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Timeout);
-        Socket? socket = null;
+        using var limit = new TimeoutSource(Timeout, Network.Time, cancellation);
+        ITcpSocket? socket = null;
         try
         {
-            socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            if (source is not null) socket.Bind(new IPEndPoint(source, 0));
-            await socket.ConnectAsync(endPoint, limit.Token);
-            SocketTuning.Apply(socket);
-            return new DialResult(new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, tls: null, _pool), null);
+            socket = await Network.ConnectAsync(endPoint, source, limit.Token);
+            if (mode is { } inner && (inner == ProtocolMode.TlsInsecure || tls is { DialsTls: true }))
+            {
+                limit.CancelAfter(Timeout);
+                return await UpgradeAsync(socket, endPoint, datacenter, inner, limit.Token);
+            }
+
+            Stream stream = socket.OpenStream();
+            if (mode is { } first) await SendAsync(stream, first, limit.Token);
+            return new DialResult(new TcpConnection(stream, socket, tls: null, _pool), null);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            bool bound = source is null || socket is { IsBound: true };
             socket?.Dispose();
-            return new DialResult(null, $"{Prefix(endPoint)}{Cause(exception, bound, connected: false, cancellation)}");
+            return new DialResult(null, $"{Prefix(endPoint)}{Cause(exception, isConnected: socket is not null, cancellation)}");
         }
     }
 
     private async ValueTask<DialResult> UpgradeAsync(
-        Socket socket, IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation)
+        ITcpSocket socket, IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation)
     {
         bool insecure = mode == ProtocolMode.TlsInsecure;
-        await SendAsync(socket, insecure ? mode : ProtocolMode.Tls, cancellation);
+        Stream stream = socket.OpenStream(forTls: true);
+        await SendAsync(stream, insecure ? mode : ProtocolMode.Tls, cancellation);
         TlsContext context = tls ?? TlsContext.None;
-        TlsOutcome outcome = await context.ForDatacenter(datacenter).RunAsync(new SocketStream(socket), cancellation);
+        TlsOutcome outcome = await context.ForDatacenter(datacenter).RunAsync(stream, cancellation);
         if (outcome.Stream is null)
         {
             string failure = outcome.Failure == TlsHandshake.TimedOut ? Prefix(endPoint) + outcome.Failure : outcome.Failure!;
@@ -98,7 +81,7 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         if (insecure) return new DialResult(connection, null);
         try
         {
-            await outcome.Stream.WriteAsync(new[] { (byte)mode }, cancellation);
+            await SendAsync(outcome.Stream, mode, cancellation);
             return new DialResult(connection, null);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -110,22 +93,17 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         }
     }
 
-    private static async ValueTask SendAsync(Socket socket, ProtocolMode mode, CancellationToken cancellation) =>
-        await socket.SendAsync(new[] { (byte)mode }, SocketFlags.None, cancellation);
+    private static ValueTask SendAsync(Stream stream, ProtocolMode mode, CancellationToken cancellation) =>
+        stream.WriteAsync(new[] { (byte)mode }, cancellation);
 
     /// <summary>Returns the error prefix. As in Consul, it includes the configured source address, with port 0.</summary>
     private string Prefix(IPEndPoint endPoint) =>
         source is null ? $"dial tcp {endPoint}: " : $"dial tcp {new IPEndPoint(source, 0)}->{endPoint}: ";
 
-    private static string Cause(Exception exception, bool bound, bool connected, CancellationToken cancellation)
+    private static string Cause(Exception exception, bool isConnected, CancellationToken cancellation) => exception switch
     {
-        if (exception is not OperationCanceledException)
-        {
-            string text = CloseReason.FromException(exception).Text;
-            if (connected) return text;
-            return bound ? $"connect: {text}" : $"bind: {text}";
-        }
-
-        return cancellation.IsCancellationRequested ? "operation was canceled" : TlsHandshake.TimedOut;
-    }
+        OperationCanceledException => cancellation.IsCancellationRequested ? "operation was canceled" : TlsHandshake.TimedOut,
+        SocketException when !isConnected => $"connect: {CloseReason.FromException(exception)}",
+        _ => CloseReason.FromException(exception).Text,
+    };
 }

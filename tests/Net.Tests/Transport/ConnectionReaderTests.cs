@@ -22,7 +22,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
         (NetworkStream far, NetworkStream near) = await LoopbackStreams.CreateAsync();
         _far = far.Socket;
         _nearSocket = near.Socket;
-        _near = new TcpConnection(near, near.Socket, null, _pool);
+        _near = new TcpConnection(near, SystemNetwork.Wrap(near.Socket), null, _pool);
     }
 
     public async Task DisposeAsync()

@@ -11,8 +11,9 @@ public sealed class PollerTimerTests
         using var poller = new SocketPoller("test");
         var fired = new TaskCompletionSource<SocketPoller?>(TaskCreationOptions.RunContinuationsAsynchronously);
         int otherRuns = 0;
-        using ITimer distant = poller.CreateTimer(() => otherRuns++), stopped = poller.CreateTimer(() => otherRuns++);
-        using ITimer timer = poller.CreateTimer(() => fired.SetResult(SocketPoller.Current));
+        using ITimer distant = poller.CreateTimer(() => otherRuns++, TimeProvider.System);
+        using ITimer stopped = poller.CreateTimer(() => otherRuns++, TimeProvider.System);
+        using ITimer timer = poller.CreateTimer(() => fired.SetResult(SocketPoller.Current), TimeProvider.System);
         distant.Change(TimeSpan.FromHours(1), Timeout.InfiniteTimeSpan);
         timer.Change(TimeSpan.FromHours(2), Timeout.InfiniteTimeSpan);
         long start = Stopwatch.GetTimestamp();

@@ -45,16 +45,11 @@ public sealed class TcpAcceptorTests
     public async Task Accepting_continues_after_errors()
     {
         await using var port = new TestPort();
-        var errors = new Queue<SocketError>(
-            [SocketError.TooManyOpenSockets, SocketError.ConnectionAborted, SocketError.NoBufferSpaceAvailable]);
-        using var real = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        real.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        real.Listen();
+        var network = new FailingAccepts(SocketError.TooManyOpenSockets, SocketError.ConnectionAborted, SocketError.NoBufferSpaceAvailable);
         await using TcpAcceptor acceptor = TcpAcceptor.Listen(
-            new IPEndPoint(IPAddress.Loopback, 0), port.Switch, port.Limiter, port.Logger, files: null,
-            stop => errors.TryDequeue(out SocketError error) ? throw new SocketException((int)error) : real.AcceptAsync(stop));
+            new IPEndPoint(IPAddress.Loopback, 0), port.Switch, port.Limiter, port.Logger, network: network);
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(real.LocalEndPoint!);
+        await socket.ConnectAsync(acceptor.LocalEndPoint);
         await socket.SendAsync(new byte[] { 0 });
         await port.Handlers.NextAsync();
         Assert.Single(port.Logger.Lines, static line => line.StartsWith("Warning: Failed to accept", StringComparison.Ordinal));

@@ -136,7 +136,7 @@ public sealed class TcpConnectionTests : IDisposable
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(IPAddress.Loopback, ((IPEndPoint)listener.LocalEndPoint!).Port);
         Socket accepted = await listener.AcceptAsync();
-        await using var connection = new TcpConnection(new NetworkStream(accepted, true), accepted, null, _pool);
+        await using var connection = new TcpConnection(SystemNetwork.Wrap(accepted), _pool);
         Assert.Equal(client.LocalEndPoint, connection.RemoteEndPoint);
         Assert.Equal(IPAddress.Loopback, connection.LocalEndPoint.Address);
     }
@@ -183,8 +183,8 @@ public sealed class TcpConnectionTests : IDisposable
             Assert.Null(far.Failure);
         }
 
-        var nearEnd = new TcpConnection(near.Stream ?? (Stream)client, client.Socket, near.Facts, _pool);
-        var farEnd = new TcpConnection(far.Stream ?? (Stream)server, server.Socket, far.Facts, _pool);
+        var nearEnd = new TcpConnection(near.Stream ?? (Stream)client, SystemNetwork.Wrap(client.Socket), near.Facts, _pool);
+        var farEnd = new TcpConnection(far.Stream ?? (Stream)server, SystemNetwork.Wrap(server.Socket), far.Facts, _pool);
         change?.Invoke(nearEnd);
         return (nearEnd, farEnd);
     }

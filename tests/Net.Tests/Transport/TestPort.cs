@@ -23,7 +23,7 @@ internal sealed class TestPort : IAsyncDisposable
             HandshakeTimeout = handshake ?? Until.Deadline,
             Files = files ?? OpenFiles.OfProcess,
         };
-        Acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), Switch, Limiter, Logger, files);
+        Acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), Switch, Limiter, Logger, files: files);
     }
 
     public PinnedBlockPool Pool { get; } = new(PinnedBlockPool.LargeBlock, 8);

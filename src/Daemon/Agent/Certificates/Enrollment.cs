@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
@@ -29,6 +30,8 @@ internal abstract class Enrollment(
         DnsNames = ["localhost", .. dnsNames],
         Addresses = [IPAddress.Loopback, IPAddress.IPv6Loopback, .. addresses],
     };
+
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
 
     protected AgentConfig Config { get; set; } = config;
 
@@ -81,7 +84,8 @@ internal abstract class Enrollment(
 
         if (servers.Count == 0) CertificateLog.NoServers(logger, kind, HostsKey);
         using var timers = new TimerWheel(time);
-        await using var pool = new RpcPool(OwnDialer.Create(Config, tls), new RpcPoolSettings { Datacenter = datacenter }, timers, logger);
+        var dialer = new RpcDialer(OwnDialer.Create(Config, tls, Network));
+        await using var pool = new RpcPool(dialer, new RpcPoolSettings { Datacenter = datacenter }, timers, logger);
         foreach (IPEndPoint server in servers.Distinct())
         {
             if (await AskAsync(pool, server, csr, key.Export(), cancellation) is { } signed) return signed;

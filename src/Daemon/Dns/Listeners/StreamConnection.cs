@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using System.Net.Sockets;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
@@ -37,11 +36,11 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly SemaphoreSlim _waiting = new(WaitingMax, WaitingMax);
 
-    public StreamConnection(Socket socket, LateAnswers late, TimerWheel timers)
+    public StreamConnection(ITcpSocket socket, LateAnswers late, TimerWheel timers)
     {
         _late = late;
         _timers = timers;
-        _connection = new TcpConnection(new NetworkStream(socket, ownsSocket: true), socket, null, PinnedBlockPool.Small);
+        _connection = new TcpConnection(socket, PinnedBlockPool.Small);
         _request = new DnsRequest(PeerAddress.From(_connection.RemoteEndPoint), IsStream: true);
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net.Sockets;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
@@ -12,7 +11,7 @@ internal sealed class StreamListener(LateAnswers late, TimerWheel timers, ILogge
     private readonly ConcurrentDictionary<StreamConnection, bool> _open = new();
     private volatile CloseReason? _over;
 
-    public async Task ServeAsync(Socket socket)
+    public async Task ServeAsync(ITcpSocket socket)
     {
         var connection = new StreamConnection(socket, late, timers);
         _open.TryAdd(connection, true);

@@ -75,11 +75,11 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
 
     /// <summary>Starts accepting connections. Returns the bound port, which the OS picks if the configured port is 0.</summary>
     /// <exception cref="IOException">The address cannot be bound.</exception>
-    public int Start()
+    public int Start(INetwork network)
     {
         try
         {
-            _acceptor = TcpAcceptor.Listen(_config.Addresses.RpcBind, _switch, _limiter, _logger);
+            _acceptor = TcpAcceptor.Listen(_config.Addresses.RpcBind, _switch, _limiter, _logger, network: network);
             return _acceptor.LocalEndPoint.Port;
         }
         catch (IOException exception)
