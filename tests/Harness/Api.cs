@@ -28,6 +28,9 @@ internal sealed class Api : IDisposable
         _http = new HttpClient(handler) { Timeout = TimeSpan.FromMinutes(2) };
     }
 
+    /// <summary>Takes ownership of a client that has a base address.</summary>
+    public Api(HttpClient http) => (_http, _root) = (http, http.BaseAddress!.GetLeftPart(UriPartial.Authority));
+
     public Task<Answer> Get(string path) => Send(HttpMethod.Get, path);
 
     public Task<Answer> Put(string path, string body = "") => Send(HttpMethod.Put, path, Encoding.UTF8.GetBytes(body));

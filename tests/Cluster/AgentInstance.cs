@@ -1,0 +1,69 @@
+using System.Net;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Host;
+using Consul.Fast.Daemon.Telemetry.Logging;
+using Consul.Fast.Daemon.Telemetry.Metrics;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Consul.Fast.Cluster.Tests;
+
+/// <summary>One run of an agent, which corresponds to one process.</summary>
+internal sealed class AgentInstance : IAsyncDisposable
+{
+    public const int HttpPort = 8500;
+
+    private readonly PausableClock _time;
+    private readonly AgentProcess _process;
+    private readonly IPAddress _address;
+    private SlowLogStore? _log;
+    private KestrelServer? _http;
+
+    public AgentInstance(VirtualCluster cluster, IPAddress address, Func<AgentConfig> loadConfig, AgentLogging logging)
+    {
+        AgentConfig config = loadConfig();
+        _address = address;
+        _time = new PausableClock(cluster.Time);
+        Host = cluster.Network.AddHost(address, _time);
+        var metrics = new MetricsRegistry(config.Telemetry, config.Node.Name, _time);
+        _process = new AgentProcess(new AgentProcessContext(config, logging, metrics, loadConfig, _time)
+        {
+            Network = Host,
+            WrapLog = log => _log = new SlowLogStore(log, _time),
+        });
+    }
+
+    public MemoryHost Host { get; }
+
+    public async Task StartAsync()
+    {
+        await _process.StartAsync(CancellationToken.None);
+        _http = await MemoryHttpServer.StartAsync(Host, new IPEndPoint(_address, HttpPort), _process.Api);
+    }
+
+    public void SetDiskDelay(TimeSpan delay) => _log?.SyncDelay = delay;
+
+    public void Pause()
+    {
+        _time.Pause();
+        Host.IsPaused = true;
+    }
+
+    public void Resume()
+    {
+        Host.IsPaused = false;
+        _time.Resume();
+        Host.Network.DeliverWaiting();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Resume();
+        // Stopping Raft blocks a thread until the log writer has ended, so the writer must not wait for the clock.
+        SetDiskDelay(TimeSpan.Zero);
+        _log?.FinishSync();
+        await _process.DisposeAsync();
+        Host.Kill();
+        if (_http is not null) await _http.StopAsync(new CancellationToken(canceled: true));
+        _http?.Dispose();
+    }
+}

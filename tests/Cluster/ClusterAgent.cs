@@ -1,0 +1,149 @@
+using System.Net;
+using System.Text;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Host;
+using Consul.Fast.Daemon.Telemetry.Logging;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Cluster.Tests;
+
+/// <summary>A host of a <see cref="VirtualCluster"/>. Its address, data directory and log outlive restarts of its agent.</summary>
+internal sealed class ClusterAgent : IAsyncDisposable
+{
+    private readonly VirtualCluster _cluster;
+    private readonly AgentLogging _logging;
+    private readonly LogSubscription _lines;
+    private readonly StringBuilder _log = new();
+    private volatile AgentInstance? _instance;
+
+    public ClusterAgent(VirtualCluster cluster, string name, IPAddress address, IEnumerable<string> flags)
+    {
+        (_cluster, Name, Address, Flags) = (cluster, name, address, [.. flags]);
+        DataDirectory = Path.Combine(cluster.Directory, name);
+        _logging = new AgentLogging(LogLevel.None, json: false, [], cluster.Time);
+        _lines = _logging.Subscribe(LogLevel.Information, json: false);
+        _ = CollectLogAsync();
+        var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
+            ResponseDrainTimeout = TimeSpan.Zero,
+            ConnectCallback = (_, cancellation) => ConnectAsync(cancellation),
+        };
+        var root = new Uri($"http://{address}:{AgentInstance.HttpPort}");
+        Http = new HttpClient(handler) { BaseAddress = root, Timeout = Timeout.InfiniteTimeSpan };
+        Api = new Api(Http);
+    }
+
+    public string Name { get; }
+
+    public IPAddress Address { get; }
+
+    public string DataDirectory { get; }
+
+    /// <summary>The flags for the next start or reload.</summary>
+    public List<string> Flags { get; }
+
+    /// <summary>A client on the agent's own host, so partitions do not affect it. It has no timeout.</summary>
+    public HttpClient Http { get; }
+
+    /// <summary>Shorthands for requests through <see cref="Http"/>.</summary>
+    public Api Api { get; }
+
+    public bool IsRunning => _instance is not null;
+
+    /// <summary>The virtual duration of each sync of the Raft log, until the agent stops.</summary>
+    public TimeSpan DiskDelay
+    {
+        get;
+        set => _instance?.SetDiskDelay(field = value);
+    }
+
+    public string Log
+    {
+        get
+        {
+            lock (_log) return _log.ToString();
+        }
+    }
+
+    public async Task StartAsync()
+    {
+        Assert.False(IsRunning, $"{Name} is already running");
+        _instance = new AgentInstance(_cluster, Address, LoadConfig, _logging);
+        await _instance.StartAsync();
+    }
+
+    /// <summary>Shuts the agent down without leaving the cluster.</summary>
+    public async Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref _instance, null) is { } instance) await instance.DisposeAsync();
+    }
+
+    /// <summary>Ends the agent like SIGKILL: its connections close, and its data directory keeps no trace of a shutdown.</summary>
+    public async Task KillAsync()
+    {
+        if (Interlocked.Exchange(ref _instance, null) is not { } instance) return;
+        instance.Host.Kill();
+        instance.Pause();
+        // The clock advances only after the agent's threads have run out of work.
+        await _cluster.Delay(TimeSpan.FromMilliseconds(1));
+        string image = DataDirectory + ".killed";
+        CopyDirectory(DataDirectory, image);
+        await instance.DisposeAsync();
+        Directory.Delete(DataDirectory, recursive: true);
+        Directory.Move(image, DataDirectory);
+    }
+
+    /// <summary>Holds the agent's timers and incoming data, like SIGSTOP.</summary>
+    public void Pause() => _instance?.Pause();
+
+    public void Resume() => _instance?.Resume();
+
+    public override string ToString() => Name;
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
+        Api.Dispose();
+        _lines.Dispose();
+        await _logging.DisposeAsync();
+    }
+
+    private static void CopyDirectory(string source, string target)
+    {
+        Directory.CreateDirectory(target);
+        foreach (FileSystemInfo entry in new DirectoryInfo(source).GetFileSystemInfos())
+        {
+            string copy = Path.Combine(target, entry.Name);
+            if (entry is not FileInfo file) CopyDirectory(entry.FullName, copy);
+            // The data directory's lock cannot be opened while the agent holds it, and the next start creates it again.
+            else if (file.Name != "lock") file.CopyTo(copy);
+        }
+    }
+
+    private async ValueTask<Stream> ConnectAsync(CancellationToken cancellation) => _instance is { } instance
+        ? (await instance.Host.ConnectAsync(new IPEndPoint(Address, AgentInstance.HttpPort), source: null, cancellation)).OpenStream()
+        : throw new IOException($"{Name} is not running");
+
+    private AgentConfig LoadConfig()
+    {
+        var flagSet = new FlagSet();
+        var flags = new AgentFlags(flagSet);
+        // The API is served by MemoryHttpServer, and no port of the real network is opened.
+        string[] own = [$"-node={Name}", $"-bind={Address}", $"-data-dir={DataDirectory}", "-hcl=ports { http = -1 dns = -1 grpc = -1 }"];
+        Assert.True(flagSet.TryParse([.. own, .. Flags], out string error), error);
+        var input = new ConfigInput(flags.ToSource(), flags.ConfigFiles, flags.Format, flags.Hcl, flags.Dev);
+        return AgentCommand.Prepare(ConfigLoader.Load(input, ConfigEnvironment.ForHost(new Dictionary<string, string>())).Config);
+    }
+
+    private async Task CollectLogAsync()
+    {
+        await foreach (byte[] line in _lines.Lines.ReadAllAsync())
+        {
+            lock (_log) _log.Append(Encoding.UTF8.GetString(line));
+        }
+    }
+}
