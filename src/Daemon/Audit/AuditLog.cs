@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;

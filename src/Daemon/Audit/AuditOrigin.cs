@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Http2;
 
 namespace Consul.Fast.Daemon.Audit;

@@ -1,14 +1,13 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Audit;
 
 /// <summary>
-/// Audits the writes that pass through <see cref="RpcServices"/>, as every request to change the cluster does. A method is audited because
-/// of its declaration, so a new write is logged even before <see cref="AuditObjects"/> knows it. Thread safe.
+/// Audits the RPCs that pass through <see cref="RpcServices"/>, as every request to change the cluster does. Each method's declaration
+/// names the objects that it changes. Thread safe.
 /// </summary>
 internal sealed class AuditedServices(RpcServices services, AuditLog log, ITokenResolver tokens) : IMethodBinder, ISnapshots
 {
@@ -19,10 +18,6 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
         var audited = new AuditedServices(services, log, tokens);
         return new RpcServices(audited, audited);
     }
-
-    /// <summary>Returns whether a method's RPCs are logged. Network coordinates are measurements that every agent keeps sending.</summary>
-    public static bool IsAudited<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
-        (method.Route == MethodRoute.Write || method.HasEffect) && method.Name != CoordinateMethods.Update.Name;
 
     /// <summary>Audits an auto-config request, which creates a token and a certificate without passing through the services.</summary>
     public static async ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(
@@ -45,10 +40,8 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method)
     {
         Func<TRequest, ValueTask<RpcResult<TReply>>> call = request => services.CallAsync(method, request);
-        if (!IsAudited(method)) return call;
-        Action<AuditEvent, TRequest, TReply?>? describe = AuditObjects.Find(method);
-        return request => request is KeyringRequest { Operation: KeyringOperations.List }
-            ? call(request) : RunAsync(method.Name, request, call, describe);
+        if (method.Audit is not { } describe) return call;
+        return request => method.SkipsAudit?.Invoke(request) == true ? call(request) : RunAsync(method.Name, request, call, describe);
     }
 
     public ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request) => services.Snapshots.SaveAsync(request);
@@ -63,7 +56,7 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
 
     private async ValueTask<RpcResult<TReply>> RunAsync<TRequest, TReply>(
         string operation, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> call,
-        Action<AuditEvent, TRequest, TReply?>? describe)
+        Action<AuditEvent, TRequest, TReply?> describe)
     {
         AuditEvent? outer = AuditOrigin.Current?.Request;
         AuditEvent audited = outer ?? CreateEvent(operation);
@@ -84,7 +77,7 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
         }
         finally
         {
-            describe?.Invoke(audited, request, reply);
+            describe(audited, request, reply);
             if (outer is null) log.Record(audited);
         }
     }

@@ -44,7 +44,7 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
     {
         bool needsLeader = method.Route switch
         {
-            MethodRoute.Write or MethodRoute.ReadOfLeader => true,
+            MethodRoute.Leader => true,
             MethodRoute.Read => method.AsRead(request) is { AllowStale: false },
             _ => false,
         };

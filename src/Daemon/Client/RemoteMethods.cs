@@ -11,6 +11,6 @@ internal sealed class RemoteMethods(ServerCaller caller, OutdatedServers outdate
 
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) => _held.Wrap(
         method,
-        request => method.Route == MethodRoute.Write && outdated.Check(request, method.WriteRequest, datacenter) is { } error
+        request => method.IsWrite && outdated.Check(request, method.WriteRequest, datacenter) is { } error
             ? new(RpcResult<TReply>.Fail(error)) : caller.CallAsync(method, request));
 }

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Microsoft.AspNetCore.Http;
 

@@ -20,8 +20,8 @@ internal sealed partial class HttpExchange
     /// <summary>Whether the body that was last read is expensive to decode.</summary>
     internal bool HasExpensiveBody { get; private set; }
 
-    /// <summary>The body that <see cref="ReadBodyAsync()"/> returned for this request; empty if it was not called.</summary>
-    internal ReadOnlyMemory<byte> DecodedBody { get; private set; }
+    /// <summary>The body that the handler has read; empty if it has read none.</summary>
+    internal ReadOnlyMemory<byte> RequestBody { get; private set; }
 
     /// <summary>
     /// Reads a body for the handler to decode. If decoding is expensive, the handler continues on <see cref="HeavyWorkQueue.Payloads"/>. An
@@ -45,9 +45,9 @@ internal sealed partial class HttpExchange
         {
             if (result.Buffer.Length == length)
             {
-                byte[] body = result.Buffer.ToArray();
+                RequestBody = result.Buffer.ToArray();
                 reader.AdvanceTo(result.Buffer.End);
-                return new ValueTask<ReadOnlyMemory<byte>>(body);
+                return new ValueTask<ReadOnlyMemory<byte>>(RequestBody);
             }
 
             reader.AdvanceTo(result.Buffer.Start, result.Buffer.End);
@@ -79,7 +79,7 @@ internal sealed partial class HttpExchange
     private async ValueTask<ReadOnlyMemory<byte>> ReadCheckedBodyAsync(BodyLimit limit)
     {
         HasExpensiveBody = false;
-        ReadOnlyMemory<byte> body = DecodedBody = await ReadRawBodyAsync(limit);
+        ReadOnlyMemory<byte> body = await ReadRawBodyAsync(limit);
         HasExpensiveBody = PayloadWork.IsExpensiveToDecode(body.Span);
         if (!HasExpensiveBody) return body;
         await HeavyWorkQueue.Payloads.EnterAsync();
@@ -96,9 +96,9 @@ internal sealed partial class HttpExchange
         if (ContentLength is { } length and <= WaitWholeBytes)
         {
             ReadResult whole = await reader.ReadAtLeastAsync((int)length);
-            byte[] body = whole.Buffer.ToArray();
+            RequestBody = whole.Buffer.ToArray();
             reader.AdvanceTo(whole.Buffer.End);
-            return body;
+            return RequestBody;
         }
 
         var gathered = new PooledBuffer();
@@ -115,7 +115,7 @@ internal sealed partial class HttpExchange
 
                 reader.AdvanceTo(part.Buffer.End);
                 if (!fits) throw TooLarge(limit);
-                if (part.IsCompleted) return gathered.WrittenSpan.ToArray();
+                if (part.IsCompleted) return RequestBody = gathered.WrittenSpan.ToArray();
             }
         }
         finally

@@ -28,17 +28,6 @@ internal sealed partial class HttpExchange
     /// <param name="expensive">The expensive reads of the route.</param>
     internal bool MustQueue(ExpensiveReads expensive, QueryRequest read) => MustQueue(read, expensive.Predict(read, _options.Datacenter));
 
-    /// <summary>Returns whether a write must wait for <see cref="TryEnterQueueAsync(IDatacenterRequest)"/>.</summary>
-    internal bool MustQueue(IDatacenterRequest write) => MustQueue(write, ExpensiveWrites.Predict(write, _options.Datacenter));
-
-    /// <summary>Waits for a write's turn. Returns false if an error response has been set.</summary>
-    internal async ValueTask<bool> TryEnterQueueAsync(IDatacenterRequest write)
-    {
-        if (await TryEnterQueueAsync(write, ExpensiveWrites.Predict(write, _options.Datacenter))) return true;
-        RejectForOverload();
-        return false;
-    }
-
     /// <summary>
     /// Fetches a read's result when it is the read's turn, or fails with <see cref="RpcErrors.ClientOverload"/>. The read holds no slot
     /// while the fetch waits, and has one again for encoding the response.
@@ -74,11 +63,12 @@ internal sealed partial class HttpExchange
     internal void RecordCost(ExpensiveReads expensive, QueryRequest read) =>
         (_expensiveReads, _read, _uncompressedBytes) = (expensive, read, 0);
 
-    private bool MustQueue(IDatacenterRequest request, RequestCost? cost) =>
+    /// <summary>Returns whether a request must wait for <see cref="TryEnterQueueAsync"/>.</summary>
+    internal bool MustQueue(IDatacenterRequest request, RequestCost? cost) =>
         _options.Overload is { IsEnabled: true } guard && (cost is not null || guard.MustTime(request));
 
     /// <summary>Waits for the turn of an expensive request, and only times any other. Returns false if the request is rejected.</summary>
-    private async ValueTask<bool> TryEnterQueueAsync(IDatacenterRequest request, RequestCost? cost)
+    internal async ValueTask<bool> TryEnterQueueAsync(IDatacenterRequest request, RequestCost? cost)
     {
         OverloadGuard guard = _options.Overload!;
         if (cost is null)

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
-using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -180,7 +180,7 @@ internal sealed partial class HttpExchange
         EndWork();
         _query.Clear();
         _body.Clear();
-        DecodedBody = default;
+        RequestBody = default;
         if (_argumentBytes is not null) ArrayPool<byte>.Shared.Return(_argumentBytes);
         _argumentBytes = null;
         _decoded = null;

@@ -26,7 +26,7 @@ internal static class IdempotencyKey
     /// token's secret, so the results of other tokens are out of reach.
     /// </summary>
     /// <param name="credential">Takes the place of the token; null for the request's token.</param>
-    public static WriteId? IdentifyWrite(this HttpExchange exchange, ReadOnlySpan<byte> body, string? credential = null)
+    public static WriteId? IdentifyWrite(this HttpExchange exchange, string? credential)
     {
         string key = exchange.RequestHeaders[Header].ToString();
         if (IsEmpty(key)) return null;
@@ -39,7 +39,7 @@ internal static class IdempotencyKey
         // The key is not stored, so including it keeps the fingerprint from revealing a value that is easy to guess.
         using var request = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         request.AppendData(Encoding.UTF8.GetBytes($"{key} {exchange.Method} {exchange.RawTarget} "));
-        request.AppendData(body);
+        request.AppendData(exchange.RequestBody.Span);
         request.GetHashAndReset(fingerprint);
         return new WriteId
         {
@@ -48,9 +48,6 @@ internal static class IdempotencyKey
             Fingerprint = BinaryPrimitives.ReadUInt64BigEndian(fingerprint) | 1,
         };
     }
-
-    /// <summary>Returns the ID for a write whose handler has decoded the body already, or reads none.</summary>
-    public static WriteId? IdentifyWrite(this HttpExchange exchange) => exchange.IdentifyWrite(exchange.DecodedBody.Span);
 
     private static bool IsEmpty(string key) => key is "" or "\"\"";
 

@@ -1,11 +1,15 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Makes the RPC of an HTTP write, and reports the leader's <see cref="WriteNotices"/> in the response headers.</summary>
+/// <summary>
+/// Makes the RPC of an HTTP write as its method declares: derives the write ID from an idempotency key, queues an expensive write, and
+/// reports the leader's <see cref="WriteNotices"/> in the response headers.
+/// </summary>
 internal static class WriteRequests
 {
     public const string ReplayedHeader = "Idempotent-Replayed";
@@ -15,8 +19,15 @@ internal static class WriteRequests
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public static async ValueTask<RpcResult<TReply>> WriteAsync<TRequest, TReply>(
-        this RpcServices services, HttpExchange exchange, ServiceMethod<TRequest, TReply> method, TRequest request)
+        this RpcServices services, HttpExchange exchange, WriteMethod<TRequest, TReply> method, TRequest request)
+        where TRequest : IDatacenterRequest
     {
+        if (request is IIdentifiedWrite write && method.IgnoresIdempotencyKey?.Invoke(request) != true
+            && exchange.IdentifyWrite(method.Credential?.Invoke(request)) is { } id)
+            request = (TRequest)write.WithWriteId(id);
+        RequestCost? cost = method.PredictCost(request, exchange.Options.Datacenter);
+        if (method.MeasureValues is not null && exchange.MustQueue(request, cost) && !await exchange.TryEnterQueueAsync(request, cost))
+            return RpcResult<TReply>.Fail(RpcErrors.ClientOverload);
         RpcResult<TReply> result = await services.CallAsync(method, request);
         bool isUnsupported = result.Error is { } error && RpcErrors.IsStateLevel(error, WriteId.FeatureName);
         if (isUnsupported && request is IIdentifiedWrite { WriteId.HasKey: true } keyed)

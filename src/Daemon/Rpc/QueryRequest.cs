@@ -129,6 +129,15 @@ public abstract class QueryRequest : IDatacenterRequest
     /// <summary>Returns whether the server builds new rows for every read, so that a conditional read would never match.</summary>
     internal virtual bool RebuildsRows() => false;
 
+    /// <summary>Hashes the fields that select the result, so that its size can be predicted. Does not allocate.</summary>
+    internal virtual int HashTarget() => 0;
+
+    /// <summary>Returns whether the read never queues. Cached reads share their work.</summary>
+    internal virtual bool IsOverloadExempt() => UseCache;
+
+    /// <summary>Returns whether the reply's size predicts the cost of the same request. A blocking query may block instead.</summary>
+    internal virtual bool HasRepeatableCost() => MinQueryIndex == 0;
+
     /// <summary>Returns a shallow copy.</summary>
     internal QueryRequest Copy() => (QueryRequest)MemberwiseClone();
 
@@ -166,6 +175,13 @@ public abstract class QueryRequest : IDatacenterRequest
         HasExpensiveFilter = false;
         WasQueued = false;
         Affinity = null;
+    }
+
+    private protected static int HashBytes(ReadOnlySpan<byte> bytes)
+    {
+        var hash = default(HashCode);
+        hash.AddBytes(bytes);
+        return hash.ToHashCode();
     }
 }
 

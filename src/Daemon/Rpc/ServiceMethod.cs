@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Overload;
+using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
@@ -18,6 +19,14 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
 
     public MethodRoute Route => route;
 
+    /// <summary>Whether this is a <see cref="WriteMethod{TRequest, TReply}"/>.</summary>
+    public virtual bool IsWrite => false;
+
+    public RequestClass RateClass { get; init; } = RequestClass.Read;
+
+    /// <summary>Whether the method never queues. For ACL RPCs, which agents need in order to authorize any request.</summary>
+    public bool IsOverloadExempt { get; init; }
+
     /// <summary>The ACL requirements of the method.</summary>
     public abstract IMethodAccess Permission { get; }
 
@@ -34,7 +43,7 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
 
 /// <inheritdoc cref="ServiceMethod"/>
 /// <param name="scheduling">The thread on which a server runs the handler.</param>
-internal sealed class ServiceMethod<TRequest, TReply>(
+internal class ServiceMethod<TRequest, TReply>(
     string name,
     MethodRoute route,
     RpcScheduling scheduling,
@@ -101,24 +110,33 @@ internal sealed class ServiceMethod<TRequest, TReply>(
     /// <summary>Limits <see cref="Conditional"/> to large results. Null if all results are worth holding.</summary>
     public LargeResultRule<TRequest, TReply>? ConditionalIfLarge { get; init; }
 
-    /// <summary>Whether the method has side effects, even though it is routed like a read.</summary>
-    public bool HasEffect { get; init; }
+    /// <summary>
+    /// Adds the objects that an RPC changes to its audit event. After an error, it receives the reply's default value. Null if the method
+    /// is not audited. A method that is routed like a read declares its side effects with this, and is then neither retried nor queued.
+    /// </summary>
+    public virtual Action<AuditEvent, TRequest, TReply?>? Audit { get; init; }
+
+    /// <summary>Selects the requests of an audited method that change nothing. Null if there are none.</summary>
+    public Func<TRequest, bool>? SkipsAudit { get; init; }
 
     /// <summary>Creates a custom network handler that replaces the default one.</summary>
     public Func<Func<TRequest, ValueTask<RpcResult<TReply>>>, RpcMethod>? Special { get; init; }
 
-    /// <summary>Whether overload protection applies. ACL RPCs are exempt, because agents need them to authorize any request.</summary>
-    private bool MayQueue =>
-        Route is MethodRoute.Read or MethodRoute.Write && !HasEffect && !Name.StartsWith("ACL.", StringComparison.Ordinal);
+    /// <summary>Whether overload protection applies.</summary>
+    public bool MayQueue => !IsOverloadExempt && (IsWrite || (Route == MethodRoute.Read && Audit is null));
 
     /// <summary>Returns the request as a read, which can be retried and canceled, or null if it is not a read.</summary>
-    public QueryRequest? AsRead(TRequest request) => Route == MethodRoute.Write ? null : request as QueryRequest;
+    public QueryRequest? AsRead(TRequest request) => IsWrite ? null : request as QueryRequest;
 
     /// <summary>Returns whether the RPC may be retried when it is unknown whether it ran.</summary>
-    public bool IsRepeatable(TRequest request) => !HasEffect && AsRead(request) is not null;
+    public bool IsRepeatable(TRequest request) => Audit is null && AsRead(request) is not null;
 
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string DatacenterOf(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
+
+    /// <summary>Returns the cost of a write that has to queue, otherwise null. <see cref="ExpensiveReads"/> predicts reads.</summary>
+    /// <param name="datacenter">The local datacenter. A write to another one queues on its servers.</param>
+    public virtual RequestCost? PredictCost(TRequest request, string datacenter) => null;
 
     public override RpcMethod OnWire(RpcServices services, SentVersions sent, OverloadGuard? overload) =>
         Special?.Invoke(request => ServeAsync(request, services, sent)) ?? new RpcMethod<TRequest, TReply>(
@@ -137,7 +155,7 @@ internal sealed class ServiceMethod<TRequest, TReply>(
             },
             WriteReply)
         {
-            Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload) : null,
+            Admission = overload is not null && MayQueue ? new RpcAdmission<TRequest>(overload, PredictCost) : null,
         };
 
     /// <summary>Serves a request from another agent, and returns the reply to encode.</summary>

@@ -1,39 +1,15 @@
-using System.Reflection;
 using System.Text.Json;
-using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Http;
-using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Reference;
 
 namespace Consul.Fast.Daemon.Tests.Audit;
 
-/// <summary>Walks all RPC methods and HTTP routes, so that a new write cannot bypass the audit log.</summary>
+/// <summary>Walks all HTTP routes, so that a new write cannot bypass the audit log.</summary>
 public sealed class AuditCoverageTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("audit").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
-
-    [Fact]
-    public void Every_write_rpc_is_audited_and_names_its_objects()
-    {
-        ServiceMethod[] methods =
-        [
-            .. from type in typeof(KvsMethods).Assembly.GetTypes()
-               where type.Namespace == typeof(KvsMethods).Namespace
-               from field in type.GetFields(BindingFlags.Public | BindingFlags.Static)
-               where field.FieldType.IsAssignableTo(typeof(ServiceMethod))
-               select (ServiceMethod)field.GetValue(null)!,
-        ];
-        Assert.Contains(KvsMethods.Apply, methods);
-        ReferencePage.AssertNone(
-            methods.Where(static method => IsAudited(method) && Invoke(typeof(AuditObjects), nameof(AuditObjects.Find), method) is null)
-                .Select(static method => method.Name),
-            "Describe the method in AuditObjects.");
-        IEnumerable<ServiceMethod> writes = methods.Where(static method => method.Route == MethodRoute.Write);
-        Assert.Equal(["Coordinate.Update"], writes.Where(static method => !IsAudited(method)).Select(static method => method.Name));
-    }
 
     [Fact]
     public async Task Every_write_route_is_logged_without_secrets()
@@ -75,9 +51,4 @@ public sealed class AuditCoverageTests : IDisposable
         if (response.Text.StartsWith('{') && JsonElement.Parse(response.Body).TryGetProperty(field, out JsonElement secret))
             yield return secret.GetString()!;
     }
-
-    private static bool IsAudited(ServiceMethod method) => Invoke(typeof(AuditedServices), nameof(AuditedServices.IsAudited), method) is true;
-
-    private static object? Invoke(Type type, string name, ServiceMethod method) =>
-        type.GetMethod(name)!.MakeGenericMethod(method.GetType().GenericTypeArguments).Invoke(null, [method]);
 }

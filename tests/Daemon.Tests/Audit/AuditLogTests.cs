@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Daemon.Tests.Config;

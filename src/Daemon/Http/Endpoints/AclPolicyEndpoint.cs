@@ -46,7 +46,6 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
             Datacenter = exchange.Options.Datacenter,
             Policy = policy with { Id = id ?? "" },
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         RpcResult<AclPolicy> result = await Services.WriteAsync(exchange, AclPolicyMethods.Set, request);
         if (result.Error is null) await RulesWarnings.AddAsync(exchange, policy.Rules, policy.Syntax);
@@ -56,13 +55,7 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
         if (exchange.RejectsNamespace()) return;
-        var request = new PolicyDeleteRequest
-        {
-            Datacenter = exchange.Options.Datacenter,
-            PolicyId = id,
-            Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
-        };
+        var request = new PolicyDeleteRequest { Datacenter = exchange.Options.Datacenter, PolicyId = id, Token = exchange.Token() };
         RespondDeleted(exchange, await Services.WriteAsync(exchange, AclPolicyMethods.Delete, request));
     }
 }

@@ -40,7 +40,6 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Datacenter = exchange.Options.Datacenter,
             Role = role with { Id = id ?? "" },
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         exchange.RespondAcl(await Services.WriteAsync(exchange, AclRoleMethods.Set, request), RecordJson.Write);
     }
@@ -48,13 +47,7 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
         if (exchange.RejectsNamespace()) return;
-        var request = new RoleDeleteRequest
-        {
-            Datacenter = exchange.Options.Datacenter,
-            RoleId = id,
-            Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
-        };
+        var request = new RoleDeleteRequest { Datacenter = exchange.Options.Datacenter, RoleId = id, Token = exchange.Token() };
         RespondDeleted(exchange, await Services.WriteAsync(exchange, AclRoleMethods.Delete, request));
     }
 }

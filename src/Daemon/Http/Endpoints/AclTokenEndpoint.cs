@@ -146,22 +146,10 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
         if (exchange.RejectsNamespace()) return;
-        var request = new TokenDeleteRequest
-        {
-            Datacenter = exchange.Options.Datacenter,
-            TokenId = id,
-            Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
-        };
+        var request = new TokenDeleteRequest { Datacenter = exchange.Options.Datacenter, TokenId = id, Token = exchange.Token() };
         RespondDeleted(exchange, await Services.WriteAsync(exchange, AclTokenMethods.Delete, request));
     }
 
-    private static TokenSetRequest Request(HttpExchange exchange, AclToken token, bool create) => new()
-    {
-        Datacenter = exchange.Options.Datacenter,
-        AclToken = token,
-        Create = create,
-        Token = exchange.Token(),
-        WriteId = exchange.IdentifyWrite(),
-    };
+    private static TokenSetRequest Request(HttpExchange exchange, AclToken token, bool create) =>
+        new() { Datacenter = exchange.Options.Datacenter, AclToken = token, Create = create, Token = exchange.Token() };
 }

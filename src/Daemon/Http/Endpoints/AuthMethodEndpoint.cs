@@ -35,7 +35,6 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             AuthMethod = name.Length > 0 ? method with { Name = name } : method,
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         exchange.Respond(await Services.WriteAsync(exchange, LoginCalls.SetMethod, request), RecordJson.Write);
     }
@@ -48,7 +47,6 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             AuthMethodName = id,
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         RespondDeleted(exchange, await Services.WriteAsync(exchange, LoginCalls.DeleteMethod, request));
     }

@@ -34,7 +34,6 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             BindingRule = rule with { Id = id ?? "" },
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         exchange.RespondAcl(await Services.WriteAsync(exchange, LoginCalls.SetRule, request), RecordJson.Write);
     }
@@ -47,7 +46,6 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
             Datacenter = exchange.TargetDatacenter(),
             BindingRuleId = id,
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
         };
         RespondDeleted(exchange, await Services.WriteAsync(exchange, LoginCalls.DeleteRule, request));
     }

@@ -100,7 +100,6 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(body.Span),
         }));
     }
 
@@ -118,7 +117,6 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         {
             Datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(body.Span),
         }));
     }
 

@@ -153,14 +153,8 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         return slash < 0 ? (path, null) : (path[..slash], path[(slash + 1)..]);
     }
 
-    private static ConfigEntryRequest Request(HttpExchange exchange, string op, IConfigEntry entry) => new()
-    {
-        Datacenter = exchange.Datacenter(),
-        Op = op,
-        Entry = entry,
-        Token = exchange.Token(),
-        WriteId = exchange.IdentifyWrite(),
-    };
+    private static ConfigEntryRequest Request(HttpExchange exchange, string op, IConfigEntry entry) =>
+        new() { Datacenter = exchange.Datacenter(), Op = op, Entry = entry, Token = exchange.Token() };
 
     private static void WriteNothing(Utf8JsonWriter writer)
     {

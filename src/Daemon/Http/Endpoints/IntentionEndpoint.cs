@@ -137,14 +137,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
     private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.WriteAsync(
         exchange,
         IntentionMethods.Apply,
-        new IntentionRequest
-        {
-            Datacenter = exchange.Datacenter(),
-            Op = op,
-            Intention = asked,
-            Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
-        });
+        new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = asked, Token = exchange.Token() });
 
     private static ValueTask RenderGetErrorAsync(ReadResponse response, string error)
     {

@@ -215,15 +215,7 @@ internal sealed class KvEndpoint
     private async ValueTask ApplyAsync(HttpExchange exchange, KeyRequest request, string op, DirEntry entry, bool isVerdict)
     {
         string datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter;
-        var write = new KvsRequest
-        {
-            Datacenter = datacenter,
-            Op = op,
-            DirEnt = entry,
-            Token = request.Token,
-            WriteId = exchange.IdentifyWrite(entry.Value),
-        };
-        if (exchange.MustQueue(write) && !await exchange.TryEnterQueueAsync(write)) return;
+        var write = new KvsRequest { Datacenter = datacenter, Op = op, DirEnt = entry, Token = request.Token };
         RpcResult<bool> result = await _services.WriteAsync(exchange, KvsMethods.Apply, write);
         if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
         else if (KvsService.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);

@@ -81,14 +81,12 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
             return;
         }
 
-        bool isDryRun = exchange.Query.Has("dry-run");
         KvHistoryRequest request = CreateRequest(exchange, KvHistoryRequest.Rollback) with
         {
             Recurse = recurse,
             At = at,
             Cas = cas,
-            DryRun = isDryRun,
-            WriteId = isDryRun ? null : exchange.IdentifyWrite(),
+            DryRun = exchange.Query.Has("dry-run"),
         };
         RpcResult<KvRollbackResult> result = await services.WriteAsync(exchange, KvHistoryMethods.Rollback, request);
         if (result.Error is { } error) Fail(exchange, error);

@@ -22,23 +22,13 @@ internal sealed class LoginEndpoint(RpcServices services)
             await exchange.DecodeAsync("Failed to decode request body", "structs.ACLLoginParams", RecordInput.LoginParameters);
         if (!isRead) return;
         // Ignore any token on the request: many clients send one with every request.
-        var request = new LoginRequest
-        {
-            Datacenter = exchange.TargetDatacenter(),
-            Auth = login,
-            WriteId = exchange.IdentifyWrite(exchange.DecodedBody.Span, login.BearerToken),
-        };
+        var request = new LoginRequest { Datacenter = exchange.TargetDatacenter(), Auth = login };
         exchange.RespondAcl(await services.WriteAsync(exchange, LoginCalls.Login, request), RecordJson.Write);
     }
 
     private async ValueTask LogoutAsync(HttpExchange exchange)
     {
-        var request = new LogoutRequest
-        {
-            Datacenter = exchange.TargetDatacenter(),
-            Token = exchange.Token(),
-            WriteId = exchange.IdentifyWrite(),
-        };
+        var request = new LogoutRequest { Datacenter = exchange.TargetDatacenter(), Token = exchange.Token() };
         exchange.RespondTrue(await services.WriteAsync(exchange, LoginCalls.Logout, request));
     }
 }

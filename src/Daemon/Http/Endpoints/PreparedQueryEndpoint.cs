@@ -178,14 +178,8 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         return query with { Service = query.Service with { Failover = failover } };
     }
 
-    private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) => new()
-    {
-        Datacenter = exchange.TargetDatacenter(),
-        Op = operation,
-        Query = query,
-        Token = exchange.Token(),
-        WriteId = exchange.IdentifyWrite(),
-    };
+    private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) =>
+        new() { Datacenter = exchange.TargetDatacenter(), Op = operation, Query = query, Token = exchange.Token() };
 
     private static void WriteFound(Utf8JsonWriter writer, Execution answer)
     {

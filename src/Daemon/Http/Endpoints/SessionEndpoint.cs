@@ -40,18 +40,13 @@ internal sealed class SessionEndpoint(RpcServices services)
         if (exchange.RejectsNamespace()) return;
         Session session = SessionInput.Default(exchange.Options.Node.Name);
         // The body is read only if the request has a Content-Length.
-        ReadOnlyMemory<byte> body = default;
-        if (exchange.ContentLength > 0)
+        if (exchange.ContentLength > 0 && !SessionInput.TryRead(await exchange.ReadBodyAsync(), session, out session, out string error))
         {
-            body = await exchange.ReadBodyAsync();
-            if (!SessionInput.TryRead(body, session, out session, out string error))
-            {
-                exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + error);
-                return;
-            }
+            exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + error);
+            return;
         }
 
-        SessionRequest request = Request(exchange, SessionRequest.Create, session, body.Span);
+        SessionRequest request = Request(exchange, SessionRequest.Create, session);
         exchange.Respond(await services.WriteAsync(exchange, SessionMethods.Apply, request), JsonParts.WriteId);
     }
 
@@ -81,12 +76,6 @@ internal sealed class SessionEndpoint(RpcServices services)
         return exchange.RequireArgument(MissingSession);
     }
 
-    private static SessionRequest Request(HttpExchange exchange, string op, Session session, ReadOnlySpan<byte> body = default) => new()
-    {
-        Datacenter = exchange.TargetDatacenter(),
-        Op = op,
-        Session = session,
-        Token = exchange.Token(),
-        WriteId = exchange.IdentifyWrite(body),
-    };
+    private static SessionRequest Request(HttpExchange exchange, string op, Session session) =>
+        new() { Datacenter = exchange.TargetDatacenter(), Op = op, Session = session, Token = exchange.Token() };
 }

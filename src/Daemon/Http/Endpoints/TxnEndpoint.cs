@@ -36,9 +36,7 @@ internal sealed class TxnEndpoint(RpcServices services)
             return;
         }
 
-        WriteId? id = exchange.IdentifyWrite(body.Span);
-        var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token(), WriteId = id };
-        if (exchange.MustQueue(request) && !await exchange.TryEnterQueueAsync(request)) return;
+        var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token() };
         Answer(exchange, await services.WriteAsync(exchange, TxnMethods.Apply, request), readOnly: false);
     }
 

@@ -22,6 +22,9 @@ public abstract class ChangesRequest : QueryRequest
         copy.MaxQueryTime = TimeSpan.FromTicks(1);
         return copy;
     }
+
+    /// <summary>The reply is large only if the read did not time out.</summary>
+    internal override bool HasRepeatableCost() => true;
 }
 
 /// <summary>The reply to a <see cref="ChangesRequest"/>.</summary>

@@ -7,6 +7,8 @@ namespace Consul.Fast.Daemon.Rpc.Messages;
 public sealed class HealthChangesRequest : ChangesRequest
 {
     public string ServiceName { get; set; } = "";
+
+    internal override int HashTarget() => HashCode.Combine(ServiceName, View);
 }
 
 /// <summary>The next part of a service's change stream.</summary>

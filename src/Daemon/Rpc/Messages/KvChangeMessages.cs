@@ -10,6 +10,8 @@ public sealed class KvChangesRequest : ChangesRequest
     public ReadOnlyMemory<byte> Key { get; set; }
 
     public bool Recurse { get; set; }
+
+    internal override int HashTarget() => HashCode.Combine(HashBytes(Key.Span), Recurse, View);
 }
 
 /// <summary>The next part of a change stream. Immutable, and shared between the consumers at one position.</summary>

@@ -19,4 +19,6 @@ public sealed class KvHistoryQuery : QueryRequest
 
     /// <summary>Lists versions without their values.</summary>
     public bool OmitValues { get; set; }
+
+    internal override int HashTarget() => HashCode.Combine(HashBytes(Key), Recurse, Limit, OmitValues);
 }

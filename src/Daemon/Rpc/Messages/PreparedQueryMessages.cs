@@ -37,6 +37,8 @@ public sealed class PreparedQueryExecuteRequest : QueryRequest
     /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool CallerShuffles { get; set; }
+
+    internal override int HashTarget() => HashCode.Combine(QueryIdOrName);
 }
 
 /// <summary>Executes a query on behalf of another datacenter that has no instances and is failing over.</summary>

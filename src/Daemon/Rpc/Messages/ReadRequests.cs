@@ -31,6 +31,8 @@ public sealed class KeyRequest : QueryRequest
         base.Reset();
         Key = default;
     }
+
+    internal override int HashTarget() => HashBytes(Key.Span);
 }
 
 /// <summary>Lists keys without their values. With a separator, keys are grouped like directories.</summary>
@@ -46,6 +48,8 @@ public sealed class KeyListRequest : QueryRequest
     /// </summary>
     [Field("Seperator")]
     public ReadOnlyMemory<byte> Separator { get; set; }
+
+    internal override int HashTarget() => HashBytes(Prefix.Span);
 }
 
 [ConsulStruct]
@@ -58,6 +62,9 @@ public sealed class NodeSpecificRequest : QueryRequest
     public bool MergeCentralConfig { get; set; }
 
     internal override bool RebuildsRows() => MergeCentralConfig;
+
+    /// <summary>Anti-entropy depends on the reads of one node.</summary>
+    internal override bool IsOverloadExempt() => true;
 }
 
 /// <summary>Queries the instances of a service. If several selectors are set, their precedence depends on the RPC method.</summary>
@@ -111,6 +118,8 @@ public sealed class ServiceSpecificRequest : QueryRequest
     /// <summary>Returns whether an instance has all <see cref="RequiredTags"/>.</summary>
     internal bool HasRequiredTags(NodeService service) =>
         RequiredTags?.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true) ?? true;
+
+    internal override int HashTarget() => HashCode.Combine(ServiceName);
 }
 
 [ConsulStruct]
@@ -121,6 +130,8 @@ public sealed class ChecksInStateRequest : QueryRequest
     public override QuerySource Source { get => base.Source; set => base.Source = value; }
 
     public string State { get; set; } = "";
+
+    internal override int HashTarget() => HashCode.Combine(State);
 }
 
 [ConsulStruct]
@@ -143,6 +154,18 @@ public sealed class SessionSpecificRequest : QueryRequest
 public sealed class TxnReadRequest : QueryRequest
 {
     public IReadOnlyList<TxnOp> Ops { get; set; } = [];
+
+    /// <summary>Hashes only the KV operations, because the others return one small row each.</summary>
+    internal override int HashTarget()
+    {
+        int hash = 0;
+        for (int i = 0; i < Ops.Count; i++)
+        {
+            if (Ops[i].Kv is { } operation) hash = HashCode.Combine(hash, operation.Verb, HashBytes(operation.DirEnt.Key));
+        }
+
+        return hash;
+    }
 }
 
 /// <summary>Lists the instances of all services.</summary>

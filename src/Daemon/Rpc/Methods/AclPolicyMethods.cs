@@ -13,24 +13,28 @@ internal static class AclPolicyMethods
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Creates or updates a policy, and returns it as stored.</summary>
-    public static readonly ServiceMethod<PolicySetRequest, AclPolicy> Set = new(
-        "ACL.PolicySet", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<PolicySetRequest, AclPolicy> Set = new(
+        "ACL.PolicySet", RpcScheduling.ThreadPool,
         PolicySetRequestCodec.Write, PolicySetRequestCodec.Read, ReplyForm.Plain(AclPolicyCodec.Write, AclPolicyCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, _) => log.Add("set", "policy", request.Policy?.Name),
+        IsOverloadExempt = true,
     };
 
     /// <summary>Deletes a policy. Returns its name, or an empty string if it did not exist.</summary>
-    public static readonly ServiceMethod<PolicyDeleteRequest, string> Delete = new(
-        "ACL.PolicyDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
-        PolicyDeleteRequestCodec.Write, PolicyDeleteRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<PolicyDeleteRequest, string> Delete = new(
+        "ACL.PolicyDelete", RpcScheduling.ThreadPool, PolicyDeleteRequestCodec.Write, PolicyDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, name) => log.Add("delete", "policy", AuditObjects.Or(name, AuditObjects.Shorten(request.PolicyId))),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<PolicyListRequest, IReadOnlyList<PolicyStub>> List = new(
@@ -40,6 +44,7 @@ internal static class AclPolicyMethods
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<PolicyBatchGetRequest, IReadOnlyList<AclPolicy>> BatchRead = new(
@@ -49,6 +54,7 @@ internal static class AclPolicyMethods
     {
         Access = new("acl:read") { Filter = AclAuthorization.Readable },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Returns the policies of the caller's own token, for token resolution on an agent.</summary>
@@ -59,5 +65,6 @@ internal static class AclPolicyMethods
     {
         Access = new("those of the token itself") { IsByService = true },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 }

@@ -7,7 +7,7 @@ internal static class AclReplicationMethods
 {
     /// <summary>Served by the leader, because only the leader replicates. Requires no token.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AclReplicationStatus> Status = new(
-        "ACL.ReplicationStatus", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        "ACL.ReplicationStatus", MethodRoute.Leader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.Plain(AclReplicationStatusCodec.Write, AclReplicationStatusCodec.Read))
     {

@@ -13,24 +13,28 @@ internal static class AclRoleMethods
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Creates or updates a role, and returns it as stored.</summary>
-    public static readonly ServiceMethod<RoleSetRequest, AclRole> Set = new(
-        "ACL.RoleSet", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<RoleSetRequest, AclRole> Set = new(
+        "ACL.RoleSet", RpcScheduling.ThreadPool,
         RoleSetRequestCodec.Write, RoleSetRequestCodec.Read, ReplyForm.Plain(AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, _) => log.Add("set", "role", request.Role?.Name),
+        IsOverloadExempt = true,
     };
 
     /// <summary>Deletes a role. Returns its name, or an empty string if it did not exist.</summary>
-    public static readonly ServiceMethod<RoleDeleteRequest, string> Delete = new(
-        "ACL.RoleDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
-        RoleDeleteRequestCodec.Write, RoleDeleteRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<RoleDeleteRequest, string> Delete = new(
+        "ACL.RoleDelete", RpcScheduling.ThreadPool, RoleDeleteRequestCodec.Write, RoleDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, name) => log.Add("delete", "role", AuditObjects.Or(name, AuditObjects.Shorten(request.RoleId))),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<RoleListRequest, IReadOnlyList<AclRole>> List = new(
@@ -40,6 +44,7 @@ internal static class AclRoleMethods
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<RoleBatchGetRequest, IReadOnlyList<AclRole>> BatchRead = new(
@@ -49,6 +54,7 @@ internal static class AclRoleMethods
     {
         Access = new("acl:read") { Filter = AclAuthorization.Readable },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Returns the roles of the caller's own token, for token resolution on an agent.</summary>
@@ -59,5 +65,6 @@ internal static class AclRoleMethods
     {
         Access = new("those of the token itself") { IsByService = true },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 }

@@ -14,12 +14,12 @@ internal static class AclTokenMethods
 
     /// <summary>Creates the cluster's initial management token.</summary>
     public static readonly ServiceMethod<TokenBootstrapRequest, AclToken> Bootstrap = new(
-        "ACL.BootstrapTokens", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        "ACL.BootstrapTokens", MethodRoute.Leader, RpcScheduling.ThreadPool,
         TokenBootstrapRequestCodec.Write, TokenBootstrapRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        HasEffect = true,
         Place = PrimaryRouting.Asked,
+        Audit = static (log, _, token) => log.Add("bootstrap", "token", token?.AccessorId),
     };
 
     public static readonly ServiceMethod<TokenGetRequest, TokenResponse> Read = new(
@@ -34,35 +34,47 @@ internal static class AclTokenMethods
             Filter = AclAuthorization.Redact,
         },
         Place = PrimaryRouting.Tokens,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Creates or updates a token, and returns it as stored.</summary>
-    public static readonly ServiceMethod<TokenSetRequest, AclToken> Set = new(
-        "ACL.TokenSet", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<TokenSetRequest, AclToken> Set = new(
+        "ACL.TokenSet", RpcScheduling.ThreadPool,
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PlaceOfSet,
+        Audit = static (log, request, token) =>
+            log.Add("set", "token", token?.AccessorId ?? AuditObjects.Shorten(request.AclToken?.AccessorId)),
+        IsOverloadExempt = true,
     };
 
     /// <summary>Creates and returns a new token with the same permissions.</summary>
-    public static readonly ServiceMethod<TokenSetRequest, AclToken> Clone = new(
-        "ACL.TokenClone", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<TokenSetRequest, AclToken> Clone = new(
+        "ACL.TokenClone", RpcScheduling.ThreadPool,
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) =>
             PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, token) =>
+        {
+            log.Add("clone", "token", token is null ? AuditObjects.Shorten(request.AclToken?.AccessorId) : request.AclToken.AccessorId);
+            if (token is not null) log.Add("create", "token", token.AccessorId);
+        },
+        IsOverloadExempt = true,
     };
 
     /// <summary>Deletes a token. Returns its accessor ID, or an empty string if it did not exist.</summary>
-    public static readonly ServiceMethod<TokenDeleteRequest, string> Delete = new(
-        "ACL.TokenDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
-        TokenDeleteRequestCodec.Write, TokenDeleteRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<TokenDeleteRequest, string> Delete = new(
+        "ACL.TokenDelete", RpcScheduling.ThreadPool, TokenDeleteRequestCodec.Write, TokenDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = static (request, here) =>
             PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, accessor) =>
+            log.Add("delete", "token", AuditObjects.Or(accessor, AuditObjects.Shorten(request.TokenId))),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<TokenListRequest, IReadOnlyList<TokenStub>> List = new(
@@ -72,6 +84,7 @@ internal static class AclTokenMethods
     {
         Access = new("acl:read, acl:write for secrets") { Allows = AclAuthorization.MayRead, Filter = AclAuthorization.Redact },
         Place = PlaceOfList,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<TokenBatchGetRequest, TokenBatchResponse> BatchRead = new(
@@ -81,6 +94,7 @@ internal static class AclTokenMethods
     {
         Access = new("acl:read, acl:write for secrets") { Filter = AclAuthorization.Redact },
         Place = PrimaryRouting.Tokens,
+        IsOverloadExempt = true,
     };
 
     /// <summary>Checks a list of permissions against the caller's token.</summary>
@@ -93,6 +107,7 @@ internal static class AclTokenMethods
     {
         Access = new("those of the token itself") { IsByService = true },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     private static RpcResult<TokenSetRequest> PlaceOfSet(TokenSetRequest request, PrimaryRouting here)

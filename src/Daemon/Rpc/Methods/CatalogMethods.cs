@@ -9,20 +9,31 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Catalog</c> RPC service.</summary>
 internal static class CatalogMethods
 {
-    public static readonly ServiceMethod<RegisterRequest, bool> Register = new(
-        "Catalog.Register", MethodRoute.Write, RpcScheduling.Inline,
-        RegisterRequestCodec.Write, PeerProbes.ReadRegistration, ReplyForm.Empty)
+    public static readonly WriteMethod<RegisterRequest, bool> Register = new(
+        "Catalog.Register", RpcScheduling.Inline, RegisterRequestCodec.Write, PeerProbes.ReadRegistration, ReplyForm.Empty)
     {
         Access = new("node:write, service:write") { IsByService = true },
         Check = static request => request.NamesPeer ? Unsupported.Peering : null,
+        Audit = static (log, request, _) =>
+        {
+            log.Add("register", "node", request.Node);
+            if (request.Service is { } service) log.AddService("register", service, request.Node);
+            if (request.Check is { } single) log.AddCheck("register", single, request.Node);
+            foreach (HealthCheck check in request.Checks ?? []) log.AddCheck("register", check, request.Node);
+        },
     };
 
-    public static readonly ServiceMethod<DeregisterRequest, bool> Deregister = new(
-        "Catalog.Deregister", MethodRoute.Write, RpcScheduling.Inline, DeregisterRequestCodec.Write, DeregisterRequestCodec.Read,
-        ReplyForm.Empty)
+    public static readonly WriteMethod<DeregisterRequest, bool> Deregister = new(
+        "Catalog.Deregister", RpcScheduling.Inline, DeregisterRequestCodec.Write, DeregisterRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("node:write or service:write") { IsByService = true },
         Check = static request => request.PeerName.Length > 0 ? Unsupported.Peering : null,
+        Audit = static (log, request, _) =>
+        {
+            if (request.ServiceId.Length > 0) log.Add("deregister", "service", request.ServiceId, request.Node);
+            else if (request.CheckId.Length > 0) log.Add("deregister", "check", request.CheckId, request.Node);
+            else log.Add("deregister", "node", request.Node);
+        },
     };
 
     public static readonly ServiceMethod<DatacentersRequest, IReadOnlyList<string>> ListDatacenters = new(

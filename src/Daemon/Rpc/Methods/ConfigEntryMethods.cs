@@ -14,24 +14,24 @@ internal static class ConfigEntryMethods
     public const string InvalidPrefix = "invalid config entry: ";
 
     /// <summary>Creates or updates an entry. Returns false if a check-and-set fails.</summary>
-    public static readonly ServiceMethod<ConfigEntryRequest, bool> Apply = new(
-        "ConfigEntry.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
+    public static readonly WriteMethod<ConfigEntryRequest, bool> Apply = new(
+        "ConfigEntry.Apply", RpcScheduling.ThreadPool, ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
     {
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
         Place = InPrimary,
+        Audit = static (log, request, applied) => AuditEntry(log, "set", request, applied),
     };
 
     /// <summary>Deletes an entry. Returns true only if a check-and-set succeeds.</summary>
-    public static readonly ServiceMethod<ConfigEntryRequest, bool> Delete = new(
-        "ConfigEntry.Delete", MethodRoute.Write, RpcScheduling.ThreadPool,
-        ConfigEntryRequestCodec.Write, ReadRequest,
+    public static readonly WriteMethod<ConfigEntryRequest, bool> Delete = new(
+        "ConfigEntry.Delete", RpcScheduling.ThreadPool, ConfigEntryRequestCodec.Write, ReadRequest,
         ReplyForm.Plain<bool>(
             static (writer, isDeleted) => ConfigEntryDeleteResponseCodec.Write(writer, new ConfigEntryDeleteResponse(isDeleted)),
             static (ref MsgPackReader reader) => ConfigEntryDeleteResponseCodec.Read(ref reader).Deleted))
     {
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
         Place = InPrimary,
+        Audit = static (log, request, applied) => AuditEntry(log, "delete", request, applied),
     };
 
     public static readonly ServiceMethod<ConfigEntryQuery, IConfigEntry?> Get = new(
@@ -92,5 +92,11 @@ internal static class ConfigEntryMethods
         return request.Entry.EntryKind == ConfigEntryKinds.ExportedServices && !targetsPrimary
             ? RpcResult<ConfigEntryRequest>.Fail($"exported-services entries can only be written in the primary datacenter {here.Primary}")
             : request with { Datacenter = here.Primary };
+    }
+
+    private static void AuditEntry(AuditEvent log, string action, ConfigEntryRequest request, bool applied)
+    {
+        log.Add(action, "config-entry", $"{request.Entry?.EntryKind}/{request.Entry?.Name}");
+        log.MarkConflict(!applied && request.Op is ConfigEntryRequest.UpsertCas or ConfigEntryRequest.DeleteCas);
     }
 }

@@ -30,29 +30,30 @@ internal static class ConnectCaMethods
         Place = PrimaryRouting.Mesh,
     };
 
-    public static readonly ServiceMethod<CARequest, bool> ConfigurationSet = new(
-        "ConnectCA.ConfigurationSet", MethodRoute.Write, RpcScheduling.ThreadPool,
-        CARequestCodec.Write, CARequestCodec.Read, ReplyForm.Nil)
+    public static readonly WriteMethod<CARequest, bool> ConfigurationSet = new(
+        "ConnectCA.ConfigurationSet", RpcScheduling.ThreadPool, CARequestCodec.Write, CARequestCodec.Read, ReplyForm.Nil)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         Place = PrimaryRouting.Mesh,
+        Audit = static (log, _, _) => log.Add("set", "ca-configuration", ""),
     };
 
-    public static readonly ServiceMethod<CASignRequest, IssuedCert> Sign = new(
-        "ConnectCA.Sign", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<CASignRequest, IssuedCert> Sign = new(
+        "ConnectCA.Sign", RpcScheduling.ThreadPool,
         CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Plain(IssuedCertCodec.Write, IssuedCertCodec.Read))
     {
         Access = new("service:write or node:write") { IsByService = true },
         Place = PrimaryRouting.Mesh,
+        Audit = static (log, _, issued) => log.Add("sign", "certificate", AuditObjects.Or(issued?.ServiceUri, issued?.AgentUri)),
     };
 
     /// <summary>Signs an intermediate certificate for the leader of another datacenter, and returns it as PEM.</summary>
-    public static readonly ServiceMethod<CASignRequest, string> SignIntermediate = new(
-        "ConnectCA.SignIntermediate", MethodRoute.Write, RpcScheduling.ThreadPool,
-        CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<CASignRequest, string> SignIntermediate = new(
+        "ConnectCA.SignIntermediate", RpcScheduling.ThreadPool, CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         Place = PrimaryRouting.Mesh,
+        Audit = static (log, _, _) => log.Add("sign", "intermediate-certificate", ""),
     };
 
     public static bool IsRateLimited(string error) => error.EndsWith(RateLimited, StringComparison.Ordinal);

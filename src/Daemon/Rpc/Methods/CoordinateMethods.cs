@@ -8,11 +8,12 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 internal static class CoordinateMethods
 {
     /// <summary>Queues a node's coordinate update. Updates are applied in batches a few seconds later.</summary>
-    public static readonly ServiceMethod<CoordinateUpdateRequest, bool> Update = new(
-        "Coordinate.Update", MethodRoute.Write, RpcScheduling.Inline,
-        CoordinateUpdateRequestCodec.Write, CoordinateUpdateRequestCodec.Read, ReplyForm.Empty)
+    public static readonly WriteMethod<CoordinateUpdateRequest, bool> Update = new(
+        "Coordinate.Update", RpcScheduling.Inline, CoordinateUpdateRequestCodec.Write, CoordinateUpdateRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("node:write") { Allows = static (rights, request) => rights.MayWrite(AccessResource.Node, request.Node) },
+        // Network coordinates are measurements that every agent keeps sending.
+        Audit = null,
     };
 
     /// <summary>Returns the coordinates of the servers in all datacenters, from the responding server's WAN pool.</summary>

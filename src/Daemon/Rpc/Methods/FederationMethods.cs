@@ -9,12 +9,13 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 internal static class FederationMethods
 {
     /// <summary>Writes a federation state. Always handled by the primary datacenter, from which the others replicate.</summary>
-    public static readonly ServiceMethod<FederationStateRequest, bool> Apply = new(
-        "FederationState.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<FederationStateRequest, bool> Apply = new(
+        "FederationState.Apply", RpcScheduling.ThreadPool,
         FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         Place = static (request, here) => request with { Datacenter = here.Primary },
+        Audit = static (log, request, _) => log.Add(request.Op, "federation-state", request.State?.Datacenter),
     };
 
     public static readonly ServiceMethod<FederationStateQuery, FederationState?> Get = new(

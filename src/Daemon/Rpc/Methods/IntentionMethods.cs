@@ -13,12 +13,12 @@ internal static class IntentionMethods
     public const string PeerPrefix = "peer:";
 
     /// <summary>Writes an intention in the primary datacenter. Returns its ID, or an empty string if it is identified by name.</summary>
-    public static readonly ServiceMethod<IntentionRequest, string> Apply = new(
-        "Intention.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        IntentionRequestCodec.Write, IntentionRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<IntentionRequest, string> Apply = new(
+        "Intention.Apply", RpcScheduling.ThreadPool, IntentionRequestCodec.Write, IntentionRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("intention:write") { IsByService = true },
         Place = static (request, here) => PrimaryRouting.Mesh(request with { Datacenter = here.Primary }, here),
+        Audit = static (log, request, _) => log.AddIntention(request),
     };
 
     /// <summary>Reads an intention by ID, or by source and destination.</summary>

@@ -51,13 +51,13 @@ internal static class InternalMethods
     };
 
     /// <summary>Replaces a service's manual virtual IPs, and removes those addresses from other services.</summary>
-    public static readonly ServiceMethod<ManualVirtualIpsRequest, ManualVirtualIpsResult> AssignManualServiceVips = new(
-        "Internal.AssignManualServiceVIPs", MethodRoute.Write, RpcScheduling.ThreadPool,
-        ManualVirtualIpsRequestCodec.Write, ManualVirtualIpsRequestCodec.Read,
+    public static readonly WriteMethod<ManualVirtualIpsRequest, ManualVirtualIpsResult> AssignManualServiceVips = new(
+        "Internal.AssignManualServiceVIPs", RpcScheduling.ThreadPool, ManualVirtualIpsRequestCodec.Write, ManualVirtualIpsRequestCodec.Read,
         ReplyForm.Plain(ManualVirtualIpsResultCodec.Write, ManualVirtualIpsResultCodec.Read))
     {
         Access = new("mesh:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Mesh) },
         Check = static request => request.Validate(),
+        Audit = static (log, request, _) => log.Add("set", "virtual-ip", request.Service),
     };
 
     /// <summary>Broadcasts a user event. The result is always true.</summary>
@@ -66,7 +66,8 @@ internal static class InternalMethods
         EventFireRequestCodec.Write, EventFireRequestCodec.Read, ReplyForm.Metadata)
     {
         Access = new("event:write") { Allows = static (rights, request) => rights.MayWrite(AccessResource.Event, request.Name) },
-        HasEffect = true,
+        Audit = static (log, request, _) => log.Add("fire", "event", request.Name),
+        RateClass = RequestClass.Write,
     };
 
     /// <summary>
@@ -78,7 +79,8 @@ internal static class InternalMethods
         ReplyForm.List("Responses", KeyringResponseCodec.Write, KeyringResponseCodec.Read))
     {
         Access = new("keyring:read or keyring:write") { IsByService = true },
-        HasEffect = true,
+        Audit = static (log, request, _) => log.Add(request.Operation, "gossip-key", ""),
+        SkipsAudit = static request => request.Operation == KeyringOperations.List,
     };
 
     public static bool IsKeyringReadDenied(string error) => error.Contains(KeyringReadDenied, StringComparison.Ordinal);

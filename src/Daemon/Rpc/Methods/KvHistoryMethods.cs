@@ -1,3 +1,4 @@
+using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Commands;
@@ -20,14 +21,15 @@ internal static class KvHistoryMethods
     /// Sets or deletes a rule, and returns false if the rule to delete does not exist. A rule uses the servers' memory and decides whether
     /// deleted values stay readable, so neither of the two permissions suffices alone.
     /// </summary>
-    public static readonly ServiceMethod<KvHistoryRequest, bool> ApplyRule = new(
-        "KVS.HistoryRuleApply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read, ReplyForm.Flag)
+    public static readonly WriteMethod<KvHistoryRequest, bool> ApplyRule = new(
+        "KVS.HistoryRuleApply", RpcScheduling.ThreadPool, KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("operator:write, key:write")
         {
             Allows = static (rights, request) => rights.MayWrite(AccessResource.Operator) && rights.MayWriteKeys(request.Key),
         },
+        Audit = static (log, request, _) => log.Add(request.Op, "history", Encoding.UTF8.GetString(request.Key)),
+        IgnoresIdempotencyKey = static _ => true,
     };
 
     /// <summary>Lists the versions of a key or prefix, newest first.</summary>
@@ -47,14 +49,22 @@ internal static class KvHistoryMethods
     };
 
     /// <summary>Restores a key or prefix to its state at a past index. Requires the same permissions as deleting it.</summary>
-    public static readonly ServiceMethod<KvHistoryRequest, KvRollbackResult> Rollback = new(
-        "KVS.Rollback", MethodRoute.Write, RpcScheduling.ThreadPool,
-        KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read,
+    public static readonly WriteMethod<KvHistoryRequest, KvRollbackResult> Rollback = new(
+        "KVS.Rollback", RpcScheduling.ThreadPool, KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read,
         ReplyForm.Plain<KvRollbackResult>(KvRollbackResultCodec.Write, KvRollbackResultCodec.Read))
     {
         Access = new("key:write")
         {
             Allows = static (rights, request) => request.Recurse ? rights.MayWriteKeys(request.Key) : rights.MayWriteKey(request.Key),
         },
+        Audit = AuditRollback,
+        IgnoresIdempotencyKey = static request => request.DryRun,
     };
+
+    private static void AuditRollback(AuditEvent log, KvHistoryRequest request, KvRollbackResult? result)
+    {
+        log.Add(request.DryRun ? "plan-rollback" : "rollback", request.Recurse ? "prefix" : "key", Encoding.UTF8.GetString(request.Key));
+        if (request.DryRun || result is null) return;
+        foreach (KvRollbackChange change in result.Changes) log.Add(change.Action, "key", change.Key);
+    }
 }

@@ -18,7 +18,7 @@ internal static class KvReplicationMethods
 
     /// <summary>Returns the rules that write under a prefix, in this datacenter and upstream of it.</summary>
     public static readonly ServiceMethod<KvUpstreamRequest, KvUpstream> Upstream = new(
-        "KVS.ReplicationUpstream", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        "KVS.ReplicationUpstream", MethodRoute.Leader, RpcScheduling.ThreadPool,
         KvUpstreamRequestCodec.Write, KvUpstreamRequestCodec.Read, ReplyForm.Plain<KvUpstream>(KvUpstreamCodec.Write, KvUpstreamCodec.Read))
     {
         Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(Encoding.UTF8.GetBytes(request.Prefix)) },
@@ -26,10 +26,11 @@ internal static class KvReplicationMethods
 
     /// <summary>Served by the leader, because only the leader replicates.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<KvReplicationStatus>> Status = new(
-        "Operator.KVReplication", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        "Operator.KVReplication", MethodRoute.Leader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.List("Prefixes", KvReplicationStatusCodec.Write, KvReplicationStatusCodec.Read))
     {
         Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        RateClass = RequestClass.Exempt,
     };
 }

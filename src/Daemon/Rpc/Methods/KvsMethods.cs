@@ -17,15 +17,20 @@ internal static class KvsMethods
     private const int EntryBytes = 80;
 
     /// <summary>Applies a KV write. Returns whether a conditional operation succeeded, and false for all other operations.</summary>
-    public static readonly ServiceMethod<KvsRequest, bool> Apply = new(
-        "KVS.Apply", MethodRoute.Write, RpcScheduling.Inline,
-        KvsRequestCodec.Write, KvsRequestCodec.Read, ReplyForm.Flag)
+    public static readonly WriteMethod<KvsRequest, bool> Apply = new(
+        "KVS.Apply", RpcScheduling.Inline, KvsRequestCodec.Write, KvsRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("key:write")
         {
             Allows = static (rights, request) => request.Op == KvsOp.DeleteTree
                 ? rights.MayWriteKeys(request.DirEnt.Key) : rights.MayWriteKey(request.DirEnt.Key),
         },
+        Audit = static (log, request, applied) =>
+        {
+            log.AddKey(request.Op, request.DirEnt);
+            log.MarkConflict(!applied && request.Op is KvsOp.Cas or KvsOp.DeleteCas or KvsOp.Lock or KvsOp.Unlock);
+        },
+        MeasureValues = static request => request.DirEnt.Value?.Length ?? 0,
     };
 
     /// <summary>Reads a key; returns null if it is missing. A non-blocking read completes synchronously and does not allocate.</summary>

@@ -8,21 +8,22 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 internal static class LegacyAclMethods
 {
     public static readonly ServiceMethod<DcSpecificRequest, LegacyAcl> Bootstrap = new(
-        "ACL.Bootstrap", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        "ACL.Bootstrap", MethodRoute.Leader, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(LegacyAclCodec.Write, LegacyAclCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        HasEffect = true,
         Place = PrimaryRouting.Asked,
+        Audit = static (log, _, _) => log.Add("bootstrap", "legacy-token", ""),
     };
 
     /// <summary>Writes a legacy token, and returns its secret.</summary>
-    public static readonly ServiceMethod<LegacyAclRequest, string> Apply = new(
-        "ACL.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<LegacyAclRequest, string> Apply = new(
+        "ACL.Apply", RpcScheduling.ThreadPool, LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PrimaryRouting.Asked,
+        Audit = static (log, request, _) => log.Add(request.Op, "legacy-token", request.Acl?.Name),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<LegacyAclGetRequest, LegacyAcl?> Get = new(
@@ -32,6 +33,7 @@ internal static class LegacyAclMethods
     {
         Access = new("none") { IsOpen = true },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<LegacyAcl>> List = new(
@@ -41,6 +43,7 @@ internal static class LegacyAclMethods
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<LegacyPolicyRequest, LegacyPolicyResponse> GetPolicy = new(
@@ -50,5 +53,6 @@ internal static class LegacyAclMethods
     {
         Access = new("none") { IsOpen = true },
         Place = PrimaryRouting.Asked,
+        IsOverloadExempt = true,
     };
 }

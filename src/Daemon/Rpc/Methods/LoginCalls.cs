@@ -17,24 +17,28 @@ internal static class LoginCalls
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PlaceOf,
+        IsOverloadExempt = true,
     };
 
-    public static readonly ServiceMethod<AuthMethodSetRequest, AclAuthMethod> SetMethod = new(
-        "ACL.AuthMethodSet", MethodRoute.Write, RpcScheduling.ThreadPool,
-        AuthMethodSetRequestCodec.Write, AuthMethodSetRequestCodec.Read,
+    public static readonly WriteMethod<AuthMethodSetRequest, AclAuthMethod> SetMethod = new(
+        "ACL.AuthMethodSet", RpcScheduling.ThreadPool, AuthMethodSetRequestCodec.Write, AuthMethodSetRequestCodec.Read,
         ReplyForm.Plain(AclAuthMethodCodec.Write, AclAuthMethodCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PlaceOf,
+        Audit = static (log, request, _) => log.Add("set", "auth-method", request.AuthMethod?.Name),
+        IsOverloadExempt = true,
     };
 
     /// <summary>Deletes an auth method. Returns whether it existed.</summary>
-    public static readonly ServiceMethod<AuthMethodDeleteRequest, bool> DeleteMethod = new(
-        "ACL.AuthMethodDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<AuthMethodDeleteRequest, bool> DeleteMethod = new(
+        "ACL.AuthMethodDelete", RpcScheduling.ThreadPool,
         AuthMethodDeleteRequestCodec.Write, AuthMethodDeleteRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PlaceOf,
+        Audit = static (log, request, _) => log.Add("delete", "auth-method", request.AuthMethodName),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<AuthMethodListRequest, IReadOnlyList<AuthMethodStub>> ListMethods = new(
@@ -44,6 +48,7 @@ internal static class LoginCalls
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PlaceOf,
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<BindingRuleGetRequest, AclBindingRule?> ReadRule = new(
@@ -53,24 +58,29 @@ internal static class LoginCalls
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PlaceOf,
+        IsOverloadExempt = true,
     };
 
-    public static readonly ServiceMethod<BindingRuleSetRequest, AclBindingRule> SetRule = new(
-        "ACL.BindingRuleSet", MethodRoute.Write, RpcScheduling.ThreadPool,
-        BindingRuleSetRequestCodec.Write, BindingRuleSetRequestCodec.Read,
+    public static readonly WriteMethod<BindingRuleSetRequest, AclBindingRule> SetRule = new(
+        "ACL.BindingRuleSet", RpcScheduling.ThreadPool, BindingRuleSetRequestCodec.Write, BindingRuleSetRequestCodec.Read,
         ReplyForm.Plain(AclBindingRuleCodec.Write, AclBindingRuleCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PlaceOf,
+        Audit = static (log, request, rule) => log.Add("set", "binding-rule", rule?.Id ?? AuditObjects.Shorten(request.BindingRule?.Id)),
+        IsOverloadExempt = true,
     };
 
     /// <summary>Deletes a binding rule. Returns whether it existed.</summary>
-    public static readonly ServiceMethod<BindingRuleDeleteRequest, bool> DeleteRule = new(
-        "ACL.BindingRuleDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<BindingRuleDeleteRequest, bool> DeleteRule = new(
+        "ACL.BindingRuleDelete", RpcScheduling.ThreadPool,
         BindingRuleDeleteRequestCodec.Write, BindingRuleDeleteRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
         Place = PlaceOf,
+        Audit = static (log, request, existed) =>
+            log.Add("delete", "binding-rule", existed ? request.BindingRuleId : AuditObjects.Shorten(request.BindingRuleId)),
+        IsOverloadExempt = true,
     };
 
     public static readonly ServiceMethod<BindingRuleListRequest, IReadOnlyList<AclBindingRule>> ListRules = new(
@@ -80,25 +90,34 @@ internal static class LoginCalls
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
         Place = PlaceOf,
+        IsOverloadExempt = true,
     };
 
-    public static readonly ServiceMethod<LoginRequest, AclToken> Login = new(
-        "ACL.Login", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<LoginRequest, AclToken> Login = new(
+        "ACL.Login", RpcScheduling.ThreadPool,
         LoginRequestCodec.Write, LoginRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("none") { IsOpen = true },
         Place = static (request, here) => PlaceOf(request, here) is { Error: not null } refused ? refused
             : request.Auth is null ? RpcResult<LoginRequest>.Fail("Invalid Login request: Missing auth parameters")
             : request.Token.Length > 0 ? RpcResult<LoginRequest>.Fail("do not provide a token when logging in") : request,
+        Audit = static (log, request, token) =>
+        {
+            log.Add("login", "auth-method", request.Auth?.AuthMethod);
+            if (token is not null) log.Add("create", "token", token.AccessorId);
+        },
+        Credential = static request => request.Auth?.BearerToken,
+        IsOverloadExempt = true,
     };
 
-    public static readonly ServiceMethod<LogoutRequest, bool> Logout = new(
-        "ACL.Logout", MethodRoute.Write, RpcScheduling.ThreadPool,
-        LogoutRequestCodec.Write, LogoutRequestCodec.Read, ReplyForm.Flag)
+    public static readonly WriteMethod<LogoutRequest, bool> Logout = new(
+        "ACL.Logout", RpcScheduling.ThreadPool, LogoutRequestCodec.Write, LogoutRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("none") { IsOpen = true },
         Place = static (request, here) => PlaceOf(request, here) is { Error: not null } refused ? refused
             : request.Token.Length == 0 ? RpcResult<LogoutRequest>.Fail(AccessErrors.NotFound) : request,
+        Audit = static (log, _, _) => log.Add("logout", "token", ""),
+        IsOverloadExempt = true,
     };
 
     /// <summary>

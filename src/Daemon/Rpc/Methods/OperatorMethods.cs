@@ -16,11 +16,13 @@ internal static class OperatorMethods
         ReplyForm.Plain(RaftConfigurationCodec.Write, RaftConfigurationCodec.Read))
     {
         Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        RateClass = RequestClass.Exempt,
     };
 
-    public static readonly ServiceMethod<RaftRemovePeerRequest, bool> RaftRemovePeerByAddress = RemovePeer("ByAddress");
+    public static readonly WriteMethod<RaftRemovePeerRequest, bool> RaftRemovePeerByAddress =
+        RemovePeer("ByAddress", static request => request.Address);
 
-    public static readonly ServiceMethod<RaftRemovePeerRequest, bool> RaftRemovePeerById = RemovePeer("ByID");
+    public static readonly WriteMethod<RaftRemovePeerRequest, bool> RaftRemovePeerById = RemovePeer("ByID", static request => request.Id);
 
     public static readonly ServiceMethod<DcSpecificRequest, AutopilotConfiguration> AutopilotGetConfiguration = new(
         "Operator.AutopilotGetConfiguration", MethodRoute.Read, RpcScheduling.Inline,
@@ -28,52 +30,64 @@ internal static class OperatorMethods
         ReplyForm.Plain(AutopilotConfigurationCodec.Write, AutopilotConfigurationCodec.Read))
     {
         Access = ReadAutopilot<AutopilotConfiguration>(),
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>
     /// Sets the autopilot configuration. Returns whether a check-and-set succeeded, and false for an unconditional update.
     /// </summary>
-    public static readonly ServiceMethod<AutopilotRequest, bool> AutopilotSetConfiguration = new(
-        "Operator.AutopilotSetConfiguration", MethodRoute.Write, RpcScheduling.Inline,
-        AutopilotRequestCodec.Write, AutopilotRequestCodec.Read, ReplyForm.Flag)
+    public static readonly WriteMethod<AutopilotRequest, bool> AutopilotSetConfiguration = new(
+        "Operator.AutopilotSetConfiguration", RpcScheduling.Inline, AutopilotRequestCodec.Write, AutopilotRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("operator:write")
         {
             Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator),
             Refusal = "Permission denied: Missing operator:write permissions",
         },
+        Audit = static (log, request, applied) =>
+        {
+            log.Add("set", "autopilot-configuration", "");
+            log.MarkConflict(request.Cas && !applied);
+        },
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Returns the servers' health. Until the leader's first health check, the result is unhealthy and lists no servers.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AutopilotHealth> ServerHealth = new(
-        "Operator.ServerHealth", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        "Operator.ServerHealth", MethodRoute.Leader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(AutopilotHealthCodec.Write, AutopilotHealthCodec.Read))
     {
         Access = ReadAutopilot<AutopilotHealth>(),
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Returns the autopilot state. It lists no servers until the leader's first health check.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AutopilotReport> AutopilotState = new(
-        "Operator.AutopilotState", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        "Operator.AutopilotState", MethodRoute.Leader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(AutopilotReportCodec.Write, AutopilotReportCodec.Read))
     {
         Access = ReadAutopilot<AutopilotReport>(),
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Transfers leadership to another server.</summary>
-    public static readonly ServiceMethod<RaftTransferLeaderRequest, bool> RaftTransferLeader = new(
-        "Operator.RaftTransferLeader", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<RaftTransferLeaderRequest, bool> RaftTransferLeader = new(
+        "Operator.RaftTransferLeader", RpcScheduling.ThreadPool,
         RaftTransferLeaderRequestCodec.Write, RaftTransferLeaderRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Audit = static (log, request, _) => log.Add("transfer-leader", "server", request.Id),
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Raises the cluster's state level. Succeeds without effect if the cluster has that level or a higher one.</summary>
-    public static readonly ServiceMethod<RaftRaiseLevelRequest, bool> RaftRaiseLevel = new(
-        "Operator.RaftRaiseLevel", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<RaftRaiseLevelRequest, bool> RaftRaiseLevel = new(
+        "Operator.RaftRaiseLevel", RpcScheduling.ThreadPool,
         RaftRaiseLevelRequestCodec.Write, RaftRaiseLevelRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Audit = static (log, request, _) => log.Add("raise", "state-level", $"{request.Level}"),
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Returns the status of the responding server.</summary>
@@ -83,6 +97,7 @@ internal static class OperatorMethods
     {
         Access = ReadOperator<ServerReport>(),
         IsServedWhileFenced = true,
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>
@@ -95,6 +110,7 @@ internal static class OperatorMethods
     {
         Access = ReadOperator<IReadOnlyList<ServerCondition>>(),
         IsServedWhileFenced = true,
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Recovers a cluster that has lost quorum. Returns the name of the server that restarts the cluster.</summary>
@@ -103,8 +119,12 @@ internal static class OperatorMethods
         RaftRecoverRequestCodec.Write, RaftRecoverRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        HasEffect = true,
         IsServedWhileFenced = true,
+        Audit = static (log, request, _) =>
+        {
+            foreach (string id in request.GivenUp) log.Add("abandon", "server", id);
+        },
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Sent to each surviving server by the server that coordinates a recovery.</summary>
@@ -113,17 +133,20 @@ internal static class OperatorMethods
         RaftGoOnRequestCodec.Write, RaftGoOnRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        HasEffect = true,
         IsServedWhileFenced = true,
+        Audit = static (log, request, _) => log.Add("recover", "cluster", request.Cluster),
+        RateClass = RequestClass.Exempt,
     };
 
     public static bool IsAutopilotUnset(string error) => error.EndsWith(AutopilotUnset, StringComparison.Ordinal);
 
-    private static ServiceMethod<RaftRemovePeerRequest, bool> RemovePeer(string by) => new(
-        "Operator.RaftRemovePeer" + by, MethodRoute.Write, RpcScheduling.Inline,
+    private static WriteMethod<RaftRemovePeerRequest, bool> RemovePeer(string by, Func<RaftRemovePeerRequest, string> getServer) => new(
+        "Operator.RaftRemovePeer" + by, RpcScheduling.Inline,
         RaftRemovePeerRequestCodec.Write, RaftRemovePeerRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Audit = (log, request, _) => log.Add("remove", "server", getServer(request)),
+        RateClass = RequestClass.Exempt,
     };
 
     private static MethodAccess<DcSpecificRequest, TReply> ReadOperator<TReply>() => new("operator:read")

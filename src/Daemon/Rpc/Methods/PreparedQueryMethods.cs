@@ -12,11 +12,12 @@ internal static class PreparedQueryMethods
     public const string NotFound = "Query not found";
 
     /// <summary>Creates, updates or deletes a query, and returns its ID.</summary>
-    public static readonly ServiceMethod<PreparedQueryRequest, string> Apply = new(
-        "PreparedQuery.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
-        PreparedQueryRequestCodec.Write, PreparedQueryRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<PreparedQueryRequest, string> Apply = new(
+        "PreparedQuery.Apply", RpcScheduling.ThreadPool, PreparedQueryRequestCodec.Write, PreparedQueryRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("query:write") { IsByService = true },
+        Audit = static (log, request, id) => log.Add(
+            request.Op, "query", AuditObjects.Or(request.Query?.Name, AuditObjects.Shorten(AuditObjects.Or(id, request.Query?.Id)))),
     };
 
     public static readonly ServiceMethod<PreparedQuerySpecificRequest, PreparedQuery?> Get = new(

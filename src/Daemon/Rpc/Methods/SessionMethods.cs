@@ -9,11 +9,11 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 internal static class SessionMethods
 {
     /// <summary>Creates or destroys a session. Returns the session ID on create, and an empty string on destroy.</summary>
-    public static readonly ServiceMethod<SessionRequest, string> Apply = new(
-        "Session.Apply", MethodRoute.Write, RpcScheduling.Inline,
-        SessionRequestCodec.Write, SessionRequestCodec.Read, ReplyForm.Text)
+    public static readonly WriteMethod<SessionRequest, string> Apply = new(
+        "Session.Apply", RpcScheduling.Inline, SessionRequestCodec.Write, SessionRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("session:write") { IsByService = true },
+        Audit = static (log, request, id) => log.Add(request.Op, "session", AuditObjects.Shorten(AuditObjects.Or(id, request.Session?.Id))),
     };
 
     public static readonly ServiceMethod<SessionSpecificRequest, Session?> Get = new(
@@ -45,10 +45,11 @@ internal static class SessionMethods
 
     /// <summary>Resets a session's TTL; returns null if the session does not exist. Only the leader tracks session TTLs.</summary>
     public static readonly ServiceMethod<SessionSpecificRequest, Session?> Renew = new(
-        "Session.Renew", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        "Session.Renew", MethodRoute.Leader, RpcScheduling.Inline,
         SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,
         ReplyForm.Row("Sessions", SessionCodec.Write, SessionCodec.Read))
     {
         Access = new("session:write") { IsByService = true },
+        RateClass = RequestClass.Write,
     };
 }

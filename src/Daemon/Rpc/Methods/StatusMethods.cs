@@ -1,7 +1,5 @@
 using Consul.Fast.Daemon.Rpc.Messages;
 
-
-
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
 /// <summary>The <c>Status</c> RPC service.</summary>
@@ -13,6 +11,7 @@ internal static class StatusMethods
         RpcCodecs.WriteNothing, RpcCodecs.ReadNothing, ReplyForm.Empty)
     {
         Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Returns the leader's <c>ip:port</c>, or an empty string if there is no leader.</summary>
@@ -21,6 +20,7 @@ internal static class StatusMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<string>> Peers = new(
@@ -28,6 +28,7 @@ internal static class StatusMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Texts)
     {
         Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
     };
 
     /// <summary>Returns the responding server's Raft progress.</summary>
@@ -36,5 +37,6 @@ internal static class StatusMethods
         RpcCodecs.WriteNothing, RpcCodecs.ReadNothing, ReplyForm.Plain(RaftStatsCodec.Write, RaftStatsCodec.Read))
     {
         Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
     };
 }

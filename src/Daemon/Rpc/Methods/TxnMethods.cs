@@ -7,12 +7,14 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Txn</c> RPC service.</summary>
 internal static class TxnMethods
 {
-    public static readonly ServiceMethod<TxnRequest, TxnResponse> Apply = new(
-        "Txn.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
+    public static readonly WriteMethod<TxnRequest, TxnResponse> Apply = new(
+        "Txn.Apply", RpcScheduling.ThreadPool,
         TxnRequestCodec.Write, PeerProbes.ReadTxn, ReplyForm.Plain(TxnResponseCodec.Write, TxnResponseCodec.Read))
     {
         Access = new("by operation") { IsByService = true },
         Check = static request => request.NamesPeer ? Unsupported.Peering : null,
+        Audit = AuditTransaction,
+        MeasureValues = MeasureValues,
     };
 
     /// <summary>Runs a read-only transaction. Never blocks.</summary>
@@ -22,4 +24,30 @@ internal static class TxnMethods
     {
         Access = new("by operation") { IsByService = true },
     };
+
+    private static long MeasureValues(TxnRequest request)
+    {
+        long bytes = 0;
+        for (int i = 0; i < request.Ops.Count; i++) bytes += request.Ops[i].Kv?.DirEnt.Value?.Length ?? 0;
+        return bytes;
+    }
+
+    private static void AuditTransaction(AuditEvent log, TxnRequest request, TxnResponse? response)
+    {
+        foreach (TxnOp op in request.Ops)
+        {
+            if (op?.Kv is { } kv && IsChange(kv.Verb)) log.AddKey(kv.Verb, kv.DirEnt);
+            if (op?.Node is { } node && IsChange(node.Verb)) log.Add(node.Verb, "node", AuditObjects.Or(node.Node?.Name, node.Node?.Id));
+            if (op?.Service is { } service && IsChange(service.Verb)) log.AddService(service.Verb, service.Service, service.Node);
+            if (op?.Check is { } check && IsChange(check.Verb)) log.AddCheck(check.Verb, check.Check, "");
+            if (op?.Session is { } session) log.Add(session.Verb, "session", AuditObjects.Shorten(session.Session?.Id));
+            if (op?.Intention is { } intention) log.AddIntention(intention);
+        }
+
+        if (response?.Errors is { Count: > 0 } errors)
+            log.Outcome = errors.Any(static error => RpcErrors.IsAclDenied(error.What)) ? AuditOutcome.Denied : AuditOutcome.Conflict;
+    }
+
+    private static bool IsChange(string verb) =>
+        verb is not (KvsOp.Get or KvsOp.GetTree or KvsOp.GetOrEmpty or KvsOp.CheckIndex or KvsOp.CheckSession or KvsOp.CheckNotExists);
 }

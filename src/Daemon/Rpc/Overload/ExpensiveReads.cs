@@ -1,6 +1,4 @@
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
-using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Overload;
 
@@ -22,7 +20,7 @@ internal sealed class ExpensiveReads
     /// <param name="datacenter">The local datacenter. A read of another one mostly waits for the WAN, and queues on its servers.</param>
     public RequestCost? Predict(QueryRequest request, string datacenter)
     {
-        if (_entries is not { } entries || IsExempt(request)) return null;
+        if (_entries is not { } entries || request.IsOverloadExempt()) return null;
         if (request.Datacenter.Length > 0 && request.Datacenter != datacenter) return null;
         int hash = Hash(request);
         return entries[hash % TableSize] is { } entry && entry.Hash == hash ? entry.Cost : null;
@@ -32,7 +30,7 @@ internal sealed class ExpensiveReads
     public void Record(QueryRequest request, long responseBytes)
     {
         bool isExpensive = responseBytes >= ResponseBytesMin || request.HasExpensiveFilter;
-        if ((!isExpensive && _entries is null) || IsExempt(request)) return;
+        if ((!isExpensive && _entries is null) || request.IsOverloadExempt()) return;
         Entry?[] entries = _entries ??= new Entry?[TableSize];
         int hash = Hash(request);
         ref Entry? entry = ref entries[hash % TableSize];
@@ -41,56 +39,9 @@ internal sealed class ExpensiveReads
         else if (entry?.Hash == hash) entry = null;
     }
 
-    /// <summary>Cached reads share their work, and anti-entropy depends on the reads of one node.</summary>
-    private static bool IsExempt(QueryRequest request) => request.UseCache || request is NodeSpecificRequest;
-
     /// <summary>Returns a non-negative hash of what the request reads.</summary>
-    private static int Hash(QueryRequest request)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(request switch
-        {
-            KeyRequest key => key.Key.Span,
-            KeyListRequest keys => keys.Prefix.Span,
-            KvChangesRequest changes => changes.Key.Span,
-            KvHistoryQuery history => history.Key,
-            _ => [],
-        });
-        hash.Add(request switch
-        {
-            ServiceSpecificRequest service => service.ServiceName,
-            HealthChangesRequest service => service.ServiceName,
-            ChecksInStateRequest checks => checks.State,
-            PreparedQueryExecuteRequest query => query.QueryIdOrName,
-            _ => null,
-        });
-        hash.Add(request switch
-        {
-            KvChangesRequest changes => HashCode.Combine(changes.Recurse, changes.View),
-            ChangesRequest changes => HashCode.Combine(changes.View),
-            KvHistoryQuery history => HashCode.Combine(history.Recurse, history.Limit, history.OmitValues),
-            TxnReadRequest transaction => Hash(transaction.Ops),
-            _ => 0,
-        });
-        hash.Add(request.Filter);
-        hash.Add(request.MinQueryIndex);
-        hash.Add(request.HeldVersion.Length > 0);
-        return hash.ToHashCode() & int.MaxValue;
-    }
-
-    /// <summary>Hashes only the KV operations, because the others return one small row each.</summary>
-    private static int Hash(IReadOnlyList<TxnOp> operations)
-    {
-        var hash = default(HashCode);
-        for (int i = 0; i < operations.Count; i++)
-        {
-            if (operations[i].Kv is not { } operation) continue;
-            hash.Add(operation.Verb);
-            hash.AddBytes(operation.DirEnt.Key);
-        }
-
-        return hash.ToHashCode();
-    }
+    private static int Hash(QueryRequest request) =>
+        HashCode.Combine(request.HashTarget(), request.Filter, request.MinQueryIndex, request.HeldVersion.Length > 0) & int.MaxValue;
 
     private sealed record Entry(int Hash, RequestCost Cost);
 }

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Storage.Commands;
 
@@ -7,18 +6,19 @@ namespace Consul.Fast.Daemon.Rpc.Overload;
 /// <summary>
 /// Queues the expensive requests that other agents send to one RPC method, and times the other requests during a backlog. Thread safe.
 /// </summary>
-internal sealed class RpcAdmission<TRequest>(OverloadGuard guard) : IRpcAdmission<TRequest>
+internal sealed class RpcAdmission<TRequest>(OverloadGuard guard, Func<TRequest, string, RequestCost?> predictWrite)
+    : IRpcAdmission<TRequest>
 {
     private readonly ExpensiveReads _expensive = new();
 
     public bool MustQueue(TRequest request) =>
-        guard.IsEnabled && request is IDatacenterRequest routed && (Predict(routed) is not null || guard.MustTime(routed));
+        guard.IsEnabled && request is IDatacenterRequest routed && (Predict(request) is not null || guard.MustTime(routed));
 
     public async ValueTask QueueAsync(RpcCall call, TRequest request, Func<RpcCall, TRequest, ValueTask> serve)
     {
         var routed = (IDatacenterRequest)request!;
         var requester = new Requester(call.Remote.Address, routed.Token);
-        if (Predict(routed) is not { } cost)
+        if (Predict(request) is not { } cost)
         {
             OverloadGuard.Timing? timing = guard.StartTiming(requester, routed);
             await serve(call, request);
@@ -51,15 +51,11 @@ internal sealed class RpcAdmission<TRequest>(OverloadGuard guard) : IRpcAdmissio
         }
     }
 
-    /// <summary>
-    /// Records no blocking query, because the size of its reply does not show whether repeating it would block. The exception is a change
-    /// read, whose reply is large only if it did not time out.
-    /// </summary>
     public void OnReplied(TRequest request, long replyBytes)
     {
-        if (request is QueryRequest read && (read.MinQueryIndex == 0 || read is ChangesRequest)) _expensive.Record(read, replyBytes);
+        if (request is QueryRequest read && read.HasRepeatableCost()) _expensive.Record(read, replyBytes);
     }
 
-    private RequestCost? Predict(IDatacenterRequest request) =>
-        request is QueryRequest read ? _expensive.Predict(read, guard.Datacenter) : ExpensiveWrites.Predict(request, guard.Datacenter);
+    private RequestCost? Predict(TRequest request) =>
+        request is QueryRequest read ? _expensive.Predict(read, guard.Datacenter) : predictWrite(request, guard.Datacenter);
 }

@@ -18,7 +18,7 @@ internal sealed class LeaderWrites(IServerContext server)
 
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Wrap<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> write) =>
-        method.Route != MethodRoute.Write ? write
+        !method.IsWrite ? write
         : request => request is IIdentifiedWrite { WriteId: { HasKey: true } id }
             ? RunInTurnAsync(request, id, write) : RunAsync(request, write);
 

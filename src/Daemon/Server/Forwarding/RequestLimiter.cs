@@ -1,17 +1,8 @@
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
-
-/// <summary>The limit that a request counts against.</summary>
-internal enum RequestClass
-{
-    Exempt,
-    Read,
-    Write,
-}
 
 /// <summary>
 /// Enforces <c>limits.request_limits</c> on every request that a server receives, from its own agent or over the network. While the limits
@@ -25,15 +16,6 @@ internal sealed class RequestLimiter(Func<bool> isLeader, IMetrics metrics, Time
     private volatile Buckets? _buckets;
 
     public bool IsEnabled => _buckets is not null;
-
-    /// <summary>Classifies a method. Operator RPCs are exempt, so that an overloaded cluster can be inspected and repaired.</summary>
-    public static RequestClass Classify(ServiceMethod method)
-    {
-        if (method == UsageMethods.Usage) return RequestClass.Read;
-        if (method.Name.Split('.')[0] is "Status" or "Operator") return RequestClass.Exempt;
-        return method.Route == MethodRoute.Write || method == SessionMethods.Renew || method == InternalMethods.EventFire
-            ? RequestClass.Write : RequestClass.Read;
-    }
 
     /// <summary>Sets the limits; null disables them. Unchanged limits keep their buckets, so that a reload grants no extra burst.</summary>
     public void Reload(RequestLimits? limits)

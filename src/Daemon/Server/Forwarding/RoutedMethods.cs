@@ -22,7 +22,6 @@ internal sealed class RoutedMethods(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer, LeaderCaller leader,
         DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
     {
-        private readonly RequestClass _class = RequestLimiter.Classify(method);
         private SharedBlockingQueries<TRequest, TReply>? _shared;
 
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
@@ -30,7 +29,7 @@ internal sealed class RoutedMethods(
             if (leader.Route.FenceReason is { } fenced && !method.IsServedWhileFenced) return Fail(fenced);
             if (method.Check?.Invoke(request) is { } fault) return Fail(fault);
             if (limiter is not null && !limiter.TryStart()) return Fail(RpcErrors.RateLimited);
-            if (requests.Admit(_class, method.Name) is { } exceeded) return Fail(exceeded);
+            if (requests.Admit(method.RateClass, method.Name) is { } exceeded) return Fail(exceeded);
             if (method.Place is { } place)
             {
                 RpcResult<TRequest> placed = place(request, acl);
@@ -41,11 +40,11 @@ internal sealed class RoutedMethods(
             string datacenter = method.DatacenterOf(request);
             bool isOwn = leader.Route.IsOwn(datacenter);
             // With an ID, even the leader's own write is retried if leadership is lost.
-            if (isOwn && method.Route == MethodRoute.Write && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
+            if (isOwn && method.IsWrite && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
                 return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, answer);
             if (isOwn && RunsHereNow(request)) return answer(request);
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
-            if (method.Route == MethodRoute.Write && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
+            if (method.IsWrite && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
             // This agent's own callers may cancel their queries and modify the results, so they share nothing.
             if (limiter is not null) return Forward(request);
@@ -61,9 +60,8 @@ internal sealed class RoutedMethods(
 
         private bool RunsHereNow(TRequest request) => method.Route switch
         {
-            MethodRoute.Write => leader.Route.ServesWriteNow,
             MethodRoute.Read => leader.Route.ServesReadNow(method.AsRead(request)!.AllowStale),
-            MethodRoute.ReadOfLeader => leader.Route.ServesReadNow(allowStale: false),
+            MethodRoute.Leader => method.IsWrite ? leader.Route.ServesWriteNow : leader.Route.ServesReadNow(allowStale: false),
             _ => true,
         };
 

@@ -51,7 +51,7 @@ internal sealed class RpcTimings(IServerContext server)
             RpcResult<TReply> result = await call(request);
             (bool failed, bool isLeader) = (result.Error is not null, timings.IsLeader);
             IMetricSeries series = _series[(failed ? 2 : 0) + (isLeader ? 1 : 0)] ??=
-                timings.CreateSeries(method.Name, isRead: method.Route != MethodRoute.Write, failed, isLeader);
+                timings.CreateSeries(method.Name, isRead: !method.IsWrite, failed, isLeader);
             series.Record(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
             return result;
         }

@@ -2,6 +2,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Streaming.Wire;

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
 using Consul.Fast.Daemon.Tests.Pools;
@@ -159,14 +160,14 @@ public sealed class OverloadGuardTests
     [Fact]
     public void Write_is_expensive_if_its_values_are_large_together()
     {
-        var half = new DirEntry { Key = "k"u8.ToArray(), Value = new byte[ExpensiveWrites.ValueBytesMin / 2] };
+        var half = new DirEntry { Key = "k"u8.ToArray(), Value = new byte[RequestCost.WriteBytesMin / 2] };
         var set = new TxnOp { Kv = new TxnKvOp(KvsOp.Set, half) };
-        var large = new KvsRequest { DirEnt = new DirEntry { Key = half.Key, Value = new byte[ExpensiveWrites.ValueBytesMin] } };
-        Assert.Null(ExpensiveWrites.Predict(new KvsRequest { DirEnt = half }, "dc1"));
-        Assert.NotNull(ExpensiveWrites.Predict(large, "dc1"));
-        Assert.Null(ExpensiveWrites.Predict(large with { Datacenter = "dc2" }, "dc1"));
-        Assert.Null(ExpensiveWrites.Predict(new TxnRequest { Ops = [set, new TxnOp()] }, "dc1"));
-        Assert.NotNull(ExpensiveWrites.Predict(new TxnRequest { Ops = [set, set] }, "dc1"));
+        var large = new KvsRequest { DirEnt = new DirEntry { Key = half.Key, Value = new byte[RequestCost.WriteBytesMin] } };
+        Assert.Null(KvsMethods.Apply.PredictCost(new KvsRequest { DirEnt = half }, "dc1"));
+        Assert.NotNull(KvsMethods.Apply.PredictCost(large, "dc1"));
+        Assert.Null(KvsMethods.Apply.PredictCost(large with { Datacenter = "dc2" }, "dc1"));
+        Assert.Null(TxnMethods.Apply.PredictCost(new TxnRequest { Ops = [set, new TxnOp()] }, "dc1"));
+        Assert.NotNull(TxnMethods.Apply.PredictCost(new TxnRequest { Ops = [set, set] }, "dc1"));
     }
 
     private Task<OverloadGuard.Permit?> EnterAsync(Requester requester) =>

@@ -16,6 +16,9 @@ internal enum RequestKind
 /// <param name="Bytes">The size of a read's result, or of a write's values.</param>
 internal readonly record struct RequestCost(RequestKind Kind, long Bytes)
 {
+    /// <summary>The total size of the values from which a write is expensive, because it delays other writes in the Raft log.</summary>
+    public const int WriteBytesMin = 128 * 1024;
+
     private const double ReadBytesPerSecond = 400 << 20;
     private const double WriteBytesPerSecond = 100 << 20;
 

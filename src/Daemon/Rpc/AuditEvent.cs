@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace Consul.Fast.Daemon.Audit;
+namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>One audited request. It has no field for values, bodies, paths or error texts, which may hold secrets.</summary>
 /// <param name="source">The interface at which the request arrived.</param>
