@@ -25,7 +25,7 @@ internal static class ApiRoutes
         MapPage(routes, context.Config);
         if (context.Config.Acl.Enabled)
             AclEndpoint.Map(routes, services, callers, context.Config.Node.PrimaryDatacenter);
-        else AclEndpoint.MapDisabled(routes);
+        else AclEndpoint.MapDisabled(routes, services);
         new ProfileEndpoint(config, rights).Map(routes);
         new KvEndpoint(services, memory) { Changes = new(kept.Changes, memory) }.Map(routes);
         new KvHistoryEndpoint(services).Map(routes);
@@ -58,9 +58,12 @@ internal static class ApiRoutes
         new DnsAccessEndpoint(tokens, rights).Map(routes);
         RefusedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Watch, rights).Map(routes);
-        BodyGate.AddTo(routes, callers);
         foreach (Route route in routes.Routes)
-            if (route.IsApi) route.Timings = new RouteTimings(context.Metrics, route.Pattern, context.Config.Node.Name);
+        {
+            if (callers.IsEnabled && route.Traits.BodyPermission is { } resources) route.BodyGate = new BodyGate(callers, resources);
+            if (route.IsApi) route.Timings = new RouteTimings(context.Metrics, route, context.Config.Node.Name);
+        }
+
         return routes;
     }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Http;
@@ -11,28 +10,8 @@ namespace Consul.Fast.Daemon.Http;
 /// follows after decoding.
 /// </summary>
 /// <param name="resources">The route requires write permission on at least one of these resources.</param>
-internal sealed class BodyGate(ITokenResolver tokens, params AccessResource[] resources)
+internal sealed class BodyGate(ITokenResolver tokens, AccessResource[] resources)
 {
-    /// <summary>
-    /// Gates the routes that the local datacenter authorizes. Writes of ACLs, config entries and intentions are authorized by the primary
-    /// datacenter, where the same token can have other policies.
-    /// </summary>
-    public static void AddTo(RouteTable routes, ITokenResolver tokens)
-    {
-        if (!tokens.IsEnabled) return;
-        foreach (Route route in routes.Routes)
-        {
-            route.BodyGate = route.Pattern switch
-            {
-                "/v1/catalog/register" or "/v1/catalog/deregister" or "/v1/agent/service/register" or "/v1/agent/check/register"
-                    or "/v1/agent/check/update/" => new(tokens, AccessResource.Node, AccessResource.Service),
-                "/v1/coordinate/update" => new(tokens, AccessResource.Node),
-                "/v1/session/create" => new(tokens, AccessResource.Session),
-                _ => null,
-            };
-        }
-    }
-
     /// <returns>The error, or null to decode the body.</returns>
     public async ValueTask<string?> CheckAsync(HttpExchange exchange, ReadOnlyMemory<byte> body)
     {

@@ -134,7 +134,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return default;
         }
 
-        if (exchange.Query.Count > 0) route.Parameters?.Invoke(exchange).WarnAboutOthers(exchange);
+        if (exchange.Query.Count > 0) (route.Traits.SelectParameters?.Invoke(exchange) ?? route.Traits.Parameters)?.WarnAboutOthers(exchange);
         if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
         return routes.Audit is { } audit && HttpAudit.Covers(exchange.Method, route)
             ? audit.RunAsync(exchange, route, Dispatch) : Dispatch(exchange, route);

@@ -2,7 +2,6 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -13,11 +12,13 @@ namespace Consul.Fast.Daemon.Http;
 /// </summary>
 internal sealed class HttpAudit(AuditLog log, ITokenResolver tokens)
 {
-    /// <summary>Returns whether requests are audited. The exceptions use a write method, but change no stored state.</summary>
+    /// <summary>Returns whether requests are audited.</summary>
     public static bool Covers(string method, Route route) =>
-        method is "PUT" or "POST" or "DELETE" && route.IsApi
-        && route.Pattern is not ("/v1/session/renew/" or "/v1/agent/connect/authorize" or "/v1/internal/acl/authorize"
-            or "/v1/discovery-chain/" or "/v1/acl/rules/translate" or "/v1/acl/templated-policy/preview/");
+        method is "PUT" or "POST" or "DELETE" && route.IsApi && !route.Traits.SkipsAudit;
+
+    /// <summary>Creates the <see cref="RouteTraits.Audit"/> of a route whose path argument is the name of its object.</summary>
+    public static Action<AuditEvent, HttpExchange> NameArgument(string action, string type) =>
+        (audited, exchange) => audited.Add(action, type, exchange.Argument);
 
     public async ValueTask RunAsync(HttpExchange exchange, Route route, Func<HttpExchange, Route, ValueTask> handle)
     {
@@ -48,25 +49,8 @@ internal sealed class HttpAudit(AuditLog log, ITokenResolver tokens)
                 StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden => AuditOutcome.Denied,
                 _ => AuditOutcome.Error,
             };
-            if (!audited.HasObjects && FindObject(exchange, route, audited) is var (action, type, name)) audited.Add(action, type, name);
+            if (!audited.HasObjects) route.Traits.Audit?.Invoke(audited, exchange);
             log.Record(audited);
         }
     }
-
-    /// <summary>Returns the object of a request that made no RPC, for the routes whose path is known to hold a name.</summary>
-    private static (string Action, string Type, string Name)? FindObject(HttpExchange exchange, Route route, AuditEvent audited) =>
-        route.Pattern switch
-        {
-            "/v1/kv/" => (HttpMethods.IsDelete(exchange.Method) ? "delete" : "set", "key", exchange.Argument),
-            "/v1/agent/service/deregister/" => ("deregister", "service", exchange.Argument),
-            "/v1/agent/service/maintenance/" => ("maintenance", "service", exchange.Argument),
-            "/v1/agent/check/deregister/" => ("deregister", "check", exchange.Argument),
-            "/v1/agent/check/pass/" or "/v1/agent/check/warn/" or "/v1/agent/check/fail/" or "/v1/agent/check/update/" =>
-                ("update", "check", exchange.Argument),
-            "/v1/agent/force-leave/" => ("force-leave", "node", exchange.Argument),
-            "/v1/agent/join/" => ("join", "address", Secrets.RedactJoinAddress(exchange.Argument)),
-            // A rejected request may have the secret in place of the token's kind.
-            "/v1/agent/token/" when audited.Outcome == AuditOutcome.Success => ("set", "agent-token", exchange.Argument),
-            _ => null,
-        };
 }

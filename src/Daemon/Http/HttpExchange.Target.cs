@@ -21,7 +21,7 @@ internal sealed partial class HttpExchange
         if (!UrlPath.IsPlain(path))
         {
             // A path that starts with two slashes is never passed on as sent, because it may be an API path with an extra slash.
-            if (!path.StartsWith("//", StringComparison.Ordinal) && routes.Match(path) is { TakesPathAsSent: true } reader)
+            if (!path.StartsWith("//", StringComparison.Ordinal) && routes.Match(path) is { Traits.TakesPathAsSent: true } reader)
             {
                 _route = reader;
                 return true;

@@ -17,7 +17,7 @@ internal static class IdempotencyKey
     public static void WarnIfKeyIsIgnored(this HttpExchange exchange, Route route)
     {
         if (exchange.Method is not ("PUT" or "POST" or "DELETE") || exchange.RequestHeaders[Header] is not { Count: > 0 } keys) return;
-        if (IsUnprotected(route)) exchange.Warn($"{Header} is ignored by this endpoint, so a retry is applied again");
+        if (route.Traits.IsUnsafeToRetry) exchange.Warn($"{Header} is ignored by this endpoint, so a retry is applied again");
         else if (IsEmpty(keys.ToString())) exchange.Warn($"{Header} is ignored because it is empty");
     }
 
@@ -50,12 +50,4 @@ internal static class IdempotencyKey
     }
 
     private static bool IsEmpty(string key) => key is "" or "\"\"";
-
-    /// <summary>
-    /// Returns whether a second attempt of the route's writes can have another effect than the first. All other writes either call
-    /// <c>IdentifyWrite</c>, or set a state and are safe to repeat.
-    /// </summary>
-    private static bool IsUnprotected(Route route) => route.Pattern
-        is "/v1/event/fire/" or "/v1/snapshot" or "/v1/acl/bootstrap" or "/v1/acl/create" or "/v1/acl/clone/"
-        or "/v1/connect/ca/configuration" or "/v1/operator/raft/transfer-leader";
 }

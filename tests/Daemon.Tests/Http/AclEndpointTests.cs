@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
@@ -15,7 +16,7 @@ public sealed class AclEndpointTests
     public void Every_endpoint_is_routed_with_its_methods(string path, string method)
     {
         var routes = new RouteTable();
-        AclEndpoint.MapDisabled(routes);
+        AclEndpoint.MapDisabled(routes, new RpcServices(new MethodTable(), snapshots: null!));
 
         Route? route = routes.Match(path);
 

@@ -42,7 +42,7 @@ public sealed class KvReadAllocationTests
         var routes = new RouteTable();
         new KvEndpoint(new MethodTable().Serve(KvsMethods.Get, request => Find(entry, request)).AsServices()).Map(routes);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host");
-        foreach (Route route in routes.Routes) route.Timings = new RouteTimings(metrics, route.Pattern, "n1");
+        foreach (Route route in routes.Routes) route.Timings = new RouteTimings(metrics, route, "n1");
         var application = new HttpApplication(routes, new HttpOptions(), NullLogger.Instance);
         var features = new InMemoryFeatures { Target = target };
 

@@ -5,23 +5,19 @@ using Consul.Fast.Daemon.Tests.Http;
 namespace Consul.Fast.Daemon.Tests.Reference;
 
 /// <summary><c>http_config.block_endpoints</c> covers the routes that were added after Consul 1.10.</summary>
-public sealed class BlockedEndpointTests
+public sealed class BlockedEndpointTests(DeclaredRoutes declared) : IClassFixture<DeclaredRoutes>
 {
     [Fact]
-    public async Task Every_newer_route_names_the_older_routes_to_its_data()
+    public void Every_newer_route_names_the_older_routes_to_its_data()
     {
-        await using ExampleAgent agent = await ExampleAgent.StartAsync();
-        string[] newer =
-        [
-            .. ApiDescription.Instance.Operations.Where(static operation => operation.Block["origin"].Length > 0)
-                .Select(operation => agent.Routes.Match(operation.SamplePath)!.Pattern),
-        ];
+        IEnumerable<Route> newer = ApiDescription.Instance.Operations.Where(static operation => operation.Block["origin"].Length > 0)
+            .Select(operation => declared.Table.Match(operation.SamplePath)!);
         ReferencePage.AssertNone(
-            newer.Except(BlockedEndpoints.OlderRoutes.Keys).Select(static pattern => $"{pattern} escapes block_endpoints"),
-            "Add it to BlockedEndpoints.OlderRoutes, with the older routes that read or change the same data.");
+            newer.Where(static route => route.Traits.BlockedWith is null).Select(static route => $"{route.Pattern} escapes block_endpoints"),
+            "Declare BlockedWith on the route, with the older routes that read or change the same data.");
         Assert.All(
-            BlockedEndpoints.OlderRoutes.SelectMany(static entry => entry.Value.Append(entry.Key)),
-            pattern => Assert.Equal(pattern, agent.Routes.Match(pattern)?.Pattern));
+            declared.Table.Routes.SelectMany(static route => route.Traits.BlockedWith ?? []),
+            pattern => Assert.Equal(pattern, declared.Table.Match(pattern)?.Pattern));
     }
 
     [Theory]
@@ -40,9 +36,10 @@ public sealed class BlockedEndpointTests
     public async Task Prefix_blocks_the_newer_routes_to_the_same_data(string blocked, string target, int status)
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(
-            static routes =>
+            routes =>
             {
-                foreach (string pattern in BlockedEndpoints.OlderRoutes.Keys) routes.Add(pattern, "GET", RespondAsync);
+                foreach (Route route in declared.Table.Routes.Where(static route => route.IsApi))
+                    routes.Add(route.Pattern, "GET", RespondAsync, route.Traits);
             },
             new HttpOptions { Http = new() { BlockEndpoints = [blocked] } });
         Assert.Equal(status, (await server.GetRawAsync(target)).Status);

@@ -89,9 +89,9 @@ public sealed class MeasuredPartsTests
         {
             routes.Add("/v1/kv/", "GET,PUT", static exchange => Answer(exchange));
             routes.Add("/v1/agent/self", "GET", static exchange => Answer(exchange));
-            routes.Add("/v1/catalog/nodes", "GET", static exchange => Answer(exchange));
-            routes.Add("/v1/catalog/services", "GET", static exchange => Refuse(exchange));
-            foreach (Route route in routes.Routes) route.Timings = new RouteTimings(metrics, route.Pattern, "n1");
+            routes.Add("/v1/catalog/nodes", "GET", static exchange => Answer(exchange), new() { Counter = "catalog_nodes" });
+            routes.Add("/v1/catalog/services", "GET", static exchange => Refuse(exchange), new() { Counter = "catalog_services" });
+            foreach (Route route in routes.Routes) route.Timings = new RouteTimings(metrics, route, "n1");
         });
         await server.SendRawAsync("GET", "/v1/kv/a");
         await server.SendRawAsync("GET", "/v1/kv/b/c");

@@ -154,7 +154,9 @@ public sealed partial class SecretsTests
     public void Top_hides_arguments_of_unknown_routes_and_truncated_names_from_everyone()
     {
         var routes = new RouteTable();
-        foreach (string pattern in (string[])["/v1/kv/", "/v1/query/", "/v1/new/"]) routes.Add(pattern, "GET", static _ => default);
+        routes.Add("/v1/kv/", "GET", static _ => default, new() { Argument = PathArgument.Key });
+        routes.Add("/v1/query/", "GET", static _ => default, new() { Argument = PathArgument.Query });
+        routes.Add("/v1/new/", "GET", static _ => default);
         var look = new RequestLook();
         string[] requests =
         [

@@ -11,44 +11,6 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// </summary>
 internal static class AclEndpoint
 {
-    private static readonly (string Pattern, string Methods)[] Endpoints =
-    [
-        ("/v1/acl/bootstrap", "PUT"),
-        ("/v1/acl/create", "PUT"),
-        ("/v1/acl/update", "PUT"),
-        ("/v1/acl/destroy/", "PUT"),
-        ("/v1/acl/info/", "GET"),
-        ("/v1/acl/clone/", "PUT"),
-        ("/v1/acl/list", "GET"),
-        ("/v1/acl/login", "POST"),
-        ("/v1/acl/logout", "POST"),
-        ("/v1/acl/replication", "GET"),
-        ("/v1/acl/policies", "GET"),
-        ("/v1/acl/policy", "PUT"),
-        ("/v1/acl/policy/", "GET,PUT,DELETE"),
-        ("/v1/acl/policy/name/", "GET"),
-        ("/v1/acl/roles", "GET"),
-        ("/v1/acl/role", "PUT"),
-        ("/v1/acl/role/", "GET,PUT,DELETE"),
-        ("/v1/acl/role/name/", "GET"),
-        ("/v1/acl/binding-rules", "GET"),
-        ("/v1/acl/binding-rule", "PUT"),
-        ("/v1/acl/binding-rule/", "GET,PUT,DELETE"),
-        ("/v1/acl/auth-methods", "GET"),
-        ("/v1/acl/auth-method", "PUT"),
-        ("/v1/acl/auth-method/", "GET,PUT,DELETE"),
-        ("/v1/acl/rules/translate", "POST"),
-        ("/v1/acl/rules/translate/", "GET"),
-        ("/v1/acl/templated-policies", "GET"),
-        ("/v1/acl/templated-policy/name/", "GET"),
-        ("/v1/acl/templated-policy/preview/", "POST"),
-        ("/v1/acl/tokens", "GET"),
-        ("/v1/acl/token", "PUT"),
-        ("/v1/acl/token/self", "GET"),
-        ("/v1/acl/token/", "GET,PUT,DELETE"),
-        ("/v1/internal/acl/authorize", "POST"),
-    ];
-
     /// <param name="tokens">Resolves tokens to their permissions.</param>
     /// <param name="primary">The primary datacenter, which the legacy endpoints target.</param>
     public static void Map(RouteTable routes, RpcServices services, ITokenResolver tokens, string primary)
@@ -65,9 +27,12 @@ internal static class AclEndpoint
         new LegacyAclEndpoint(services, primary).Map(routes);
     }
 
-    public static void MapDisabled(RouteTable routes)
+    /// <summary>Registers the same routes as <see cref="Map"/>, without their handlers.</summary>
+    public static void MapDisabled(RouteTable routes, RpcServices services)
     {
-        foreach ((string pattern, string methods) in Endpoints) routes.Add(pattern, methods, Refuse);
+        var enabled = new RouteTable();
+        Map(enabled, services, OpenAccess.Instance, primary: "");
+        foreach (Route route in enabled.Routes) routes.Add(route.Pattern, route.Methods, Refuse, route.Traits);
     }
 
     private static ValueTask Refuse(HttpExchange exchange)

@@ -18,6 +18,8 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
 {
     protected RpcServices Services => services;
 
+    protected virtual PathArgument Argument => PathArgument.AclObject;
+
     public virtual void Map(RouteTable routes)
     {
         HttpHandler read = CreateReadHandler();
@@ -28,7 +30,7 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
             if (HttpMethods.IsPut(exchange.Method)) return SetAsync(exchange, exchange.Argument);
             if (!exchange.RequireArgumentOrBadRequest($"Missing {kind} {idName}")) return default;
             return HttpMethods.IsGet(exchange.Method) ? read(exchange) : DeleteAsync(exchange, exchange.Argument);
-        });
+        }, new() { Argument = Argument });
     }
 
     protected abstract HttpHandler CreateListHandler();

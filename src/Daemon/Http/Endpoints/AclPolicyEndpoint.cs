@@ -19,8 +19,11 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
     public override void Map(RouteTable routes)
     {
         base.Map(routes);
-        routes.Add("/v1/acl/policy/name/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing policy Name")
-            ? _read.HandleAsync(exchange, new PolicyGetRequest { PolicyName = exchange.Argument }) : default);
+        routes.Add(
+            "/v1/acl/policy/name/", "GET",
+            exchange => exchange.RequireArgumentOrBadRequest("Missing policy Name")
+                ? _read.HandleAsync(exchange, new PolicyGetRequest { PolicyName = exchange.Argument }) : default,
+            new() { Argument = PathArgument.AclObject });
     }
 
     protected override HttpHandler CreateListHandler() =>

@@ -15,7 +15,8 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
         base.Map(routes);
         HttpHandler read = ObjectHandler(AclRoleMethods.Read, static name => new RoleGetRequest { RoleName = name }, RecordJson.Write);
         routes.Add(
-            "/v1/acl/role/name/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing role Name") ? read(exchange) : default);
+            "/v1/acl/role/name/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing role Name") ? read(exchange) : default,
+            new() { Argument = PathArgument.AclObject });
     }
 
     protected override HttpHandler CreateListHandler() =>

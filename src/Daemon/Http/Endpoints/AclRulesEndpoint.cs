@@ -24,9 +24,9 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/acl/rules/translate", "POST", TranslateAsync);
-        routes.Add("/v1/acl/rules/translate/", "GET", TranslateTokenAsync);
-        routes.Add("/v1/internal/acl/authorize", "POST", AuthorizeAsync);
+        routes.Add("/v1/acl/rules/translate", "POST", TranslateAsync, new() { SkipsAudit = true });
+        routes.Add("/v1/acl/rules/translate/", "GET", TranslateTokenAsync, new() { Argument = PathArgument.Secret });
+        routes.Add("/v1/internal/acl/authorize", "POST", AuthorizeAsync, new() { SkipsAudit = true });
     }
 
     private async ValueTask TranslateAsync(HttpExchange exchange)

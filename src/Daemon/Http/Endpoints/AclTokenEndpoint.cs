@@ -21,10 +21,13 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private readonly ReadRoute<TokenGetRequest, TokenResponse> _read = ReadRoute.Create(
         services.Fetch(AclTokenMethods.Read), ReadStyle.Acl, render: RenderAsync);
 
+    /// <summary>Callers confuse accessor IDs with secrets.</summary>
+    protected override PathArgument Argument => PathArgument.Secret;
+
     public override void Map(RouteTable routes)
     {
         base.Map(routes);
-        routes.Add("/v1/acl/bootstrap", "PUT", BootstrapAsync);
+        routes.Add("/v1/acl/bootstrap", "PUT", BootstrapAsync, new() { IsUnsafeToRetry = true });
         // Reading the request's own token requires only the token's secret, and no ACL permission.
         routes.Add("/v1/acl/token/self", "GET", exchange =>
             _read.HandleAsync(exchange, new TokenGetRequest { TokenId = exchange.Token(), TokenIdType = TokenGetRequest.Secret }));

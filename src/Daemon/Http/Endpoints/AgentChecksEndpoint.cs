@@ -16,12 +16,19 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/checks", "GET", rights.Asks(ListAsync));
-        routes.Add("/v1/agent/check/register", "PUT", rights.Asks(RegisterAsync));
-        routes.Add("/v1/agent/check/deregister/", "PUT", rights.Asks(DeregisterAsync));
-        routes.Add("/v1/agent/check/pass/", "PUT", Reports(CheckStatus.Passing));
-        routes.Add("/v1/agent/check/warn/", "PUT", Reports(CheckStatus.Warning));
-        routes.Add("/v1/agent/check/fail/", "PUT", Reports(CheckStatus.Critical));
-        routes.Add("/v1/agent/check/update/", "PUT", rights.Asks(UpdateAsync));
+        routes.Add(
+            "/v1/agent/check/register", "PUT", rights.Asks(RegisterAsync),
+            new() { BodyPermission = [AccessResource.Node, AccessResource.Service] });
+        routes.Add(
+            "/v1/agent/check/deregister/", "PUT", rights.Asks(DeregisterAsync),
+            new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("deregister", "check") });
+        var update = new RouteTraits { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("update", "check") };
+        routes.Add("/v1/agent/check/pass/", "PUT", Reports(CheckStatus.Passing), update);
+        routes.Add("/v1/agent/check/warn/", "PUT", Reports(CheckStatus.Warning), update);
+        routes.Add("/v1/agent/check/fail/", "PUT", Reports(CheckStatus.Critical), update);
+        routes.Add(
+            "/v1/agent/check/update/", "PUT", rights.Asks(UpdateAsync),
+            update with { BodyPermission = [AccessResource.Node, AccessResource.Service] });
     }
 
     private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)

@@ -22,7 +22,7 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/connect/ca/roots", "GET", RootsAsync);
-        routes.Add("/v1/agent/connect/ca/leaf/", "GET", LeafAsync);
+        routes.Add("/v1/agent/connect/ca/leaf/", "GET", LeafAsync, new() { Argument = PathArgument.Service });
     }
 
     private ValueTask RootsAsync(HttpExchange exchange)

@@ -14,8 +14,8 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/health/service/id/", "GET", rights.Asks(ReadByIdAsync));
-        routes.Add("/v1/agent/health/service/name/", "GET", rights.Asks(ReadByNameAsync));
+        routes.Add("/v1/agent/health/service/id/", "GET", rights.Asks(ReadByIdAsync), new() { Argument = PathArgument.CatalogId });
+        routes.Add("/v1/agent/health/service/name/", "GET", rights.Asks(ReadByNameAsync), new() { Argument = PathArgument.Service });
     }
 
     private ValueTask ReadByIdAsync(HttpExchange exchange, Authorizer caller)

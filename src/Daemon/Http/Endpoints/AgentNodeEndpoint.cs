@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -30,10 +31,14 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         routes.Add("/v1/agent/maintenance", "PUT", rights.Writes(AccessResource.Node, MaintainAsync));
         routes.Add("/v1/agent/reload", "PUT", rights.Writes(AccessResource.Agent, ReloadAsync));
         routes.Add("/v1/agent/leave", "PUT", rights.Writes(AccessResource.Agent, LeaveAsync));
-        routes.Add("/v1/agent/join/", "PUT", rights.Writes(AccessResource.Agent, JoinAsync));
-        routes.Add("/v1/agent/force-leave/", "PUT", rights.Writes(AccessResource.Operator, ForceLeaveAsync));
+        routes.Add(
+            "/v1/agent/join/", "PUT", rights.Writes(AccessResource.Agent, JoinAsync),
+            new() { Audit = static (log, exchange) => log.Add("join", "address", Secrets.RedactJoinAddress(exchange.Argument)) });
+        routes.Add(
+            "/v1/agent/force-leave/", "PUT", rights.Writes(AccessResource.Operator, ForceLeaveAsync),
+            new() { Argument = PathArgument.Node, Audit = HttpAudit.NameArgument("force-leave", "node") });
         routes.Add("/v1/agent/host", "GET", rights.Reads(AccessResource.Operator, HostAsync));
-        routes.Add("/v1/agent/version", "GET", VersionAsync);
+        routes.Add("/v1/agent/version", "GET", VersionAsync, new() { BlockedWith = [] });
     }
 
     private async ValueTask SelfAsync(HttpExchange exchange)

@@ -19,10 +19,18 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/services", "GET", rights.Asks(ListAsync));
-        routes.Add("/v1/agent/service/", "GET", rights.Asks(new AgentServiceRead(agent, datacenter, time, rights).CreateHandler()));
-        routes.Add("/v1/agent/service/register", "PUT", rights.Asks(RegisterAsync));
-        routes.Add("/v1/agent/service/deregister/", "PUT", rights.Asks(DeregisterAsync));
-        routes.Add("/v1/agent/service/maintenance/", "PUT", rights.Asks(MaintainAsync));
+        routes.Add(
+            "/v1/agent/service/", "GET", rights.Asks(new AgentServiceRead(agent, datacenter, time, rights).CreateHandler()),
+            new() { Argument = PathArgument.CatalogId });
+        routes.Add(
+            "/v1/agent/service/register", "PUT", rights.Asks(RegisterAsync),
+            new() { BodyPermission = [AccessResource.Node, AccessResource.Service] });
+        routes.Add(
+            "/v1/agent/service/deregister/", "PUT", rights.Asks(DeregisterAsync),
+            new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("deregister", "service") });
+        routes.Add(
+            "/v1/agent/service/maintenance/", "PUT", rights.Asks(MaintainAsync),
+            new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("maintenance", "service") });
     }
 
     private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)

@@ -24,7 +24,9 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/metrics", "GET", rights.Reads(AccessResource.Agent, MetricsAsync));
-        routes.Add("/v1/agent/metrics/stream", "GET", rights.Reads(AccessResource.Agent, StreamMetricsAsync));
+        routes.Add(
+            "/v1/agent/metrics/stream", "GET", rights.Reads(AccessResource.Agent, StreamMetricsAsync),
+            new() { BlockedWith = ["/v1/agent/metrics"] });
         routes.Add("/v1/agent/monitor", "GET", rights.Reads(AccessResource.Agent, MonitorAsync));
     }
 

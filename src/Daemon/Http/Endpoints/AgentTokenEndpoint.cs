@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.GoCompat;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -13,7 +14,15 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="isControlled">Returns whether ACLs are enabled. Tokens cannot be set otherwise.</param>
 internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentAuthorization rights, ILogger logger)
 {
-    public void Map(RouteTable routes) => routes.Add("/v1/agent/token/", "PUT", rights.Writes(AccessResource.Agent, SetAsync));
+    public void Map(RouteTable routes) => routes.Add(
+        "/v1/agent/token/", "PUT", rights.Writes(AccessResource.Agent, SetAsync),
+        new() { Argument = PathArgument.Secret, Audit = AuditKind });
+
+    /// <summary>A rejected request may have the secret in place of the token's kind.</summary>
+    private static void AuditKind(AuditEvent log, HttpExchange exchange)
+    {
+        if (log.Outcome == AuditOutcome.Success) log.Add("set", "agent-token", exchange.Argument);
+    }
 
     private async ValueTask SetAsync(HttpExchange exchange)
     {

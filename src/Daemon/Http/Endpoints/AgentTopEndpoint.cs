@@ -19,8 +19,9 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)));
-        routes.DeclareParameters("/v1/agent/top", KnownParameters.Local.With("seconds"));
+        routes.Add(
+            "/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)),
+            new() { Parameters = KnownParameters.Local.With("seconds"), BlockedWith = ["/v1/agent/monitor"] });
     }
 
     private async ValueTask TopAsync(HttpExchange exchange, RouteTable routes)

@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="allowsByDefault">The default intention policy; null if the ACL default policy decides.</param>
 internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights, bool? allowsByDefault = null)
 {
-    public void Map(RouteTable routes) => routes.Add("/v1/agent/connect/authorize", "POST", AuthorizeAsync);
+    public void Map(RouteTable routes) => routes.Add("/v1/agent/connect/authorize", "POST", AuthorizeAsync, new() { SkipsAudit = true });
 
     private async ValueTask AuthorizeAsync(HttpExchange exchange)
     {

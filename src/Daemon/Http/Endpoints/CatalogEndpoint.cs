@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Http.Routing;
@@ -34,12 +35,17 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/catalog/register", "PUT", RegisterAsync);
-        routes.Add("/v1/catalog/deregister", "PUT", DeregisterAsync);
-        routes.Add("/v1/internal/service-virtual-ip", "PUT", AssignVirtualIpsAsync);
-        routes.Add("/v1/catalog/datacenters", "GET", DatacentersAsync);
+        routes.Add(
+            "/v1/catalog/register", "PUT", RegisterAsync,
+            new() { BodyPermission = [AccessResource.Node, AccessResource.Service], Counter = "catalog_register" });
+        routes.Add(
+            "/v1/catalog/deregister", "PUT", DeregisterAsync,
+            new() { BodyPermission = [AccessResource.Node, AccessResource.Service], Counter = "catalog_deregister" });
+        routes.Add("/v1/internal/service-virtual-ip", "PUT", AssignVirtualIpsAsync, new() { BlockedWith = [] });
+        routes.Add("/v1/catalog/datacenters", "GET", DatacentersAsync, new() { Counter = "catalog_datacenters" });
         routes.Read(
             "/v1/catalog/nodes", services.Fetch(CatalogMethods.ListNodes), ReadStyle.Discovery with { Namespace = NamespaceCheck.None },
+            traits: new() { Counter = "catalog_nodes" },
             parse: DiscoveryParameters.ParseNear,
             render: (response, request, nodes) => _nodes.SendAsync(
                 response,
@@ -47,6 +53,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
                 response.Translate(request.Datacenter, nodes, WanAddresses.Translate)));
         routes.Read(
             "/v1/catalog/services", cache.Fetch(CacheTypes.CatalogListServices), ReadStyle.Discovery,
+            traits: new() { Counter = "catalog_services" },
             render: (response, request, tags) =>
             {
                 cache.Wakeups.Note(request, response.Meta);
@@ -60,10 +67,15 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
                 response,
                 ListCacheKeys.ForInstances(request),
                 response.Translate(request.Datacenter, found, WanAddresses.Translate, request.UseCache)));
-        routes.Add("/v1/catalog/service/", "GET", instances.HandleAsync);
-        routes.Add("/v1/catalog/connect/", "GET", exchange => instances.HandleAsync(exchange, new() { Connect = true }));
+        routes.Add(
+            "/v1/catalog/service/", "GET", instances.HandleAsync,
+            new() { Argument = PathArgument.Service, Counter = "catalog_service_nodes" });
+        routes.Add(
+            "/v1/catalog/connect/", "GET", exchange => instances.HandleAsync(exchange, new() { Connect = true }),
+            new() { Argument = PathArgument.Service, Counter = "catalog_service_nodes" });
         routes.Read(
             "/v1/catalog/gateway-services/", services.Fetch(MeshViewMethods.GatewayServices), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Service },
             parse: DiscoveryParameters.ParseGateway,
             render: static (response, _, links) =>
                 response.JsonAsync(links, response.Options.ApiVersion.ListsNoGatewayServicesAsEmpty ? s_writeLinks : WriteLinks));
@@ -71,11 +83,13 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         // For an unknown node, the first route responds with null, and the second with an object whose fields are null.
         routes.Read(
             "/v1/catalog/node/", services.Fetch(CatalogMethods.NodeServiceList), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Node, Counter = "catalog_node_services" },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, request, found) =>
                 response.JsonAsync(NodeServices.Of(Translated(response, request.Datacenter, found)), RecordJson.Write));
         routes.Read(
             "/v1/catalog/node-services/", services.Fetch(CatalogMethods.NodeServiceList), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Node, Counter = "catalog_node_service_list" },
             parse: static (exchange, request) =>
             {
                 request.MergeCentralConfig = exchange.Query.Has(DiscoveryParameters.MergeCentralConfig);

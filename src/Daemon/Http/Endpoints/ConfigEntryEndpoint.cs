@@ -32,7 +32,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         {
             if (HttpMethods.IsDelete(exchange.Method)) return DeleteAsync(exchange);
             return Split(exchange.Argument).Name is null ? list.HandleAsync(exchange) : get.HandleAsync(exchange);
-        });
+        }, new() { Argument = PathArgument.CatalogId });
     }
 
     /// <summary>Responds to a failed write of a config entry or an intention.</summary>

@@ -18,7 +18,7 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/connect/ca/roots", "GET", CreateRootsRoute(services.Fetch(ConnectCaMethods.Roots)).HandleAsync);
-        routes.Add("/v1/connect/ca/configuration", "GET,PUT", ConfigurationAsync);
+        routes.Add("/v1/connect/ca/configuration", "GET,PUT", ConfigurationAsync, new() { IsUnsafeToRetry = true });
     }
 
     /// <summary>Creates a read of the CA roots. With <c>?pem</c>, it responds with their certificates and no query metadata.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -32,8 +33,8 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
                 response.JsonOrNotFoundAsync(OfSegment(response.Query, found) is { Count: > 0 } some ? some : null, s_writeList));
         routes.Add("/v1/coordinate/datacenters", "GET", IfEnabled(DatacentersAsync));
         routes.Add("/v1/coordinate/nodes", "GET", IfEnabled(nodes.HandleAsync));
-        routes.Add("/v1/coordinate/node/", "GET", IfEnabled(node.HandleAsync));
-        routes.Add("/v1/coordinate/update", "PUT", IfEnabled(UpdateAsync));
+        routes.Add("/v1/coordinate/node/", "GET", IfEnabled(node.HandleAsync), new() { Argument = PathArgument.Node });
+        routes.Add("/v1/coordinate/update", "PUT", IfEnabled(UpdateAsync), new() { BodyPermission = [AccessResource.Node] });
     }
 
     private async ValueTask DatacentersAsync(HttpExchange exchange) => exchange.Respond(

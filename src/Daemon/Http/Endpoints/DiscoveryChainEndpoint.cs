@@ -26,7 +26,8 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
         },
         render: static (response, _, chain) => response.JsonAsync(chain, WriteChain));
 
-    public void Map(RouteTable routes) => routes.Add("/v1/discovery-chain/", "GET,POST", HandleAsync);
+    public void Map(RouteTable routes) =>
+        routes.Add("/v1/discovery-chain/", "GET,POST", HandleAsync, new() { Argument = PathArgument.Service, SkipsAudit = true });
 
     private async ValueTask HandleAsync(HttpExchange exchange)
     {

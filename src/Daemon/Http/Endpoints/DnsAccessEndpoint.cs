@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class DnsAccessEndpoint(TokenStore tokens, AgentAuthorization authorization)
 {
     public void Map(RouteTable routes) =>
-        routes.Add("/v1/internal/dns/access", "GET", authorization.Reads(AccessResource.Agent, ReportAsync));
+        routes.Add("/v1/internal/dns/access", "GET", authorization.Reads(AccessResource.Agent, ReportAsync), new() { BlockedWith = [] });
 
     private async ValueTask ReportAsync(HttpExchange exchange)
     {

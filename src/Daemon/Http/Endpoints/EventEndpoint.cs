@@ -18,7 +18,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/event/fire/", "PUT", FireAsync);
+        routes.Add("/v1/event/fire/", "PUT", FireAsync, new() { Argument = PathArgument.Event, IsUnsafeToRetry = true });
         var list = new BlockingRead<EventQuery, UserEvent[]>(FetchAsync, RenderAsync);
         routes.Add("/v1/event/list", "GET", rights.Asks((exchange, caller) =>
         {

@@ -43,10 +43,12 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     {
         routes.Read(
             "/v1/health/node/", services.Fetch(HealthMethods.NodeChecks), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Node },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, _, checks) => response.JsonListAsync(checks, s_writeChecks));
         routes.Read(
             "/v1/health/checks/", services.Fetch(HealthMethods.ServiceChecks), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Service },
             parse: static (exchange, request) =>
             {
                 request.ServiceName = exchange.Argument;
@@ -55,6 +57,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
             render: static (response, _, checks) => response.JsonListAsync(checks, s_writeChecks));
         routes.Read(
             "/v1/health/state/", services.Fetch(HealthMethods.ChecksInState), ReadStyle.Discovery,
+            traits: new() { Argument = PathArgument.Public },
             parse: static (exchange, request) =>
             {
                 request.State = exchange.Argument;
@@ -68,9 +71,15 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
 
         var read = ReadRoute.Create(
             cache.Fetch(CacheTypes.HealthServices), s_instances, parse: DiscoveryParameters.ParseInstances, render: RenderReplyAsync);
-        routes.Add("/v1/health/service/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest()));
-        routes.Add("/v1/health/connect/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Connect = true }));
-        routes.Add("/v1/health/ingress/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Ingress = true }));
+        routes.Add(
+            "/v1/health/service/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest()),
+            new() { Argument = PathArgument.Service });
+        routes.Add(
+            "/v1/health/connect/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Connect = true }),
+            new() { Argument = PathArgument.Service });
+        routes.Add(
+            "/v1/health/ingress/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Ingress = true }),
+            new() { Argument = PathArgument.Service });
 
         ValueTask InstancesAsync(HttpExchange exchange, ServiceSpecificRequest request)
         {

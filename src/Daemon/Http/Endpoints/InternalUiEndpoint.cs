@@ -44,14 +44,19 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         routes.Read<DcSpecificRequest, IReadOnlyList<NodeInfo>>("/v1/internal/ui/nodes", FetchNodesAsync, ReadStyle.Ui, RenderNodesAsync);
         routes.Read(
             "/v1/internal/ui/node/", services.FetchOrStale(InternalMethods.NodeInfo), ReadStyle.Ui,
+            traits: new() { Argument = PathArgument.Node },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, _, node) => node is null ? response.NotFoundAsync() : response.JsonAsync(node, RecordJson.Write));
         routes.Read(
             "/v1/internal/ui/keys", services.FetchOrStale(InternalMethods.KeyPage), s_keysStyle,
+            traits: new() { BlockedWith = ["/v1/kv/"], ArgumentParameter = "prefix" },
             parse: ParseKeyPage,
             render: static (response, _, page) => response.JsonAsync(page, WriteKeys));
-        routes.Add("/v1/internal/ui/history", "GET", rights.Reads(AccessResource.Agent, History));
-        routes.Add("/v1/internal/ui/outages", "GET", rights.Asks(OutagesAsync));
+        routes.Add(
+            "/v1/internal/ui/history", "GET", rights.Reads(AccessResource.Agent, History), new() { BlockedWith = ["/v1/agent/metrics"] });
+        routes.Add(
+            "/v1/internal/ui/outages", "GET", rights.Asks(OutagesAsync),
+            new() { BlockedWith = ["/v1/internal/ui/services", "/v1/internal/ui/nodes"] });
     }
 
     private async ValueTask<RpcResult<IReadOnlyList<NodeInfo>>> FetchNodesAsync(DcSpecificRequest request)

@@ -68,8 +68,9 @@ internal sealed class KvEndpoint
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/kv/", "GET,PUT,DELETE", HandleAsync);
-        routes.DeclareParameters("/v1/kv/", SelectParameters);
+        routes.Add(
+            "/v1/kv/", "GET,PUT,DELETE", HandleAsync,
+            new() { Argument = PathArgument.Key, SelectParameters = SelectParameters, Audit = AuditKey });
     }
 
     private static KnownParameters SelectParameters(HttpExchange exchange)
@@ -77,6 +78,9 @@ internal sealed class KvEndpoint
         if (HttpMethods.IsGet(exchange.Method)) return exchange.Query.Has("changes") ? KvChangesEndpoint.Parameters : s_readParameters;
         return HttpMethods.IsPut(exchange.Method) ? s_putParameters : s_deleteParameters;
     }
+
+    private static void AuditKey(AuditEvent log, HttpExchange exchange) =>
+        log.Add(HttpMethods.IsDelete(exchange.Method) ? "delete" : "set", "key", exchange.Argument);
 
     private ValueTask HandleAsync(HttpExchange exchange)
     {

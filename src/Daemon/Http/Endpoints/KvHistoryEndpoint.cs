@@ -45,17 +45,21 @@ internal sealed class KvHistoryEndpoint(RpcServices services)
         var entries = ReadRoute.Create(
             services.Fetch(KvHistoryMethods.ReadAt), s_style, parse: ParseQuery,
             render: static (response, _, list) => response.JsonListAsync(list, KvEntryJson.WriteList));
-        routes.Add("/v1/kv-history/", "GET", exchange =>
-            exchange.Query.Has("at") ? entries.HandleAsync(exchange) : versions.HandleAsync(exchange));
-        routes.Add("/v1/kv-rollback/", "PUT", RollBackAsync);
+        routes.Add(
+            "/v1/kv-history/", "GET",
+            exchange => exchange.Query.Has("at") ? entries.HandleAsync(exchange) : versions.HandleAsync(exchange),
+            new()
+            {
+                SelectParameters = static exchange => exchange.Query.Has("at") ? s_entryParameters : s_versionParameters,
+                BlockedWith = ["/v1/kv/"],
+            });
+        routes.Add("/v1/kv-rollback/", "PUT", RollBackAsync, new() { Parameters = s_rollbackParameters, BlockedWith = ["/v1/kv/"] });
         routes.Read(
             "/v1/operator/kv-history", services.Fetch(KvHistoryMethods.ListRules), s_style,
+            traits: new() { Parameters = KnownParameters.BlockingRead, BlockedWith = [] },
             render: static (response, _, rules) => response.JsonListAsync(rules, s_writeRules));
-        routes.Add("/v1/operator/kv-history/", "PUT,DELETE", ApplyRuleAsync);
-        routes.DeclareParameters("/v1/kv-history/", static exchange => exchange.Query.Has("at") ? s_entryParameters : s_versionParameters);
-        routes.DeclareParameters("/v1/kv-rollback/", s_rollbackParameters);
-        routes.DeclareParameters("/v1/operator/kv-history", KnownParameters.BlockingRead);
-        routes.DeclareParameters("/v1/operator/kv-history/", KnownParameters.Forwarded);
+        routes.Add(
+            "/v1/operator/kv-history/", "PUT,DELETE", ApplyRuleAsync, new() { Parameters = KnownParameters.Forwarded, BlockedWith = [] });
     }
 
     private static bool ParseQuery(HttpExchange exchange, KvHistoryQuery request)

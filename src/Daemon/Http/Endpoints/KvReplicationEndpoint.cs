@@ -15,8 +15,7 @@ internal sealed class KvReplicationEndpoint(RpcServices services)
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/operator/kv-replication", "GET", StatusAsync);
-        routes.DeclareParameters("/v1/operator/kv-replication", KnownParameters.Read);
+        routes.Add("/v1/operator/kv-replication", "GET", StatusAsync, new() { Parameters = KnownParameters.Read, BlockedWith = [] });
     }
 
     private async ValueTask StatusAsync(HttpExchange exchange)

@@ -21,14 +21,15 @@ internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/acl/create", "PUT", exchange => SetAsync(exchange, update: false));
+        routes.Add("/v1/acl/create", "PUT", exchange => SetAsync(exchange, update: false), new() { IsUnsafeToRetry = true });
         routes.Add("/v1/acl/update", "PUT", exchange => SetAsync(exchange, update: true));
-        routes.Add("/v1/acl/destroy/", "PUT", DestroyAsync);
+        routes.Add("/v1/acl/destroy/", "PUT", DestroyAsync, new() { Argument = PathArgument.Secret });
         routes.Read(
             "/v1/acl/info/", services.Fetch(LegacyAclMethods.Get), ReadStyle.Global,
+            traits: new() { Argument = PathArgument.Secret },
             parse: ParseId,
             render: static (response, _, token) => response.JsonAsync(token is null ? [] : [token], s_writeList));
-        routes.Add("/v1/acl/clone/", "PUT", CloneAsync);
+        routes.Add("/v1/acl/clone/", "PUT", CloneAsync, new() { Argument = PathArgument.Secret, IsUnsafeToRetry = true });
         routes.Read(
             "/v1/acl/list", services.Fetch(LegacyAclMethods.List), ReadStyle.Global,
             parse: (_, request) =>

@@ -27,10 +27,12 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
     {
         routes.Read(
             "/v1/internal/ui/gateway-services-nodes/", services.FetchOrStale(MeshViewMethods.GatewayServiceDump), ReadStyle.Ui,
+            traits: new() { Argument = PathArgument.Service },
             parse: DiscoveryParameters.ParseGateway,
             render: (response, request, rows) => response.JsonListAsync(SumUp(rows, DatacenterOf(request)), s_writeServices));
         routes.Read(
             "/v1/internal/ui/gateway-intentions/", services.Fetch(MeshViewMethods.GatewayIntentions), ReadStyle.Ui,
+            traits: new() { Argument = PathArgument.Service },
             parse: static (exchange, request) =>
             {
                 request.Match = new IntentionQueryMatch(IntentionQueryMatch.Destination, [new IntentionMatchEntry("", exchange.Argument)]);
@@ -39,6 +41,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
             render: static (response, _, found) => response.JsonListAsync(found.Intentions ?? [], s_writeIntentions));
         routes.Read(
             "/v1/internal/ui/service-topology/", services.FetchOrStale(MeshViewMethods.ServiceTopology), ReadStyle.Ui,
+            traits: new() { Argument = PathArgument.Service },
             parse: ParseTopology,
             render: RenderTopologyAsync);
     }

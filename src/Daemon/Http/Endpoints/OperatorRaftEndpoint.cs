@@ -19,13 +19,16 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
     {
         routes.Add("/v1/operator/raft/configuration", "GET", ConfigurationAsync);
         routes.Add("/v1/operator/raft/peer", "DELETE", RemovePeerAsync);
-        routes.Add("/v1/operator/raft/recover", "PUT", RecoverAsync);
-        routes.Add("/v1/operator/raft/state-level", "PUT", RaiseLevelAsync);
-        routes.Add("/v1/operator/raft/transfer-leader", "POST", TransferLeaderAsync);
-        routes.Add("/v1/operator/servers", "GET", ServersAsync);
-        routes.DeclareParameters("/v1/operator/raft/recover", KnownParameters.Forwarded.With("give-up"));
-        routes.DeclareParameters("/v1/operator/raft/state-level", KnownParameters.Forwarded.With("level"));
-        routes.DeclareParameters("/v1/operator/servers", KnownParameters.Read);
+        routes.Add(
+            "/v1/operator/raft/recover", "PUT", RecoverAsync,
+            new() { Parameters = KnownParameters.Forwarded.With("give-up"), BlockedWith = ["/v1/operator/raft/peer"] });
+        routes.Add(
+            "/v1/operator/raft/state-level", "PUT", RaiseLevelAsync,
+            new() { Parameters = KnownParameters.Forwarded.With("level"), BlockedWith = [] });
+        routes.Add("/v1/operator/raft/transfer-leader", "POST", TransferLeaderAsync, new() { IsUnsafeToRetry = true, BlockedWith = [] });
+        routes.Add(
+            "/v1/operator/servers", "GET", ServersAsync,
+            new() { Parameters = KnownParameters.Read, BlockedWith = ["/v1/operator/raft/configuration"] });
     }
 
     /// <summary>Lists all servers with their self-reported status. Works without a leader.</summary>

@@ -57,7 +57,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         routes.Add("/v1/query", "GET,POST", exchange =>
             HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : list.HandleAsync(exchange));
         // The allowed methods depend on the path suffix.
-        routes.Add("/v1/query/", "", OneAsync);
+        routes.Add("/v1/query/", "", OneAsync, new() { Argument = PathArgument.Query });
     }
 
     private ValueTask OneAsync(HttpExchange exchange)

@@ -18,12 +18,14 @@ internal static class RefusedEndpoint
                 writer.WriteEndArray();
             });
             return default;
-        });
+        }, new() { BlockedWith = [] });
         HttpHandler peering = static exchange => Refuse(exchange, StatusCodes.Status500InternalServerError, Unsupported.PeeringCall);
-        routes.Add("/v1/peering", "", peering);
-        routes.Add("/v1/peering/", "", peering);
-        routes.Add("/v1/exported-services", "", peering);
-        routes.Add("/api/", "", static exchange => Refuse(exchange, StatusCodes.Status404NotFound, Unsupported.OtherCatalog));
+        routes.Add("/v1/peering", "", peering, new() { BlockedWith = [] });
+        routes.Add("/v1/peering/", "", peering, new() { BlockedWith = [] });
+        routes.Add("/v1/exported-services", "", peering, new() { BlockedWith = [] });
+        routes.Add(
+            "/api/", "", static exchange => Refuse(exchange, StatusCodes.Status404NotFound, Unsupported.OtherCatalog),
+            new() { BlockedWith = [] });
     }
 
     private static ValueTask Refuse(HttpExchange exchange, int status, string reason)

@@ -10,7 +10,7 @@ internal static class RootEndpoint
     /// <param name="page">Handles non-API paths when the web UI is served at the root.</param>
     public static void Map(RouteTable routes, HttpHandler? page = null) => routes.Add(
         "/", "", page is null ? Handle : exchange => exchange.PathStartsWith("/v1/") ? Handle(exchange) : page(exchange),
-        takesPathAsSent: page is not null);
+        new() { TakesPathAsSent = page is not null });
 
     private static ValueTask Handle(HttpExchange exchange)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -19,15 +20,17 @@ internal sealed class SessionEndpoint(RpcServices services)
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/session/create", "PUT", CreateAsync);
-        routes.Add("/v1/session/destroy/", "PUT", DestroyAsync);
-        routes.Add("/v1/session/renew/", "PUT", RenewAsync);
+        routes.Add("/v1/session/create", "PUT", CreateAsync, new() { BodyPermission = [AccessResource.Session] });
+        routes.Add("/v1/session/destroy/", "PUT", DestroyAsync, new() { Argument = PathArgument.Secret });
+        routes.Add("/v1/session/renew/", "PUT", RenewAsync, new() { Argument = PathArgument.Secret, SkipsAudit = true });
         routes.Read(
             "/v1/session/info/", services.Fetch(SessionMethods.Get), ReadStyle.Namespaced,
+            traits: new() { Argument = PathArgument.Secret },
             parse: ParseId,
             render: static (response, _, session) => response.JsonAsync(session is null ? [] : [session], s_writeList));
         routes.Read(
             "/v1/session/node/", services.Fetch(SessionMethods.NodeSessions), ReadStyle.Namespaced,
+            traits: new() { Argument = PathArgument.Node },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, _, sessions) => response.JsonAsync(sessions, s_writeList));
         routes.Read(

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/snapshot</c>.</summary>
 internal sealed class SnapshotEndpoint(ISnapshots snapshots)
 {
-    public void Map(RouteTable routes) => routes.Add("/v1/snapshot", "GET,PUT", Handle);
+    public void Map(RouteTable routes) => routes.Add("/v1/snapshot", "GET,PUT", Handle, new() { IsUnsafeToRetry = true });
 
     private ValueTask Handle(HttpExchange exchange)
     {

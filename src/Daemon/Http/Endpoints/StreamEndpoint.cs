@@ -26,10 +26,14 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/stream/kv/", "GET", StreamKeysAsync);
-        routes.Add("/v1/stream/health/service/", "GET", StreamHealthAsync);
-        routes.DeclareParameters("/v1/stream/kv/", s_parameters.With("recurse").WithHint("keys", "a stream always includes the values"));
-        routes.DeclareParameters("/v1/stream/health/service/", s_parameters.With("passing", "tag", "node-meta", "filter"));
+        routes.Add("/v1/stream/kv/", "GET", StreamKeysAsync, new()
+        {
+            Parameters = s_parameters.With("recurse").WithHint("keys", "a stream always includes the values"),
+            BlockedWith = ["/v1/kv/"],
+        });
+        routes.Add(
+            "/v1/stream/health/service/", "GET", StreamHealthAsync,
+            new() { Parameters = s_parameters.With("passing", "tag", "node-meta", "filter"), BlockedWith = ["/v1/health/service/"] });
     }
 
     /// <summary>Opens a stream at the request's position, and responds with its events or with an error.</summary>

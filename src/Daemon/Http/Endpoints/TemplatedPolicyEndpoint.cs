@@ -12,9 +12,9 @@ internal sealed class TemplatedPolicyEndpoint(ITokenResolver tokens)
 {
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/acl/templated-policies", "GET", ListAsync);
-        routes.Add("/v1/acl/templated-policy/name/", "GET", ReadAsync);
-        routes.Add("/v1/acl/templated-policy/preview/", "POST", PreviewAsync);
+        routes.Add("/v1/acl/templated-policies", "GET", ListAsync, new() { BlockedWith = [] });
+        routes.Add("/v1/acl/templated-policy/name/", "GET", ReadAsync, new() { BlockedWith = [] });
+        routes.Add("/v1/acl/templated-policy/preview/", "POST", PreviewAsync, new() { SkipsAudit = true, BlockedWith = [] });
     }
 
     private async ValueTask ListAsync(HttpExchange exchange)

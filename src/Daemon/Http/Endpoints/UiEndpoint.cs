@@ -34,7 +34,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     {
         routes.Add("/robots.txt", Methods, Robots);
         // If the UI is served at the root, RootEndpoint forwards non-API paths to it.
-        if (ui.ContentPath != "/") routes.Add(ui.ContentPath, Methods, HandleAsync, takesPathAsSent: true);
+        if (ui.ContentPath != "/") routes.Add(ui.ContentPath, Methods, HandleAsync, new() { TakesPathAsSent = true });
     }
 
     public async ValueTask HandleAsync(HttpExchange exchange)

@@ -15,6 +15,7 @@ internal sealed class UsageEndpoint(RpcServices services)
     {
         routes.Read(
             "/v1/operator/usage", services.Fetch(UsageMethods.Usage), ReadStyle.Discovery,
+            traits: new() { BlockedWith = [] },
             parse: static (exchange, request) =>
             {
                 request.Global = exchange.Query.Has("global");
@@ -24,6 +25,7 @@ internal sealed class UsageEndpoint(RpcServices services)
                 response.JsonAsync((usage, response.Meta, request.ConsistencyLevel()), WriteUsage));
         routes.Read(
             "/v1/internal/ui/catalog-overview", services.Fetch(UsageMethods.CatalogOverview), ReadStyle.Ui,
+            traits: new() { BlockedWith = ["/v1/internal/ui/services", "/v1/internal/ui/nodes"] },
             render: static (response, _, summary) => response.JsonAsync(summary, RecordJson.Write));
     }
 

@@ -66,6 +66,6 @@ internal static class ReadRoute
     /// <summary>Registers a read as the GET handler of a pattern.</summary>
     public static void Read<TRequest, TReply>(
         this RouteTable routes, string pattern, ReadFetcher<TRequest, TReply> fetch, ReadStyle style,
-        ReadRenderer<TRequest, TReply> render, ReadParser<TRequest>? parse = null)
-        where TRequest : QueryRequest, new() => routes.Add(pattern, "GET", Create(fetch, style, render, parse).HandleAsync);
+        ReadRenderer<TRequest, TReply> render, ReadParser<TRequest>? parse = null, RouteTraits? traits = null)
+        where TRequest : QueryRequest, new() => routes.Add(pattern, "GET", Create(fetch, style, render, parse).HandleAsync, traits);
 }

@@ -32,23 +32,15 @@ internal sealed class RouteTable(RequestWatch? watch = null)
     /// <param name="pattern">An absolute path; a trailing slash makes it a prefix pattern.</param>
     /// <param name="methods"> Comma-separated, in the order of the <c>Allow</c> header; empty when the handler itself checks the
     /// method. </param>
-    /// <param name="takesPathAsSent">Whether the handler gets the raw path, neither decoded nor normalized.</param>
-    public void Add(string pattern, string methods, HttpHandler handler, bool takesPathAsSent = false)
+    public void Add(string pattern, string methods, HttpHandler handler, RouteTraits? traits = null)
     {
         if (!pattern.StartsWith('/')) throw new ArgumentException($"pattern {pattern} is not an absolute path", nameof(pattern));
         if (_all.Any(r => r.Pattern == pattern)) throw new ArgumentException($"pattern {pattern} is registered twice", nameof(pattern));
-        var route = new Route(pattern, methods, handler) { TakesPathAsSent = takesPathAsSent };
+        var route = new Route(pattern, methods, handler, traits ?? RouteTraits.Default);
         _all.Add(route);
         if (_byLength.Length <= pattern.Length) Array.Resize(ref _byLength, pattern.Length + 1);
         _byLength[pattern.Length] = [.. _byLength[pattern.Length] ?? [], route];
     }
-
-    /// <summary>Declares the query parameters of a registered pattern, so that all others get a warning.</summary>
-    public void DeclareParameters(string pattern, KnownParameters parameters) => DeclareParameters(pattern, _ => parameters);
-
-    /// <summary>Declares the query parameters of a registered pattern that serves several kinds of request.</summary>
-    public void DeclareParameters(string pattern, Func<HttpExchange, KnownParameters> select) =>
-        (Find(pattern) ?? throw new ArgumentException($"pattern {pattern} is not registered", nameof(pattern))).Parameters = select;
 
     /// <summary>Returns the route with the longest matching pattern, or null.</summary>
     /// <param name="path">The decoded path, one character per byte.</param>
@@ -92,35 +84,28 @@ internal sealed class RouteTable(RequestWatch? watch = null)
 }
 
 /// <summary>A registered route.</summary>
-internal sealed class Route
+internal sealed class Route(string pattern, string methods, HttpHandler handler, RouteTraits traits)
 {
-    private readonly string[] _methods;
+    private readonly string[] _methods = methods.Length == 0 ? [] : methods.Split(',');
 
-    public Route(string pattern, string methods, HttpHandler handler)
-    {
-        Pattern = pattern;
-        Handler = handler;
-        IsApi = pattern.StartsWith("/v1/", StringComparison.Ordinal);
-        Allow = "OPTIONS," + methods;
-        _methods = methods.Length == 0 ? [] : methods.Split(',');
-    }
+    public string Pattern { get; } = pattern;
 
-    public string Pattern { get; }
+    /// <summary>The allowed methods, as they were registered.</summary>
+    public string Methods { get; } = methods;
 
-    public HttpHandler Handler { get; }
+    public HttpHandler Handler => handler;
+
+    public RouteTraits Traits => traits;
 
     public bool IsPrefix => Pattern[^1] == '/';
 
     /// <summary>
     /// Whether this is an API route. API responses carry the common API headers; other responses carry only the configured headers.
     /// </summary>
-    public bool IsApi { get; }
-
-    /// <summary>Whether the handler gets the raw path, because normalizing the path would change its meaning.</summary>
-    public bool TakesPathAsSent { get; init; }
+    public bool IsApi { get; } = pattern.StartsWith("/v1/", StringComparison.Ordinal);
 
     /// <summary>Value of the <c>Allow</c> header.</summary>
-    public string Allow { get; }
+    public string Allow { get; } = "OPTIONS," + methods;
 
     /// <summary>False when the handler checks the method itself.</summary>
     public bool DeclaresMethods => _methods.Length > 0;
@@ -130,9 +115,6 @@ internal sealed class Route
 
     /// <summary>Null if bodies are decoded before any permission is checked.</summary>
     public BodyGate? BodyGate { get; set; }
-
-    /// <summary>Returns the parameters that a request uses. Null if the route ignores unknown parameters silently.</summary>
-    public Func<HttpExchange, KnownParameters>? Parameters { get; set; }
 
     public bool Allows(string method)
     {
