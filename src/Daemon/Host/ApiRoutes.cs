@@ -37,7 +37,7 @@ internal static class ApiRoutes
         new DiscoveryChainEndpoint(kept.Cache).Map(routes);
         new HealthEndpoint(services, kept.Cache, kept.Views, memory).Map(routes);
         new StreamEndpoint(kept.Events, services, kept.Contacts).Map(routes);
-        new InternalUiEndpoint(services, history, rights).Map(routes);
+        new InternalUiEndpoint(services, history, rights, context.Time).Map(routes);
         new MetricsProxyEndpoint(rights, context.Logging.CreateLogger("agent.ui_metrics_proxy")).Map(routes);
         new MeshUiEndpoint(services, datacenter, [context.Config.Dns.Domain, context.Config.Dns.AltDomain]).Map(routes);
         new IntentionEndpoint(services, kept.Cache).Map(routes);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -18,11 +19,10 @@ namespace Consul.Fast.Daemon.Http;
 internal sealed class HttpApplication(RouteTable routes, HttpOptions options, ILogger logger, RequestMeter? meter = null)
     : IHttpApplication<HttpExchange>
 {
-    /// <summary>Few clients show response headers, so warnings are also logged, at most one per this interval.</summary>
-    private const long WarningIntervalMs = 60_000;
+    /// <summary>Few clients show response headers, so warnings are also logged, at a limited rate.</summary>
+    private readonly LogThrottle _warningLog = LogThrottle.OncePer(TimeSpan.FromMinutes(1), TimeProvider.System);
 
     private volatile HttpOptions _options = options;
-    private long _nextWarningMs;
 
     /// <summary>The current settings. A reload replaces them for all later requests.</summary>
     public HttpOptions Options
@@ -134,7 +134,8 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return default;
         }
 
-        if (exchange.Query.Count > 0) (route.Traits.SelectParameters?.Invoke(exchange) ?? route.Traits.Parameters)?.WarnAboutOthers(exchange);
+        if (exchange.Query.Count > 0)
+            (route.Traits.SelectParameters?.Invoke(exchange) ?? route.Traits.Parameters)?.WarnAboutOthers(exchange);
         if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
         return routes.Audit is { } audit && HttpAudit.Covers(exchange.Method, route)
             ? audit.RunAsync(exchange, route, Dispatch) : Dispatch(exchange, route);
@@ -227,8 +228,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     /// <summary>Names the route instead of the URL, in which a misspelled token parameter would not be redacted.</summary>
     private void LogWarning(HttpExchange exchange, string warning)
     {
-        long now = Environment.TickCount64, next = Volatile.Read(ref _nextWarningMs);
-        if (now >= next && Interlocked.CompareExchange(ref _nextWarningMs, now + WarningIntervalMs, next) == next)
+        if (_warningLog.ShouldLog())
             HttpLog.RequestWarning(logger, exchange.Method, exchange.Route!.Pattern, exchange.RemoteEndPoint, warning);
     }
 

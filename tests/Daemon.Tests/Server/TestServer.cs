@@ -332,7 +332,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         var memory = new ResponseCacheBudget();
         new CatalogEndpoint(Services, _cache, memory).Map(routes);
         new HealthEndpoint(Services, _cache, views: null, memory).Map(routes);
-        new InternalUiEndpoint(Services, history: null, new AgentAuthorization(Tokens, Delivery, "n1")).Map(routes);
+        new InternalUiEndpoint(Services, history: null, new AgentAuthorization(Tokens, Delivery, "n1"), TimeProvider.System).Map(routes);
         new MeshUiEndpoint(Services, Datacenter, ["consul.", ""]).Map(routes);
         new IntentionEndpoint(Services, _cache).Map(routes);
         new AuthorizeEndpoint(_cache, new AgentAuthorization(Tokens, Delivery, "n1")).Map(routes);

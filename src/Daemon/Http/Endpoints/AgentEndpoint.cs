@@ -19,6 +19,6 @@ internal sealed class AgentEndpoint(
         new AgentServicesEndpoint(agent, datacenter, time, rights).Map(routes);
         new AgentChecksEndpoint(agent, rights).Map(routes);
         new AgentHealthEndpoint(agent, datacenter, rights).Map(routes);
-        new AgentTelemetryEndpoint(metrics, logging, rights, logging.CreateLogger("agent")).Map(routes);
+        new AgentTelemetryEndpoint(metrics, logging, rights, time, logging.CreateLogger("agent")).Map(routes);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
@@ -13,7 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Agent telemetry: <c>/v1/agent/metrics</c>, its stream, and the log stream <c>/v1/agent/monitor</c>.</summary>
-internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, ILogger logger)
+internal sealed class AgentTelemetryEndpoint(
+    MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, TimeProvider time, ILogger logger)
 {
     private const string PrometheusDisabled = "Prometheus is not enabled since its retention time is not positive. "
         + "Add telemetry { prometheus_retention_time = \"60s\" disable_hostname = true } to the agent's configuration and restart it.";
@@ -66,7 +66,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
             exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, HttpExchange.JsonContentType);
             await stream.FlushAsync(gone);
-            using var timer = new PeriodicTimer(s_reauthorizeInterval);
+            using var timer = new PeriodicTimer(s_reauthorizeInterval, time);
             while (await timer.WaitForNextTickAsync(gone) && await IsStillAuthorizedAsync(exchange))
             {
                 if (metrics.CurrentInterval == sent) continue;
@@ -111,13 +111,13 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
             exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, contentType: null);
             await stream.FlushAsync(gone);
-            long authorizedAt = Stopwatch.GetTimestamp();
+            long authorizedAt = time.GetTimestamp();
             while (await subscription.Lines.WaitToReadAsync(gone))
             {
-                if (Stopwatch.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
+                if (time.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
                 {
                     if (!await IsStillAuthorizedAsync(exchange)) break;
-                    authorizedAt = Stopwatch.GetTimestamp();
+                    authorizedAt = time.GetTimestamp();
                 }
 
                 while (subscription.Lines.TryRead(out byte[]? line)) await stream.WriteAsync(line, gone);

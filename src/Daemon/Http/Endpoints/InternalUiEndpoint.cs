@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="services">The RPC services that supply the data.</param>
 /// <param name="history">Null if the web UI is disabled.</param>
 /// <param name="rights">Authorizes access to the agent's own history.</param>
-internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization rights)
+internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization rights, TimeProvider time)
 {
     private const int DefaultKeys = 1000;
     private const int MostKeys = 10_000;
@@ -40,7 +40,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/internal/ui/services", "GET", new UiServicesRead(services).CreateHandler());
+        routes.Add("/v1/internal/ui/services", "GET", new UiServicesRead(services, time).CreateHandler());
         routes.Read<DcSpecificRequest, IReadOnlyList<NodeInfo>>("/v1/internal/ui/nodes", FetchNodesAsync, ReadStyle.Ui, RenderNodesAsync);
         routes.Read(
             "/v1/internal/ui/node/", services.FetchOrStale(InternalMethods.NodeInfo), ReadStyle.Ui,

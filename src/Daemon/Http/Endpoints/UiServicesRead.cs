@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Summaries;
+using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -14,7 +15,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <c>/v1/internal/ui/services</c>. Our servers summarize the services themselves; with Consul servers, the agent summarizes a dump of all
 /// instances. <c>?summary</c> selects a shorter form.
 /// </summary>
-internal sealed class UiServicesRead(RpcServices services)
+internal sealed class UiServicesRead(RpcServices services, TimeProvider time)
 {
     private const long UnsupportedMs = 10 * 60 * 1000;
 
@@ -47,12 +48,12 @@ internal sealed class UiServicesRead(RpcServices services)
     {
         // On a server, the RPCs scan the whole catalog on the calling thread.
         await ConnectionThread.LeaveAsync();
-        if (summaries is not null && Environment.TickCount64 >= _unsupportedUntil.GetValueOrDefault(request.Datacenter))
+        if (summaries is not null && time.GetTickCount() >= _unsupportedUntil.GetValueOrDefault(request.Datacenter))
         {
             RpcResult<PackedJson> packed = await services.ReadOrStaleAsync(summaries, request);
             if (packed.Error is null) return RpcResult<Listing>.Ok(new Listing(packed.Value, Dump: null), packed.Meta);
             if (!RpcErrors.IsUnknownMethod(packed.Error)) return RpcResult<Listing>.Fail(packed.Error);
-            _unsupportedUntil[request.Datacenter] = Environment.TickCount64 + UnsupportedMs;
+            _unsupportedUntil[request.Datacenter] = time.GetTickCount() + UnsupportedMs;
         }
 
         RpcResult<IndexedNodesWithGateways> dump = await services.ReadOrStaleAsync(InternalMethods.ServiceDump, request);

@@ -13,7 +13,8 @@ internal sealed class RouteTimings(IMetrics metrics, Route route, string node)
     /// <summary>Other methods are not measured, because a client could create unbounded metric cardinality.</summary>
     private static readonly string[] s_methods = ["GET", "PUT", "POST", "DELETE", "HEAD", "OPTIONS", "PATCH"];
 
-    private readonly CatalogCounters? _catalog = route.Traits.Counter is { } name ? new(metrics, name, new MetricLabel("node", node)) : null;
+    private readonly CatalogCounters? _catalog =
+        route.Traits.Counter is { } name ? new(metrics, name, new MetricLabel("node", node)) : null;
     private readonly Pair?[] _byMethod = new Pair?[s_methods.Length];
 
     public void Record(string method, long startTimestamp, bool isFailed)
