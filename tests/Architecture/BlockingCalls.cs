@@ -86,13 +86,16 @@ internal static class BlockingCalls
     /// <summary>Returns all blocking calls in the files, which are analyzed as one compilation.</summary>
     public static IEnumerable<BlockingCall> In(IReadOnlyCollection<SourceFile> files)
     {
-        var compilation = CSharpCompilation.Create(
-            "All",
-            [CSharpSyntaxTree.ParseText(Usings), .. files.Select(static file => file.Tree.SyntaxTree)],
-            s_platform.Value,
-            new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
+        CSharpCompilation compilation = Compile(files);
         return files.AsParallel().SelectMany(file => In(file, compilation.GetSemanticModel(file.Tree.SyntaxTree)));
     }
+
+    /// <summary>Compiles the files against the framework. Generated code is missing, so some names do not resolve.</summary>
+    public static CSharpCompilation Compile(IEnumerable<SourceFile> files) => CSharpCompilation.Create(
+        "All",
+        [CSharpSyntaxTree.ParseText(Usings), .. files.Select(static file => file.Tree.SyntaxTree)],
+        s_platform.Value,
+        new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
 
     private static IEnumerable<BlockingCall> In(SourceFile file, SemanticModel model)
     {
