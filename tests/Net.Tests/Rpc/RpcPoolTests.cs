@@ -466,21 +466,9 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     /// <summary>Advances the clock and waits until the pool's timer has run.</summary>
     private async Task TickAsync(TimeSpan time)
     {
-        _time.Advance(time);
-        int ticks = 0;
-        // The pool's idle reaper is a timer wheel entry. A probe that is due no earlier fires in the same tick or later.
-        var probe = new Probe(() => Interlocked.Increment(ref ticks));
-        _timers.Schedule(probe, TimeSpan.FromMilliseconds(1));
-        _time.Advance(TimeSpan.FromSeconds(1.1));
-        await Until.True(() => Volatile.Read(ref ticks) > 0, "the wheel turns");
-        _timers.Schedule(probe, TimeSpan.FromMilliseconds(1));
-        _time.Advance(TimeSpan.FromMilliseconds(100));
-        await Until.True(() => Volatile.Read(ref ticks) > 1, "the wheel turns again");
-    }
-
-    private sealed class Probe(Action action) : TimerEntry
-    {
-        protected internal override void OnTimer() => action();
+        // The idle reaper is the only timer. It runs on the thread pool, and then schedules itself again unless the pool is empty.
+        _time.Advance(time + TimeSpan.FromSeconds(1.2));
+        await Until.True(() => _timers.Scheduled == 1 || _pool.Connections == 0, "the reaper has run");
     }
 
     private sealed class DeadConnector : IRpcConnector
