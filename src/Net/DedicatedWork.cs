@@ -21,4 +21,25 @@ public static class DedicatedWork
 
     /// <summary>Called by the dedicated thread after it has run the work, and has queued any continuation.</summary>
     public static void Finish() => Interlocked.Increment(ref s_finished);
+
+    /// <summary>Blocks a dedicated thread until an operation ends. The thread counts as idle meanwhile.</summary>
+    public static T Wait<T>(ValueTask<T> operation)
+    {
+        if (operation.IsCompleted) return operation.Result;
+        Task<T> resumed = ResumeAfterAsync(operation);
+        Finish();
+        return resumed.GetAwaiter().GetResult();
+    }
+
+    private static async Task<T> ResumeAfterAsync<T>(ValueTask<T> operation)
+    {
+        try
+        {
+            return await operation.ConfigureAwait(false);
+        }
+        finally
+        {
+            Start();
+        }
+    }
 }

@@ -22,6 +22,7 @@ public sealed class BlockingCallTests
         [("src/Net/Platform/ProcessSignals.cs::Register", Waits)] = "a thread that Windows creates for the event",
         [("src/Daemon/Host/WindowsService.cs::StopAgent", Waits)] = "the service reports that it has stopped when the call returns",
 
+        [("src/Net/DedicatedWork.cs::Wait", Waits)] = "its callers are listed",
         [("src/Net/WorkQueue.cs", Waits)] = "the queue's own thread waits for work",
         [("src/Consensus/Node/LogWriter.cs", Waits)] = "a thread of its own, and whoever ends it",
         [("src/Consensus/Node/StoringStream.cs", Waits)] = "the reader of a state is synchronous, and runs on a work queue",

@@ -35,6 +35,7 @@ internal static class BlockingCalls
         ["ConfiguredTaskAwaiter"] = (Waits, "await", ["GetResult"]),
         ["ConfiguredValueTaskAwaiter"] = (Waits, "await", ["GetResult"]),
         ["Thread"] = (Waits, "await", ["Sleep", "Join"]),
+        ["DedicatedWork"] = (Waits, "await", ["Wait"]),
         ["Monitor"] = (Waits, "a channel", ["Wait"]),
         ["SemaphoreSlim"] = (Waits, "WaitAsync", ["Wait"]),
         ["ManualResetEventSlim"] = (Waits, Signal, ["Wait"]),
@@ -113,7 +114,7 @@ internal static class BlockingCalls
     {
         for (INamedTypeSymbol? owner = type; owner is not null; owner = owner.BaseType)
         {
-            bool isPlatform = owner.Name == "TextFile"
+            bool isPlatform = owner.Name is "TextFile" or "DedicatedWork"
                 || owner.ContainingNamespace.ToDisplayString().StartsWith("System", StringComparison.Ordinal);
             if (!isPlatform || !s_types.TryGetValue(owner.Name, out (string Kind, string Instead, string[] Members) rule)) continue;
             bool isWhole = rule.Members[0] == "*" && !rule.Members.Contains("-" + member);
