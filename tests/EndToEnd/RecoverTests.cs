@@ -79,6 +79,8 @@ public sealed class RecoverTests
         using ServerGroup group = await ServerGroup.FoundAsync(5, autopilot: "\"last_contact_threshold\":\"5s\"");
         Agent leader = await group.AgreesAsync(5);
         await ServerGroup.PutAsync(leader, "before", "1");
+        // The three servers that are lost are a quorum, and might otherwise be the only ones with the write.
+        await group.HaveAsync("before", "1");
         Agent[] lost = [.. group.Running.Skip(2)];
         foreach (Agent server in lost) await group.KillAsync(server);
         Agent asked = group.Running[1];

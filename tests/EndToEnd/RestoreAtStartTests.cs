@@ -96,7 +96,7 @@ public sealed class RestoreAtStartTests : IDisposable
         // An empty server with the flag joins the running cluster instead of rolling it back.
         Agent late = await LaunchServerAsync("s4", 3, $"-restore={_file}", $"-retry-join={survivor.LanAddress}");
         await _servers.HaveAsync("later", "1");
-        Assert.True(late.Output.Contains("joining it instead of restoring"));
+        await Until.True(() => late.Output.Contains("joining it instead of restoring"));
     }
 
     [Fact]

@@ -18,6 +18,8 @@ public sealed class ServerFailureTests
         Agent[] servers = await cluster.ServersAsync(3, "\"gossip_lan\":{\"probe_interval\":\"1h\"}");
         Agent leader = (await Cluster.LeaderAsync(servers[0], servers))!;
         Agent client = await JoinAsync(cluster, leader);
+        foreach (Agent server in servers)
+            await Until.True(async () => (await server.Api.Get("/v1/catalog/service/web?stale")).Text.Length > 4, $"{server.Name} has the service");
         Agent follower = servers.First(server => server != leader);
         follower.Send(Signal.Stop);
         var durations = new List<TimeSpan>();

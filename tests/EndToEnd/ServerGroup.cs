@@ -134,6 +134,11 @@ internal sealed class ServerGroup : IDisposable
             await Until.True(
                 async () => await AskAsync(agent, $"/v1/kv/{key}?raw&stale") == (value ?? ""),
                 $"{key} is {value ?? "gone"} on {agent.Name}");
+            // A server that has not caught up forwards stale reads, so the value alone proves nothing.
+            await Until.True(
+                async () => await agent.Api.Get($"/v1/kv/{key}?stale") is { Status: 200 or 404 } read
+                    && ulong.Parse(await RaftAsync(agent, "applied_index"), CultureInfo.InvariantCulture) >= read.Index,
+                $"{agent.Name} has applied the write of {key}");
         }
     }
 

@@ -51,12 +51,15 @@ public sealed class StrangerTests
         stranger.Start();
         await stranger.WaitForLeader();
         await ServerGroup.PutAsync(stranger, "alone", "yes");
+        // The join is rejected only if both sides have published their cluster IDs.
+        await HaveClusterIdsAsync(stranger, leader);
         Assert.Equal(500, (await stranger.Api.Put($"/v1/agent/join/{leader.LanAddress}")).Status);
         await ServerGroup.PutAsync(leader, "later", "ours");
         Assert.Single(await ServerGroup.PeersAsync(stranger));
         Assert.Equal(404, (await stranger.Api.Get("/v1/kv/whose")).Status);
         Assert.Equal(404, (await leader.Api.Get("/v1/kv/alone")).Status);
-        Assert.True(IsError(leader, await ClusterAsync(stranger)));
+        string strangerCluster = await ClusterAsync(stranger);
+        await Until.True(() => IsError(leader, strangerCluster), "the leader logs the other cluster's ID");
     }
 
     [Fact]
