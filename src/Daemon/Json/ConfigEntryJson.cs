@@ -8,38 +8,9 @@ internal static class ConfigEntryJson
 {
     public static void Write(Utf8JsonWriter writer, IConfigEntry entry)
     {
-        switch (entry)
-        {
-            case ServiceConfigEntry service:
-                RecordJson.Write(writer, service);
-                break;
-            case ProxyConfigEntry proxies:
-                RecordJson.Write(writer, proxies);
-                break;
-            case ServiceRouterConfigEntry router:
-                RecordJson.Write(writer, router);
-                break;
-            case ServiceSplitterConfigEntry splitter:
-                RecordJson.Write(writer, splitter);
-                break;
-            case ServiceResolverConfigEntry resolver:
-                RecordJson.Write(writer, resolver);
-                break;
-            case IngressGatewayConfigEntry ingress:
-                RecordJson.Write(writer, ingress);
-                break;
-            case TerminatingGatewayConfigEntry terminating:
-                RecordJson.Write(writer, terminating);
-                break;
-            case ServiceIntentionsConfigEntry intentions:
-                RecordJson.Write(writer, intentions);
-                break;
-            case MeshConfigEntry mesh:
-                RecordJson.Write(writer, new MeshEntry { Entry = mesh });
-                break;
-            default:
-                NewerEntryJson.Write(writer, entry);
-                break;
-        }
+        // Consul stores these two kinds without the Kind field.
+        if (entry is MeshConfigEntry mesh) RecordJson.Write(writer, new MeshEntry { Entry = mesh });
+        else if (entry is ExportedServicesConfigEntry exports) RecordJson.Write(writer, exports with { Kind = entry.EntryKind });
+        else RecordJson.WriteConfigEntry(writer, entry);
     }
 }

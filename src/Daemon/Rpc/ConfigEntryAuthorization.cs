@@ -6,29 +6,77 @@ namespace Consul.Fast.Daemon.Rpc;
 /// <summary>The ACL permissions required to read and write config entries.</summary>
 internal static class ConfigEntryAuthorization
 {
-    public static bool MayRead(Authorizer rights, string kind, string name) => kind switch
+    private static readonly Dictionary<string, (ReadRule Read, WriteRule Write)> s_rules = new(StringComparer.Ordinal)
     {
-        // Every proxy needs these entries, so any token may read them.
-        ConfigEntryKinds.ProxyDefaults or ConfigEntryKinds.Mesh => true,
-        ConfigEntryKinds.ServiceIntentions => rights.MayRead(AccessResource.Intention, name),
-        ConfigEntryKinds.JwtProvider => rights.MayWriteAny(AccessResource.Service) || rights.MayRead(AccessResource.Mesh),
-        ConfigEntryKinds.HttpRoute or ConfigEntryKinds.TcpRoute or ConfigEntryKinds.InlineCertificate
-            or ConfigEntryKinds.FileSystemCertificate or ConfigEntryKinds.ExportedServices => rights.MayRead(AccessResource.Mesh),
-        _ => rights.MayRead(AccessResource.Service, name),
+        [ConfigEntryKinds.ServiceDefaults] = (ReadRule.Service, WriteRule.Service),
+        [ConfigEntryKinds.ProxyDefaults] = (ReadRule.AnyToken, WriteRule.Mesh),
+        [ConfigEntryKinds.ServiceRouter] = (ReadRule.Service, WriteRule.ServiceAndTargets),
+        [ConfigEntryKinds.ServiceSplitter] = (ReadRule.Service, WriteRule.ServiceAndTargets),
+        [ConfigEntryKinds.ServiceResolver] = (ReadRule.Service, WriteRule.ServiceAndTargets),
+        [ConfigEntryKinds.IngressGateway] = (ReadRule.Service, WriteRule.Mesh),
+        [ConfigEntryKinds.TerminatingGateway] = (ReadRule.Service, WriteRule.Mesh),
+        [ConfigEntryKinds.ServiceIntentions] = (ReadRule.Intention, WriteRule.Intention),
+        [ConfigEntryKinds.Mesh] = (ReadRule.AnyToken, WriteRule.Mesh),
+        [ConfigEntryKinds.ApiGateway] = (ReadRule.Service, WriteRule.Mesh),
+        [ConfigEntryKinds.HttpRoute] = (ReadRule.Mesh, WriteRule.Mesh),
+        [ConfigEntryKinds.TcpRoute] = (ReadRule.Mesh, WriteRule.Mesh),
+        [ConfigEntryKinds.InlineCertificate] = (ReadRule.Mesh, WriteRule.Mesh),
+        [ConfigEntryKinds.FileSystemCertificate] = (ReadRule.Mesh, WriteRule.Mesh),
+        [ConfigEntryKinds.JwtProvider] = (ReadRule.MeshOrAnyServiceWrite, WriteRule.Mesh),
+        [ConfigEntryKinds.ExportedServices] = (ReadRule.Mesh, WriteRule.Mesh),
     };
 
-    /// <summary>
-    /// Returns whether the entry may be written. Routing a service's traffic to other services also requires read permission on those
-    /// services.
-    /// </summary>
-    public static bool MayWrite(Authorizer rights, IConfigEntry entry) => entry.EntryKind switch
+    private enum ReadRule
     {
-        ConfigEntryKinds.ServiceDefaults => rights.MayWrite(AccessResource.Service, entry.Name),
-        ConfigEntryKinds.ServiceRouter or ConfigEntryKinds.ServiceSplitter or ConfigEntryKinds.ServiceResolver =>
-            rights.MayWrite(AccessResource.Service, entry.Name)
-            && ConfigEntryRules.OtherServices(entry).All(service => rights.MayRead(AccessResource.Service, service)),
-        ConfigEntryKinds.ServiceIntentions => rights.MayWrite(AccessResource.Intention, entry.Name),
-        _ => rights.MayWrite(AccessResource.Mesh),
+        /// <summary>The rule of a kind that is not listed.</summary>
+        Denied,
+
+        /// <summary>For the entries that every proxy needs.</summary>
+        AnyToken,
+        Service,
+        Intention,
+        Mesh,
+        MeshOrAnyServiceWrite,
+    }
+
+    private enum WriteRule
+    {
+        /// <summary>The rule of a kind that is not listed.</summary>
+        Denied,
+        Service,
+
+        /// <summary>Routing a service's traffic to other services also requires read permission on those services.</summary>
+        ServiceAndTargets,
+        Intention,
+        Mesh,
+    }
+
+    public static bool MayRead(Authorizer authorizer, string kind, string name) => s_rules.GetValueOrDefault(kind).Read switch
+    {
+        ReadRule.AnyToken => true,
+        ReadRule.Service => authorizer.MayRead(AccessResource.Service, name),
+        ReadRule.Intention => authorizer.MayRead(AccessResource.Intention, name),
+        ReadRule.Mesh => authorizer.MayRead(AccessResource.Mesh),
+        ReadRule.MeshOrAnyServiceWrite => authorizer.MayWriteAny(AccessResource.Service) || authorizer.MayRead(AccessResource.Mesh),
+        _ => false,
+    };
+
+    public static bool MayWrite(Authorizer authorizer, IConfigEntry entry) => s_rules.GetValueOrDefault(entry.EntryKind).Write switch
+    {
+        WriteRule.Service => authorizer.MayWrite(AccessResource.Service, entry.Name),
+        WriteRule.ServiceAndTargets => authorizer.MayWrite(AccessResource.Service, entry.Name)
+            && ConfigEntryRules.OtherServices(entry).All(service => authorizer.MayRead(AccessResource.Service, service)),
+        WriteRule.Intention => authorizer.MayWrite(AccessResource.Intention, entry.Name),
+        WriteRule.Mesh => authorizer.MayWrite(AccessResource.Mesh),
+        _ => false,
+    };
+
+    /// <summary>Names a permission that suffices to read all entries of a kind, for error messages.</summary>
+    public static string DescribeRead(string kind) => s_rules.GetValueOrDefault(kind).Read switch
+    {
+        ReadRule.Intention => "intention:read on all services",
+        ReadRule.Mesh or ReadRule.MeshOrAnyServiceWrite => "mesh:read",
+        _ => "service:read on all services",
     };
 
     public static IReadOnlyList<IConfigEntry> Shown(ReplyFilter filter, IReadOnlyList<IConfigEntry> entries) => filter.Keep(

@@ -14,19 +14,7 @@ public static class ConfigEntryRules
     internal const string WildcardPeer = "Peer cannot be a wildcard";
 
     /// <summary>Creates an empty entry of the given kind, or returns null if the kind is unknown.</summary>
-    public static IConfigEntry? Create(string kind, string name) => kind switch
-    {
-        ConfigEntryKinds.ServiceDefaults => new ServiceConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.ProxyDefaults => new ProxyConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.ServiceRouter => new ServiceRouterConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.ServiceSplitter => new ServiceSplitterConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.ServiceResolver => new ServiceResolverConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.IngressGateway => new IngressGatewayConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.TerminatingGateway => new TerminatingGatewayConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.ServiceIntentions => new ServiceIntentionsConfigEntry { Kind = kind, Name = name },
-        ConfigEntryKinds.Mesh => new MeshConfigEntry(),
-        _ => NewerEntryRules.Create(kind, name),
-    };
+    public static IConfigEntry? Create(string kind, string name) => ConfigEntryKinds.Find(kind)?.Create(name);
 
     /// <summary>Returns the error for an unknown kind.</summary>
     public static string InvalidKind(string kind) => LaterKind(kind) ?? $"invalid config entry kind: {kind}";
@@ -46,60 +34,25 @@ public static class ConfigEntryRules
     /// <returns>The error, or null.</returns>
     public static string? CheckSingletonName(string kind, string name)
     {
-        string? only = kind switch
-        {
-            ConfigEntryKinds.ProxyDefaults => ConfigEntryKinds.Global,
-            ConfigEntryKinds.Mesh => ConfigEntryKinds.Mesh,
-            _ => null,
-        };
+        string? only = ConfigEntryKinds.Find(kind)?.Declaration.SingletonName;
         return only is null || name.Length == 0 || name.Equals(only, StringComparison.OrdinalIgnoreCase)
             ? null : $"invalid name ({GoText.Quote(name)}), only \"{only}\" is supported for {kind}";
     }
 
     /// <summary>Returns the normalized form in which the entry is stored.</summary>
-    public static IConfigEntry Normalize(IConfigEntry entry) => entry switch
-    {
-        ServiceConfigEntry service => ServiceDefaultsRules.Normalize(service),
-        ProxyConfigEntry proxies => ProxyDefaultsRules.Normalize(proxies),
-        ServiceRouterConfigEntry router => ServiceRouterRules.Normalize(router),
-        ServiceSplitterConfigEntry splitter => ServiceSplitterRules.Normalize(splitter),
-        ServiceResolverConfigEntry resolver => ServiceResolverRules.Normalize(resolver),
-        IngressGatewayConfigEntry ingress => GatewayRules.Normalize(ingress),
-        TerminatingGatewayConfigEntry terminating => GatewayRules.Normalize(terminating),
-        ServiceIntentionsConfigEntry intentions => IntentionRules.Normalize(intentions, isLegacy: false),
-        _ => NewerEntryRules.Normalize(entry),
-    };
+    public static IConfigEntry Normalize(IConfigEntry entry) => entry.Normalize();
 
     /// <param name="entry">A normalized entry.</param>
     /// <returns>The validation error, or null.</returns>
-    public static string? Check(IConfigEntry entry) => entry switch
+    public static string? Check(IConfigEntry entry)
     {
-        ServiceConfigEntry service => ServiceDefaultsRules.Check(service),
-        ProxyConfigEntry proxies => ProxyDefaultsRules.Check(proxies),
-        ServiceRouterConfigEntry router => ServiceRouterRules.Check(router),
-        ServiceSplitterConfigEntry splitter => ServiceSplitterRules.Check(splitter),
-        ServiceResolverConfigEntry resolver => ServiceResolverRules.Check(resolver),
-        IngressGatewayConfigEntry ingress => GatewayRules.Check(ingress),
-        TerminatingGatewayConfigEntry terminating => GatewayRules.Check(terminating),
-        ServiceIntentionsConfigEntry intentions => IntentionRules.Check(intentions, isLegacy: false),
-        MeshConfigEntry mesh => MeshRules.Check(mesh),
-        _ => NewerEntryRules.Check(entry),
-    };
+        // The kinds of Consul 1.10 check their name and metadata themselves, in Consul's order.
+        if (!ConfigEntryLevels.IsNewerKind(entry.EntryKind)) return entry.Check();
+        return entry.Name.Length == 0 ? NameRequired : entry.Check() ?? MetaRules.Check(entry.Meta);
+    }
 
     /// <summary>Returns whether two entries are equal, ignoring their indexes.</summary>
-    public static bool Same(IConfigEntry left, IConfigEntry right) => (left, right) switch
-    {
-        (ServiceConfigEntry a, ServiceConfigEntry b) => RecordEquality.Same(a, b),
-        (ProxyConfigEntry a, ProxyConfigEntry b) => RecordEquality.Same(a, b),
-        (ServiceRouterConfigEntry a, ServiceRouterConfigEntry b) => RecordEquality.Same(a, b),
-        (ServiceSplitterConfigEntry a, ServiceSplitterConfigEntry b) => RecordEquality.Same(a, b),
-        (ServiceResolverConfigEntry a, ServiceResolverConfigEntry b) => RecordEquality.Same(a, b),
-        (IngressGatewayConfigEntry a, IngressGatewayConfigEntry b) => RecordEquality.Same(a, b),
-        (TerminatingGatewayConfigEntry a, TerminatingGatewayConfigEntry b) => RecordEquality.Same(a, b),
-        (ServiceIntentionsConfigEntry a, ServiceIntentionsConfigEntry b) => RecordEquality.Same(a, b),
-        (MeshConfigEntry a, MeshConfigEntry b) => RecordEquality.Same(a, b),
-        _ => NewerEntryRules.Same(left, right),
-    };
+    public static bool Same(IConfigEntry left, IConfigEntry right) => RecordEquality.SameConfigEntry(left, right);
 
     /// <summary>Removes a splitter's header blocks if all of them are empty, so that the entry needs no state level.</summary>
     public static IConfigEntry WithoutEmptyHeaders(IConfigEntry entry) =>

@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>The services that an ingress gateway exposes to clients outside the mesh.</summary>
 [ConsulStruct]
-public sealed record IngressGatewayConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.IngressGateway)]
+public sealed partial record IngressGatewayConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -18,17 +20,9 @@ public sealed record IngressGatewayConfigEntry : IConfigEntry
     [Field(OmitEmpty = true, Level = 1)]
     public IngressServiceConfig? Defaults { get; init => field = OptionalBlock.OrNull(value); }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => GatewayRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.IngressGateway;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => GatewayRules.Check(this);
 }
 
 [ConsulStruct("GatewayTLSConfig")]
@@ -130,7 +124,8 @@ public sealed record IngressService(
 
 /// <summary>The services outside the mesh that a terminating gateway routes to.</summary>
 [ConsulStruct]
-public sealed record TerminatingGatewayConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.TerminatingGateway)]
+public sealed partial record TerminatingGatewayConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -138,17 +133,9 @@ public sealed record TerminatingGatewayConfigEntry : IConfigEntry
 
     public IReadOnlyList<LinkedService>? Services { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => this with { Kind = ConfigEntryKinds.TerminatingGateway };
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.TerminatingGateway;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => GatewayRules.Check(this);
 }
 
 /// <param name="Name">A service, or <see cref="ConfigEntryKinds.Wildcard"/>.</param>

@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Mesh-wide settings. The kind and the fixed name are implicit and not encoded.</summary>
 [ConsulStruct]
-public sealed record MeshConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.Mesh, SingletonName = ConfigEntryKinds.Mesh)]
+public sealed partial record MeshConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public TransparentProxyMeshConfig TransparentProxy { get; init; } = TransparentProxyMeshConfig.None;
 
@@ -23,19 +25,11 @@ public sealed record MeshConfigEntry : IConfigEntry
     [Field(OmitEmpty = true, Level = 1)]
     public PeeringMeshConfig? Peering { get; init => field = OptionalBlock.OrNull(value); }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
-
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.Mesh;
-
     string IConfigEntry.Name => ConfigEntryKinds.Mesh;
 
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    IConfigEntry IConfigEntry.Normalize() => this;
+
+    string? IConfigEntry.Check() => MeshRules.Check(this);
 }
 
 /// <param name="MeshDestinationsOnly">Proxies block traffic to destinations outside the mesh.</param>

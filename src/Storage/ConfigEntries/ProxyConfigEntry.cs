@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Default settings for all proxies (proxy-defaults).</summary>
 [ConsulStruct]
-public sealed record ProxyConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ProxyDefaults, SingletonName = ConfigEntryKinds.Global, DependencyRank = 0)]
+public sealed partial record ProxyConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -32,15 +34,7 @@ public sealed record ProxyConfigEntry : IConfigEntry
     [Field(OmitEmpty = true, Level = 1)]
     public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => this with { Kind = ConfigEntryKinds.ProxyDefaults, Name = ConfigEntryKinds.Global };
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ProxyDefaults;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ProxyDefaultsRules.Check(this);
 }

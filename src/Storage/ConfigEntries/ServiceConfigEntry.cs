@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Default settings for all instances of a service and their downstreams (service-defaults).</summary>
 [ConsulStruct]
-public sealed record ServiceConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ServiceDefaults, DependencyRank = 1)]
+public sealed partial record ServiceConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -51,17 +53,9 @@ public sealed record ServiceConfigEntry : IConfigEntry
     [Field(OmitEmpty = true, Level = 1)]
     public IReadOnlyList<EnvoyExtension>? EnvoyExtensions { get; init => field = OptionalBlock.OrNull(value); }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => ServiceDefaultsRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ServiceDefaults;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ServiceDefaultsRules.Check(this);
 }
 
 /// <summary>Upstream settings for a service's proxies.</summary>

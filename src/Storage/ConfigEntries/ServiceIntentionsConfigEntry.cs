@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>The intentions for one destination service, with sources sorted by precedence, highest first.</summary>
 [ConsulStruct]
-public sealed record ServiceIntentionsConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ServiceIntentions)]
+public sealed partial record ServiceIntentionsConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -17,17 +19,9 @@ public sealed record ServiceIntentionsConfigEntry : IConfigEntry
     [Field("JWT", OmitEmpty = true, Level = 1)]
     public IntentionJwtRequirement? Jwt { get; init => field = OptionalBlock.OrNull(value); }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => IntentionRules.Normalize(this, isLegacy: false);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ServiceIntentions;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => IntentionRules.Check(this, isLegacy: false);
 }
 
 /// <summary>The permissions of one source service. The <c>Legacy</c> fields are set for intentions written by ID.</summary>

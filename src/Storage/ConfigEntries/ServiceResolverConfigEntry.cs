@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>How a service is resolved: subsets of its instances, a redirect to another service, and failover.</summary>
 [ConsulStruct]
-public sealed record ServiceResolverConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ServiceResolver, DependencyRank = 2)]
+public sealed partial record ServiceResolverConfigEntry : ConfigEntryBase, IConfigEntry
 {
     [Field("ConnectTimeout", OmitEmpty = true, DurationText = true)]
     public long ConnectTimeoutNs { get; init; }
@@ -32,17 +34,9 @@ public sealed record ServiceResolverConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public LoadBalancer? LoadBalancer { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => this with { Kind = ConfigEntryKinds.ServiceResolver };
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ServiceResolver;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ServiceResolverRules.Check(this);
 }
 
 [ConsulStruct]

@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Routes HTTP requests for a service to other services. The first matching route wins.</summary>
 [ConsulStruct]
-public sealed record ServiceRouterConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ServiceRouter)]
+public sealed partial record ServiceRouterConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -12,17 +14,9 @@ public sealed record ServiceRouterConfigEntry : IConfigEntry
 
     public IReadOnlyList<ServiceRoute>? Routes { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => ServiceRouterRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ServiceRouter;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ServiceRouterRules.Check(this);
 }
 
 [ConsulStruct]

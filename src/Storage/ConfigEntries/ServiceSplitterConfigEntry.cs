@@ -1,10 +1,12 @@
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Splits the requests for a service across services and subsets.</summary>
 [ConsulStruct]
-public sealed record ServiceSplitterConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ServiceSplitter)]
+public sealed partial record ServiceSplitterConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -12,17 +14,9 @@ public sealed record ServiceSplitterConfigEntry : IConfigEntry
 
     public IReadOnlyList<ServiceSplit>? Splits { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => ServiceSplitterRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ServiceSplitter;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ServiceSplitterRules.Check(this);
 }
 
 /// <param name="Weight">Percent.</param>

@@ -2,13 +2,14 @@ using Consul.Fast.Storage.Generator.Model;
 using Consul.Fast.Storage.Generator.Reading;
 using Consul.Fast.Storage.Generator.Writing;
 using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Storage.Generator;
 
 /// <summary>
 /// Source generator for Consul's structs. For each declared struct, generates a msgpack codec and, if its fields are numbered, a protobuf
 /// codec. For each class that requests it with an attribute, generates comparisons, JSON readers and writers, config file readers or filter
-/// selectors.
+/// selectors. For config entries, also generates the code that selects a kind.
 /// </summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class RecordGenerator : IIncrementalGenerator
@@ -23,6 +24,11 @@ public sealed class RecordGenerator : IIncrementalGenerator
             output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Codec.g.cs", CodecCode.Of(item.Model)));
         context.RegisterSourceOutput(declared.Where(static item => item.Model is { IsNumbered: true }), static (output, item) =>
             output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Protobuf.g.cs", ProtobufCode.Of(item.Model)));
+        IncrementalValuesProvider<EquatableList<KindModel>> kinds = context.SyntaxProvider.CreateSyntaxProvider(
+            static (node, _) => node is ClassDeclarationSyntax { Identifier.Text: KindModel.ListClass },
+            static (found, cancellation) => ReadKinds(found.SemanticModel.GetDeclaredSymbol(found.Node, cancellation)!));
+        context.RegisterSourceOutput(kinds, static (output, all) =>
+            output.AddSource($"{KindModel.Namespace}.{KindModel.ListClass}.g.cs", KindCode.Generate(all)));
         var comparisons = HostReader.ByParameter("Same", 0, FieldFlags.NotCompared, keepsOwn: true);
         var writers = HostReader.ByParameter("Write", 1, FieldFlags.NotInJson | FieldFlags.InputOnly, keepsOwn: false);
         Host(context, Attributes.Comparisons, comparisons, ComparisonCode.Of);
@@ -54,6 +60,9 @@ public sealed class RecordGenerator : IIncrementalGenerator
         EquatableList<Finding> findings = StructCheck.Check(type);
         return new Declared(findings.Count > 0 || HasOwnCodec(type) ? null : StructReader.Read(type), findings);
     }
+
+    private static EquatableList<KindModel> ReadKinds(ISymbol listClass) =>
+        new([.. KindReader.FindAll(listClass.ContainingNamespace).Select(KindReader.Read)]);
 
     /// <summary>Returns whether the type has a handwritten codec, which takes precedence over a generated one.</summary>
     private static bool HasOwnCodec(INamedTypeSymbol type) => type.ContainingNamespace.GetTypeMembers(type.Name + "Codec").Length > 0;

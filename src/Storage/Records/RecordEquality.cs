@@ -7,12 +7,7 @@ namespace Consul.Fast.Storage.Records;
 /// result, because it determines which writes advance an index.
 /// </summary>
 [Comparisons(typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(IngressListener), typeof(LinkedService))]
-[Comparisons(typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry))]
-[Comparisons(typeof(ServiceSplitterConfigEntry), typeof(ServiceResolverConfigEntry), typeof(IngressGatewayConfigEntry))]
-[Comparisons(typeof(TerminatingGatewayConfigEntry), typeof(ServiceIntentionsConfigEntry), typeof(MeshConfigEntry))]
-[Comparisons(typeof(ApiGatewayConfigEntry), typeof(HttpRouteConfigEntry), typeof(TcpRouteConfigEntry), typeof(JwtProviderConfigEntry))]
-[Comparisons(typeof(InlineCertificateConfigEntry), typeof(FileSystemCertificateConfigEntry), typeof(ExportedServicesConfigEntry))]
-[Comparisons(typeof(CompiledDiscoveryChain))]
+[Comparisons(typeof(IConfigEntry), typeof(CompiledDiscoveryChain))]
 internal static partial class RecordEquality
 {
     /// <summary>Compares a stored service with its replacement. As in Consul, the socket path is ignored.</summary>

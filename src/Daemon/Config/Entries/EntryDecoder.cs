@@ -18,7 +18,7 @@ internal static class EntryDecoder
         error = "Kind value in payload is not a string";
         if (written[key] is not string kind) return false;
         error = ConfigEntryRules.InvalidKind(kind);
-        if (ReaderOf(kind) is not { } read) return false;
+        if (EntryReaders.Find(kind) is not { } read) return false;
         var faults = new EntryFaults();
         IConfigEntry found = EntryFields.Read(written, "", faults, read);
         error = faults.Text ?? "";
@@ -26,25 +26,4 @@ internal static class EntryDecoder
         entry = found;
         return true;
     }
-
-    private static Func<EntryFields, IConfigEntry>? ReaderOf(string kind) => kind switch
-    {
-        ConfigEntryKinds.ServiceDefaults => EntryReaders.ServiceConfigEntry,
-        ConfigEntryKinds.ProxyDefaults => EntryReaders.ProxyConfigEntry,
-        ConfigEntryKinds.ServiceRouter => EntryReaders.ServiceRouterConfigEntry,
-        ConfigEntryKinds.ServiceSplitter => EntryReaders.ServiceSplitterConfigEntry,
-        ConfigEntryKinds.ServiceResolver => EntryReaders.ServiceResolverConfigEntry,
-        ConfigEntryKinds.IngressGateway => EntryReaders.IngressGatewayConfigEntry,
-        ConfigEntryKinds.TerminatingGateway => EntryReaders.TerminatingGatewayConfigEntry,
-        ConfigEntryKinds.ServiceIntentions => EntryReaders.ServiceIntentionsConfigEntry,
-        ConfigEntryKinds.Mesh => EntryReaders.MeshConfigEntry,
-        ConfigEntryKinds.ApiGateway => EntryReaders.ApiGatewayConfigEntry,
-        ConfigEntryKinds.HttpRoute => EntryReaders.HttpRouteConfigEntry,
-        ConfigEntryKinds.TcpRoute => EntryReaders.TcpRouteConfigEntry,
-        ConfigEntryKinds.InlineCertificate => EntryReaders.InlineCertificateConfigEntry,
-        ConfigEntryKinds.FileSystemCertificate => EntryReaders.FileSystemCertificateConfigEntry,
-        ConfigEntryKinds.JwtProvider => EntryReaders.JwtProviderConfigEntry,
-        ConfigEntryKinds.ExportedServices => EntryReaders.ExportedServicesConfigEntry,
-        _ => null,
-    };
 }

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.GoCompat;
@@ -19,7 +20,7 @@ internal static class ConfigEntryLookup
             ConfigEntryMethods.Get, new ConfigEntryQuery { Kind = kind, Name = name, Cancellation = cancellation });
         if (found.Error is not { } error) return (found.Value, null);
         string action = $"cannot verify that {kind} {GoText.Quote(name)} was deleted in the primary datacenter";
-        return (null, ReplicationError.FromRpc(action, PermissionFor(kind), error));
+        return (null, ReplicationError.FromRpc(action, ConfigEntryAuthorization.DescribeRead(kind), error));
     }
 
     /// <summary>Checks whether the token can read the entries of services that no ACL rule names.</summary>
@@ -36,16 +37,9 @@ internal static class ConfigEntryLookup
                 Cancellation = cancellation,
             };
             if ((await primary.ReadAsync(ConfigEntryMethods.Get, request)).Error is { } error)
-                return ReplicationError.FromRpc("config entries may be missing", PermissionFor(kind), error);
+                return ReplicationError.FromRpc("config entries may be missing", ConfigEntryAuthorization.DescribeRead(kind), error);
         }
 
         return null;
     }
-
-    private static string PermissionFor(string kind) => kind switch
-    {
-        ConfigEntryKinds.ServiceIntentions => "intention:read on all services",
-        not ConfigEntryKinds.ApiGateway when ConfigEntryKinds.Newer.Contains(kind) => "mesh:read",
-        _ => "service:read on all services",
-    };
 }

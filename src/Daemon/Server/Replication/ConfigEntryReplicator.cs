@@ -84,11 +84,11 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         HashSet<(string, string)> kept = [.. there.Select(KeyOf)];
         return
         [
-            .. here.Where(entry => !kept.Contains(KeyOf(entry))).OrderByDescending(RankOf)
+            .. here.Where(entry => !kept.Contains(KeyOf(entry))).OrderByDescending(GetRank)
                 .Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Delete, Entry = entry }),
             .. there.Where(entry => !known.TryGetValue(KeyOf(entry), out IConfigEntry? copy)
                     || copy.Name != entry.Name || !ConfigEntryRules.Same(copy, entry))
-                .OrderBy(RankOf).Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
+                .OrderBy(GetRank).Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
         ];
     }
 
@@ -130,15 +130,5 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
 
     private static (string Kind, string Name) KeyOf(IConfigEntry entry) => (entry.EntryKind, entry.Name.ToLowerInvariant());
 
-    /// <summary>
-    /// Returns an entry's position in dependency order. Entries that define service protocols come first, because other entries depend on
-    /// them.
-    /// </summary>
-    private static int RankOf(IConfigEntry entry) => entry.EntryKind switch
-    {
-        ConfigEntryKinds.ProxyDefaults or ConfigEntryKinds.JwtProvider => 0,
-        ConfigEntryKinds.ServiceDefaults => 1,
-        ConfigEntryKinds.ServiceResolver => 2,
-        _ => 3,
-    };
+    private static int GetRank(IConfigEntry entry) => ConfigEntryKinds.GetDeclaration(entry.EntryKind).DependencyRank;
 }

@@ -21,9 +21,6 @@ internal static class GatewayRules
         ],
     };
 
-    public static TerminatingGatewayConfigEntry Normalize(TerminatingGatewayConfigEntry entry) =>
-        entry with { Kind = ConfigEntryKinds.TerminatingGateway };
-
     public static string? Check(IngressGatewayConfigEntry entry)
     {
         if (MetaRules.Check(entry.Meta) is { } meta) return meta;

@@ -2,13 +2,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Normalizes and validates proxy-defaults entries.</summary>
+/// <summary>Validates proxy-defaults entries.</summary>
 internal static class ProxyDefaultsRules
 {
-    /// <summary>Normalizes the entry, forcing the name to <c>global</c> because only one such entry exists.</summary>
-    public static ProxyConfigEntry Normalize(ProxyConfigEntry entry) =>
-        entry with { Kind = ConfigEntryKinds.ProxyDefaults, Name = ConfigEntryKinds.Global };
-
     /// <returns>The error, or null.</returns>
     public static string? Check(ProxyConfigEntry entry) =>
         MetaRules.Check(entry.Meta) ?? (entry.Config is { } config ? CheckNull(config) : null)

@@ -8,9 +8,6 @@ internal static class ServiceResolverRules
 {
     private const int SubsetLengthMax = 63;
 
-    public static ServiceResolverConfigEntry Normalize(ServiceResolverConfigEntry entry) =>
-        entry with { Kind = ConfigEntryKinds.ServiceResolver };
-
     public static string? Check(ServiceResolverConfigEntry entry)
     {
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;

@@ -4,7 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>The listeners of an API gateway. Routes attach to them by reference.</summary>
 [ConsulStruct("APIGatewayConfigEntry")]
-public sealed record ApiGatewayConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ApiGateway, Level = 1, ConsulVersion = "1.15.0")]
+public sealed partial record ApiGatewayConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -14,17 +15,9 @@ public sealed record ApiGatewayConfigEntry : IConfigEntry
 
     public ConfigEntryStatus Status { get; init; } = new();
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => ApiGatewayRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ApiGateway;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ApiGatewayRules.Check(this);
 }
 
 [ConsulStruct("APIGatewayListener")]

@@ -9,12 +9,12 @@ internal static class ApiGatewayRules
     public static ApiGatewayConfigEntry Normalize(ApiGatewayConfigEntry entry) => entry with
     {
         Status = new(),
-        Listeners = NewerEntryRules.Convert(entry.Listeners, static listener => listener with
+        Listeners = EntryLists.Convert(entry.Listeners, static listener => listener with
         {
             Protocol = listener.Protocol.ToLowerInvariant(),
             Tls = listener.Tls with
             {
-                Certificates = NewerEntryRules.WithDefaultKind(listener.Tls.Certificates, ConfigEntryKinds.InlineCertificate),
+                Certificates = EntryLists.WithDefaultKind(listener.Tls.Certificates, ConfigEntryKinds.InlineCertificate),
             },
             Override = null,
             Default = null,
@@ -26,7 +26,7 @@ internal static class ApiGatewayRules
         if (entry.Listeners is not { Count: > 0 } listeners) return "Listeners: an API gateway needs at least one listener";
         var names = new HashSet<string>(StringComparer.Ordinal);
         var ports = new Dictionary<long, ApiGatewayListener>();
-        return NewerEntryRules.FirstError("Listeners", listeners, listener =>
+        return EntryLists.FirstError("Listeners", listeners, listener =>
         {
             if (Check(listener) is { } error) return error;
             if (!names.Add(listener.Name)) return $"another listener is also named {GoText.Quote(listener.Name)}";
@@ -47,7 +47,7 @@ internal static class ApiGatewayRules
         if (listener.Hostname.AsSpan(listener.Hostname.StartsWith("*.", StringComparison.Ordinal) ? 2 : 0).Contains('*'))
             return $"Hostname {GoText.Quote(listener.Hostname)} may have a wildcard only as its first label";
         ApiGatewayTls tls = listener.Tls;
-        return NewerEntryRules.FirstError("TLS.Certificates", tls.Certificates, CheckCertificate)
+        return EntryLists.FirstError("TLS.Certificates", tls.Certificates, CheckCertificate)
             ?? MeshRules.CheckTls("TLS", tls.MinVersion, tls.MaxVersion, tls.CipherSuites is { Count: > 0 } ciphers ? ciphers : null);
     }
 

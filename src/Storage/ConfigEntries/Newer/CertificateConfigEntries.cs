@@ -4,7 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>A certificate and its private key in PEM, for the listeners of API gateways.</summary>
 [ConsulStruct]
-public sealed record InlineCertificateConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.InlineCertificate, Level = 1, ConsulVersion = "1.15.0")]
+public sealed partial record InlineCertificateConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -14,22 +15,15 @@ public sealed record InlineCertificateConfigEntry : IConfigEntry
 
     public string PrivateKey { get; init; } = "";
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => this;
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.InlineCertificate;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => InlineCertificateRules.Check(this);
 }
 
 /// <summary>The paths of a certificate and its private key on a gateway's host. Servers never open them.</summary>
 [ConsulStruct]
-public sealed record FileSystemCertificateConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.FileSystemCertificate, Level = 1, ConsulVersion = "1.19.0")]
+public sealed partial record FileSystemCertificateConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -41,15 +35,7 @@ public sealed record FileSystemCertificateConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public string PrivateKey { get; init; } = "";
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => this;
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.FileSystemCertificate;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => null;
 }

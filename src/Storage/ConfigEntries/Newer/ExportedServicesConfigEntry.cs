@@ -4,7 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>The services that cluster peers may import. Stored only in the primary datacenter.</summary>
 [ConsulStruct]
-public sealed record ExportedServicesConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.ExportedServices, Level = 1, ConsulVersion = "1.13.0", IsPrimaryOnly = true)]
+public sealed partial record ExportedServicesConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -13,17 +14,9 @@ public sealed record ExportedServicesConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public IReadOnlyList<ExportedService>? Services { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => ExportedServicesRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.ExportedServices;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => ExportedServicesRules.Check(this);
 }
 
 [ConsulStruct]

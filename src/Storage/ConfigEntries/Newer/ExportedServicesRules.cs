@@ -1,4 +1,5 @@
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
@@ -11,13 +12,13 @@ internal static class ExportedServicesRules
     public static ExportedServicesConfigEntry Normalize(ExportedServicesConfigEntry entry) => entry with
     {
         Kind = ConfigEntryKinds.ExportedServices,
-        Services = NewerEntryRules.Convert(entry.Services, static service =>
+        Services = EntryLists.Convert(entry.Services, static service =>
             service is { Namespace: Default } or { Namespace: ConfigEntryKinds.Wildcard, Name: ConfigEntryKinds.Wildcard }
                 ? service with { Namespace = "" } : service),
     };
 
     public static string? Check(ExportedServicesConfigEntry entry) => entry.Name == Default
-        ? NewerEntryRules.FirstError("Services", entry.Services, Check)
+        ? EntryLists.FirstError("Services", entry.Services, Check)
         : $"Name must be \"{Default}\" in an exported-services entry, not {GoText.Quote(entry.Name)}";
 
     private static string? Check(ExportedService service) => service switch
@@ -25,7 +26,7 @@ internal static class ExportedServicesRules
         { Name: "" } => ConfigEntryRules.NameRequired,
         { Namespace: not "" } => "Namespace is a Consul Enterprise feature",
         { Consumers: not { Count: > 0 } } => "Consumers needs at least one consumer",
-        _ => NewerEntryRules.FirstError("Consumers", service.Consumers, static consumer => consumer switch
+        _ => EntryLists.FirstError("Consumers", service.Consumers, static consumer => consumer switch
         {
             { SamenessGroup: not "" } => "SamenessGroup is a Consul Enterprise feature",
             { Peer: ConfigEntryKinds.Wildcard } => "Peer cannot be a wildcard",

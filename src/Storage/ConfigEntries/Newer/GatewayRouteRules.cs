@@ -12,21 +12,21 @@ internal static class GatewayRouteRules
     private static readonly string[] s_pathMatches = ["exact", "prefix", "regex"];
 
     public static TcpRouteConfigEntry Normalize(TcpRouteConfigEntry route) =>
-        route with { Status = new(), Parents = NewerEntryRules.WithDefaultKind(route.Parents, ConfigEntryKinds.ApiGateway) };
+        route with { Status = new(), Parents = EntryLists.WithDefaultKind(route.Parents, ConfigEntryKinds.ApiGateway) };
 
     public static HttpRouteConfigEntry Normalize(HttpRouteConfigEntry route) => route with
     {
         Status = new(),
-        Parents = NewerEntryRules.WithDefaultKind(route.Parents, ConfigEntryKinds.ApiGateway),
-        Rules = NewerEntryRules.Convert(route.Rules, static rule => rule with
+        Parents = EntryLists.WithDefaultKind(route.Parents, ConfigEntryKinds.ApiGateway),
+        Rules = EntryLists.Convert(route.Rules, static rule => rule with
         {
             Filters = rule.Filters with { Jwt = null },
-            Matches = NewerEntryRules.Convert(rule.Matches, static match => match with
+            Matches = EntryLists.Convert(rule.Matches, static match => match with
             {
                 Method = match.Method.ToUpperInvariant(),
                 Path = match.Path.Match.Length == 0 ? new HttpRoutePathMatch { Match = "prefix", Value = "/" } : match.Path,
             }),
-            Services = NewerEntryRules.Convert(rule.Services, static service => service with
+            Services = EntryLists.Convert(rule.Services, static service => service with
             {
                 Weight = Math.Max(service.Weight, 1),
                 Filters = service.Filters with { Jwt = null },
@@ -38,9 +38,9 @@ internal static class GatewayRouteRules
         route.Services is { Count: > 1 } ? "Services: a TCP route can have at most one service" : CheckParents(route.Parents);
 
     public static string? Check(HttpRouteConfigEntry route) =>
-        NewerEntryRules.FirstError("Hostnames", route.Hostnames, CheckHostname)
+        EntryLists.FirstError("Hostnames", route.Hostnames, CheckHostname)
         ?? CheckParents(route.Parents)
-        ?? NewerEntryRules.FirstError("Rules", route.Rules, static rule => NewerEntryRules.FirstError("Matches", rule.Matches, Check));
+        ?? EntryLists.FirstError("Rules", route.Rules, static rule => EntryLists.FirstError("Matches", rule.Matches, Check));
 
     private static string? CheckHostname(string host) => GatewayRules.IsDomainName(host) && !host.Contains('*', StringComparison.Ordinal)
         ? null : $"{GoText.Quote(host)} must be a DNS name without wildcards";
@@ -48,14 +48,14 @@ internal static class GatewayRouteRules
     private static string? CheckParents(IReadOnlyList<ResourceReference>? parents)
     {
         var seen = new HashSet<ResourceReference>();
-        return NewerEntryRules.FirstError("Parents", parents, parent => CheckOneOf("Kind", parent.Kind, [ConfigEntryKinds.ApiGateway])
+        return EntryLists.FirstError("Parents", parents, parent => CheckOneOf("Kind", parent.Kind, [ConfigEntryKinds.ApiGateway])
             ?? (seen.Add(parent) ? null : $"the parent {GoText.Quote(parent.Name)} is listed twice"));
     }
 
     private static string? Check(HttpRouteMatch match) =>
         (match.Method.Length == 0 ? null : CheckOneOf("Method", match.Method, s_methods))
-        ?? NewerEntryRules.FirstError("Query", match.Query, static query => Check(query, s_queryMatches))
-        ?? NewerEntryRules.FirstError("Headers", match.Headers, static header => Check(header, s_headerMatches))
+        ?? EntryLists.FirstError("Query", match.Query, static query => Check(query, s_queryMatches))
+        ?? EntryLists.FirstError("Headers", match.Headers, static header => Check(header, s_headerMatches))
         ?? CheckOneOf("Path.Match", match.Path.Match, s_pathMatches)
         ?? (match.Path.Match == "regex" || match.Path.Value.StartsWith('/') ? null : "Path.Value must start with a slash");
 

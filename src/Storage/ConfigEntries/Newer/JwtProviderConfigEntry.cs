@@ -4,7 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>How proxies find and verify the JSON web tokens of one issuer. Intentions refer to a provider by name.</summary>
 [ConsulStruct("JWTProviderConfigEntry")]
-public sealed record JwtProviderConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.JwtProvider, Level = 1, ConsulVersion = "1.16.0", DependencyRank = 0)]
+public sealed partial record JwtProviderConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -31,17 +32,9 @@ public sealed record JwtProviderConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public JwtCacheConfig? CacheConfig { get; init; }
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => JwtProviderRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.JwtProvider;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => JwtProviderRules.Check(this);
 }
 
 /// <summary>Where a request carries its token. Exactly one field is set.</summary>

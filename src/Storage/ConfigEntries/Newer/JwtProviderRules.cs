@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
@@ -17,7 +18,7 @@ internal static class JwtProviderRules
         { Local: null, Remote: { } remote } => Check(remote) is { } error ? "JSONWebKeySet.Remote." + error : null,
         _ => "JSONWebKeySet needs exactly one of Local and Remote",
     }
-    ?? NewerEntryRules.FirstError("Locations", entry.Locations, Check)
+    ?? EntryLists.FirstError("Locations", entry.Locations, Check)
     ?? (entry.Forwarding is { HeaderName: "" } ? "Forwarding.HeaderName is required" : null);
 
     private static string? Check(JwtLocation location)

@@ -4,7 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>Routes the connections of API gateway listeners to a service.</summary>
 [ConsulStruct("TCPRouteConfigEntry")]
-public sealed record TcpRouteConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.TcpRoute, Level = 1, ConsulVersion = "1.15.0")]
+public sealed partial record TcpRouteConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -16,17 +17,9 @@ public sealed record TcpRouteConfigEntry : IConfigEntry
 
     public ConfigEntryStatus Status { get; init; } = new();
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => GatewayRouteRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.TcpRoute;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => GatewayRouteRules.Check(this);
 }
 
 [ConsulStruct("TCPService")]
@@ -37,7 +30,8 @@ public sealed record TcpRouteService
 
 /// <summary>Routes the requests of API gateway listeners to services.</summary>
 [ConsulStruct("HTTPRouteConfigEntry")]
-public sealed record HttpRouteConfigEntry : IConfigEntry
+[ConfigEntry(ConfigEntryKinds.HttpRoute, Level = 1, ConsulVersion = "1.15.0")]
+public sealed partial record HttpRouteConfigEntry : ConfigEntryBase, IConfigEntry
 {
     public string Kind { get; init; } = "";
 
@@ -51,17 +45,9 @@ public sealed record HttpRouteConfigEntry : IConfigEntry
 
     public ConfigEntryStatus Status { get; init; } = new();
 
-    [Field(OmitEmpty = true)]
-    public SortedMap<string>? Meta { get; init; }
+    IConfigEntry IConfigEntry.Normalize() => GatewayRouteRules.Normalize(this);
 
-    public ulong CreateIndex { get; init; }
-
-    public ulong ModifyIndex { get; init; }
-
-    string IConfigEntry.EntryKind => ConfigEntryKinds.HttpRoute;
-
-    public IConfigEntry WithIndexes(ulong createIndex, ulong modifyIndex) =>
-        this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
+    string? IConfigEntry.Check() => GatewayRouteRules.Check(this);
 }
 
 [ConsulStruct("HTTPRouteRule")]

@@ -11,6 +11,7 @@ internal static class Attributes
     public const string Inline = Space + "InlineAttribute";
     public const string Leveled = Space + "ILeveled";
     public const string Comparisons = Space + "ComparisonsAttribute";
+    public const string ConfigEntry = KindModel.Namespace + ".ConfigEntryAttribute";
     public const string JsonWriters = "Consul.Fast.Daemon.Json.JsonWritersAttribute";
     public const string JsonReaders = "Consul.Fast.Daemon.Json.JsonReadersAttribute";
     public const string BlockReaders = "Consul.Fast.Daemon.Config.Definitions.BlockReadersAttribute";

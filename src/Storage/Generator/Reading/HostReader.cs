@@ -27,7 +27,10 @@ internal sealed class HostReader(Func<ISymbol, INamedTypeSymbol, bool> isFor, Fi
         var own = new List<string>();
         var seen = new HashSet<INamedTypeSymbol>(SymbolEqualityComparer.Default);
         var waiting = new Queue<INamedTypeSymbol>();
-        foreach (INamedTypeSymbol named in context.Attributes.SelectMany(static attribute => Attributes.Types(attribute)))
+        INamedTypeSymbol[] types = [.. context.Attributes.SelectMany(Attributes.Types)];
+        INamedTypeSymbol[] kinds =
+            [.. types.Where(KindReader.IsInterface).SelectMany(static type => KindReader.FindAll(type.ContainingNamespace))];
+        foreach (INamedTypeSymbol named in types.Where(static type => !KindReader.IsInterface(type)).Concat(kinds))
         {
             if (Attributes.Find(named, Attributes.Struct) is null) findings.Add(Finding.Of(Rules.NoStruct, host, host.Name, named.Name));
             else if (seen.Add(named)) waiting.Enqueue(named);
@@ -48,6 +51,6 @@ internal sealed class HostReader(Func<ISymbol, INamedTypeSymbol, bool> isFor, Fi
 
         return new HostModel(
             host.ContainingNamespace.ToDisplayString(), host.Name, new EquatableList<StructModel>(structs), new EquatableList<string>(own),
-            new EquatableList<Finding>(findings));
+            new EquatableList<KindModel>([.. kinds.Select(KindReader.Read)]), new EquatableList<Finding>(findings));
     }
 }

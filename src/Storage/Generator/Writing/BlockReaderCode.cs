@@ -8,30 +8,12 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class BlockReaderCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Daemon.Config.Definitions;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddRead(code, host.Structs[i], host.Own.Contains(host.Structs[i].Name));
-        }
+    public static string Of(HostModel host) => HostCode.Generate(
+        host, ["Consul.Fast.Daemon.Config.Definitions"], (code, model) => AddRead(code, model, host.Own.Contains(model.Name)));
 
-        return code.Close().ToString();
-    }
-
-    private static void AddRead(CodeText code, StructModel model, bool hasOwn)
-    {
-        (string Member, string Value)[] properties =
-            [.. model.Properties(field => IsInFiles(field) || model.IsInConstructor(field) ? Value(field) : null)];
-        string given = string.Join(", ", properties.Take(model.ConstructorProperties).Select(static property => property.Value));
-        code.Open($"public static {model.FullName} {model.Name}{(hasOwn ? "Fields" : "")}(BlockFields fields) => new({given})");
-        foreach ((string member, string value) in properties.Skip(model.ConstructorProperties)) code.Line($"{member} = {value},");
-        code.Close(";");
-    }
+    private static void AddRead(CodeText code, StructModel model, bool hasOwn) => code.Construct(
+        $"public static {model.FullName} {model.Name}{(hasOwn ? "Fields" : "")}(BlockFields fields) => new", model,
+        field => IsInFiles(field) || model.IsInConstructor(field) ? Value(field) : null);
 
     private static bool IsInFiles(FieldModel field) =>
         !field.Options.Has(FieldFlags.NotInFiles) && !field.Options.Has(FieldFlags.NotInJson);

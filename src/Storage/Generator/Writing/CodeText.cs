@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
@@ -13,6 +14,27 @@ internal sealed class CodeText
         if (line.Length > 0) _text.Append(' ', 4 * _depth).Append(line);
         _text.Append('\n');
         return this;
+    }
+
+    public CodeText Header(string space, params string[] usings)
+    {
+        foreach (string used in usings) Line($"using {used};");
+        if (usings.Length > 0) Line();
+        return Line($"namespace {space};").Line();
+    }
+
+    /// <summary>Emits a statement that constructs a struct.</summary>
+    /// <param name="prefix">The code up to the constructor's arguments.</param>
+    /// <param name="getValue">Returns a field's value expression, or null to leave the field unset.</param>
+    public CodeText Construct(string prefix, StructModel model, Func<FieldModel, string?> getValue)
+    {
+        (string Member, string Value)[] properties = [.. model.Properties(getValue)];
+        IEnumerable<string> arguments = properties.Take(model.ConstructorProperties).Select(static property => property.Value);
+        string call = $"{prefix}({string.Join(", ", arguments)})";
+        if (properties.Length == model.ConstructorProperties) return Line(call + ";");
+        Open(call);
+        foreach ((string member, string value) in properties.Skip(model.ConstructorProperties)) Line($"{member} = {value},");
+        return Close(";");
     }
 
     public CodeText Open(string line)

@@ -8,9 +8,7 @@ internal static class CodecCode
     public static string Of(StructModel model)
     {
         FieldModel[] sorted = [.. model.Fields.Where(IsReplicated).OrderBy(static field => field.Key, StringComparer.Ordinal)];
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Net.MsgPack;").Line("using Consul.Fast.Storage.Records;").Line();
-        code.Line($"namespace {model.Namespace};").Line();
+        CodeText code = new CodeText().Header(model.Namespace, "Consul.Fast.Net.MsgPack", "Consul.Fast.Storage.Records");
         code.Line($"/// <summary>Consul's {model.GoName} in msgpack.</summary>");
         code.Open($"{(model.IsPublic ? "public" : "internal")} static class {model.Name}Codec");
         AddWrite(code, model, sorted);
@@ -57,22 +55,9 @@ internal static class CodecCode
     }
 
     /// <summary>Emits code that constructs the struct from the local variables.</summary>
-    public static void AddCreation(CodeText code, StructModel model, string before)
-    {
-        (string Member, string Value)[] properties = [.. model.Properties(
-            field => IsReplicated(field) ? field.Local : model.IsInConstructor(field) ? field.Type.Default : null)];
-        IEnumerable<string> given = properties.Take(model.ConstructorProperties).Select(static property => property.Value);
-        string creation = $"{before} new {model.Name}({string.Join(", ", given)})";
-        if (properties.Length == model.ConstructorProperties)
-        {
-            code.Line(creation + ";");
-            return;
-        }
-
-        code.Open(creation);
-        foreach ((string member, string value) in properties.Skip(model.ConstructorProperties)) code.Line($"{member} = {value},");
-        code.Close(";");
-    }
+    public static void AddCreation(CodeText code, StructModel model, string before) => code.Construct(
+        $"{before} new {model.Name}", model,
+        field => IsReplicated(field) ? field.Local : model.IsInConstructor(field) ? field.Type.Default : null);
 
     private static bool IsReplicated(FieldModel field) => !field.Options.Has(FieldFlags.InputOnly);
 

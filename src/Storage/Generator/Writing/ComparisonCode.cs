@@ -9,18 +9,14 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class ComparisonCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddSame(code, host.Structs[i], host.Own.Contains(host.Structs[i].Name));
-        }
+    public static string Of(HostModel host) =>
+        HostCode.Generate(host, [], (code, model) => AddSame(code, model, host.Own.Contains(model.Name)), AddDispatch);
 
-        return code.Close().ToString();
+    private static void AddDispatch(CodeText code, EquatableList<KindModel> kinds)
+    {
+        code.Open($"public static bool SameConfigEntry({KindModel.Interface} left, {KindModel.Interface} right) => left switch");
+        foreach (KindModel kind in kinds) code.Line($"{kind.FullName} typed => Same(typed, right as {kind.FullName}),");
+        code.Line("_ => false,").Close(";");
     }
 
     private static void AddSame(CodeText code, StructModel model, bool hasOwn)

@@ -8,20 +8,8 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class DebugGroupCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Net.GoCompat;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddList(code, host.Structs[i], host.Own.Contains(host.Structs[i].Name));
-        }
-
-        return code.Close().ToString();
-    }
+    public static string Of(HostModel host) =>
+        HostCode.Generate(host, ["Consul.Fast.Net.GoCompat"], (code, model) => AddList(code, model, host.Own.Contains(model.Name)));
 
     private static void AddList(CodeText code, StructModel model, bool hasOwn)
     {

@@ -8,29 +8,17 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class EntryReaderCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Daemon.Config.Entries;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddRead(code, host.Structs[i]);
-        }
+    public static string Of(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Config.Entries"], AddRead, AddDispatch);
 
-        return code.Close().ToString();
-    }
+    private static void AddRead(CodeText code, StructModel model) => code.Construct(
+        $"public static {model.FullName} {model.Name}(EntryFields fields) => new", model,
+        static field => field.IsIndex ? null : Value(field));
 
-    private static void AddRead(CodeText code, StructModel model)
+    private static void AddDispatch(CodeText code, EquatableList<KindModel> kinds)
     {
-        (string Member, string Value)[] properties =
-            [.. model.Properties(field => field.IsIndex ? null : Value(field))];
-        string given = string.Join(", ", properties.Take(model.ConstructorProperties).Select(static property => property.Value));
-        code.Open($"public static {model.FullName} {model.Name}(EntryFields fields) => new({given})");
-        foreach ((string member, string value) in properties.Skip(model.ConstructorProperties)) code.Line($"{member} = {value},");
-        code.Close(";");
+        code.Open($"public static global::System.Func<EntryFields, {KindModel.Interface}>? Find(string kind) => kind switch");
+        foreach (KindModel kind in kinds) code.Line($"\"{kind.Kind}\" => {kind.Name},");
+        code.Line("_ => null,").Close(";");
     }
 
     private static string Value(FieldModel field)

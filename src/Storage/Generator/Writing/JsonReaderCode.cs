@@ -8,38 +8,17 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class JsonReaderCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Daemon.Json;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddRead(code, host.Structs[i], host.Own.Contains(host.Structs[i].Name));
-        }
-
-        return code.Close().ToString();
-    }
+    public static string Of(HostModel host) =>
+        HostCode.Generate(host, ["Consul.Fast.Daemon.Json"], (code, model) => AddRead(code, model, host.Own.Contains(model.Name)));
 
     private static void AddRead(CodeText code, StructModel model, bool hasOwn)
     {
         code.Open($"public static {model.FullName} {model.Name}{(hasOwn ? "Fields" : "")}(JsonFields fields)");
         if (model.IsLenient) code.Line("fields.Lenient();");
-        (string Member, string Value)[] properties = [.. model.Properties(
-            field => !field.Options.Has(FieldFlags.NotInJson) || model.IsInConstructor(field) ? Value(field) : null)];
-        IEnumerable<string> given = properties.Take(model.ConstructorProperties).Select(static property => property.Value);
-        string creation = $"return new {model.FullName}({string.Join(", ", given)})";
-        if (properties.Length == model.ConstructorProperties)
-        {
-            code.Line(creation + ";").Close();
-            return;
-        }
-
-        code.Open(creation);
-        foreach ((string member, string value) in properties.Skip(model.ConstructorProperties)) code.Line($"{member} = {value},");
-        code.Close(";").Close();
+        code.Construct(
+            $"return new {model.FullName}", model,
+            field => !field.Options.Has(FieldFlags.NotInJson) || model.IsInConstructor(field) ? Value(field) : null);
+        code.Close();
     }
 
     private static string Value(FieldModel field)

@@ -5,19 +5,15 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// <summary>Generates <c>Write</c> methods that encode structs as JSON the way Go does, with fields in declaration order.</summary>
 internal static class JsonWriterCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using System.Text.Json;").Line("using Consul.Fast.Daemon.Json;").Line("using Consul.Fast.Net.GoCompat;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddWrite(code, host.Structs[i]);
-        }
+    public static string Of(HostModel host) =>
+        HostCode.Generate(host, ["System.Text.Json", "Consul.Fast.Daemon.Json", "Consul.Fast.Net.GoCompat"], AddWrite, AddDispatch);
 
-        return code.Close().ToString();
+    private static void AddDispatch(CodeText code, EquatableList<KindModel> kinds)
+    {
+        code.Open($"public static void WriteConfigEntry(Utf8JsonWriter writer, {KindModel.Interface} entry)").Open("switch (entry)");
+        foreach (KindModel kind in kinds) code.Line($"case {kind.FullName} typed: Write(writer, typed); break;");
+        code.Line("default: throw new global::System.ArgumentException(\"The type is not marked [ConfigEntry].\", nameof(entry));");
+        code.Close().Close();
     }
 
     private static void AddWrite(CodeText code, StructModel model)

@@ -12,9 +12,7 @@ internal static class ProtobufCode
 
     public static string Of(StructModel model)
     {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Net.Protobuf;").Line("using Consul.Fast.Storage.Records;").Line();
-        code.Line($"namespace {model.Namespace};").Line();
+        CodeText code = new CodeText().Header(model.Namespace, "Consul.Fast.Net.Protobuf", "Consul.Fast.Storage.Records");
         code.Line($"/// <summary>Consul's {model.GoName} in protobuf.</summary>");
         code.Open($"{(model.IsPublic ? "public" : "internal")} static class {model.Name}Protobuf");
         AddWrite(code, model);

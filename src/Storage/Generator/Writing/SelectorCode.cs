@@ -5,20 +5,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// <summary>Generates the selectors available to filter expressions: one property per struct, named after the struct.</summary>
 internal static class SelectorCode
 {
-    public static string Of(HostModel host)
-    {
-        var code = new CodeText();
-        code.Line("using Consul.Fast.Daemon.Filter;").Line();
-        code.Line($"namespace {host.Namespace};").Line();
-        code.Open($"partial class {host.Name}");
-        for (int i = 0; i < host.Structs.Count; i++)
-        {
-            if (i > 0) code.Line();
-            AddSelectors(code, host.Structs[i]);
-        }
-
-        return code.Close().ToString();
-    }
+    public static string Of(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Filter"], AddSelectors);
 
     private static void AddSelectors(CodeText code, StructModel model)
     {
