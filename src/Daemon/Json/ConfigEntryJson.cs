@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -12,5 +13,12 @@ internal static class ConfigEntryJson
         if (entry is MeshConfigEntry mesh) RecordJson.Write(writer, new MeshEntry { Entry = mesh });
         else if (entry is ExportedServicesConfigEntry exports) RecordJson.Write(writer, exports with { Kind = entry.EntryKind });
         else RecordJson.WriteConfigEntry(writer, entry);
+    }
+
+    public static byte[] Encode(IConfigEntry entry)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact)) Write(writer, entry);
+        return buffer.WrittenSpan.ToArray();
     }
 }

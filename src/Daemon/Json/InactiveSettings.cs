@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -63,10 +62,8 @@ internal static class InactiveSettings
 
     private static JsonDocument ToJson(IConfigEntry entry)
     {
-        var buffer = new ArrayBufferWriter<byte>();
         // The free-form map has no newer fields, and may be nested too deeply for recursion.
         if (entry is ProxyConfigEntry proxies) entry = proxies with { Config = null };
-        using (var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact)) ConfigEntryJson.Write(writer, entry);
-        return JsonDocument.Parse(buffer.WrittenMemory, new JsonDocumentOptions { MaxDepth = int.MaxValue });
+        return JsonDocument.Parse(ConfigEntryJson.Encode(entry), new JsonDocumentOptions { MaxDepth = int.MaxValue });
     }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.ConfigEntries;
@@ -45,12 +44,7 @@ internal sealed class ConfigDeleteCommand : ConfigEntryCommand
         (ReadOnlyMemory<byte> data, string? unread) =
             await TextInput.ReadArgumentAsync(_file.Value == "-" ? "-" : "@" + _file.Value, context);
         if (unread is not null) return "Failed to load data: " + unread;
-        if (!FileSource.TryParseRaw(data, out ConfigObject? written, out string error)
-            || !EntryDecoder.TryDecode(written, out IConfigEntry? entry, out error))
-        {
-            return "Failed to decode config entry input: " + error;
-        }
-
+        if (!EntryDecoder.TryParse(data, out IConfigEntry? entry, out string error)) return "Failed to decode config entry input: " + error;
         FromFile = entry;
         return null;
     }

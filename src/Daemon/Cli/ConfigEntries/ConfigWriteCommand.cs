@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -45,29 +42,16 @@ internal sealed class ConfigWriteCommand : ClientCommand
         (ReadOnlyMemory<byte> data, string? unread) =
             await TextInput.ReadArgumentAsync(source is "-" or ['@', ..] ? source : "@" + source, context);
         if (unread is not null) return context.Fail("Failed to load data: " + unread);
-        if (!TryDecode(data, out IConfigEntry? entry, out string error))
+        if (!EntryDecoder.TryParse(data, out IConfigEntry? entry, out string error))
             return context.Fail("Failed to decode config entry input: " + error);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         var query = new QueryText().AddIf(_cas.Value, "cas", _index.Value.ToString(CultureInfo.InvariantCulture));
-        Reply reply = await client.PutAsync("/v1/config", query, Body(entry));
+        Reply reply = await client.PutAsync("/v1/config", query, new ByteArrayContent(ConfigEntryJson.Encode(entry)));
         string name = $"{entry.EntryKind}/{entry.Name}";
         if (reply.Error is { } refused) return context.Fail($"Error writing config entry {name}: {refused}");
         if (!reply.IsTrue) return context.Fail("Config entry not updated: " + name);
         context.Out.WriteLine("Config entry written: " + name);
         return ExitCode.Success;
-    }
-
-    private static bool TryDecode(ReadOnlyMemory<byte> data, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
-    {
-        entry = null;
-        return FileSource.TryParseRaw(data, out ConfigObject? written, out error) && EntryDecoder.TryDecode(written, out entry, out error);
-    }
-
-    private static ByteArrayContent Body(IConfigEntry entry)
-    {
-        using var body = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact)) ConfigEntryJson.Write(writer, entry);
-        return new ByteArrayContent(body.ToArray());
     }
 }

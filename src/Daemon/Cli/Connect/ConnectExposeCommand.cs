@@ -1,9 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
@@ -80,11 +78,9 @@ internal sealed class ConnectExposeCommand : ClientCommand
             output.WriteLine($"Updating service definition for {GoText.Quote(_service.Value)} on listener with port {_port.Value}");
         var wanted = (exposed ?? new IngressService(service, null, null)) with { Hosts = _hosts.Value.Count == 0 ? null : _hosts.Value };
         var next = new IngressListener(_port.Value, _protocol.Value, Put(old?.Services, exposed, wanted)) { Tls = old?.Tls };
-        using var body = new MemoryStream();
-        await using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
-            ConfigEntryJson.Write(writer, entry with { Listeners = Put(entry.Listeners, old, next) });
+        byte[] body = ConfigEntryJson.Encode(entry with { Listeners = Put(entry.Listeners, old, next) });
         QueryText unchanged = new QueryText().Add("cas", entry.ModifyIndex.ToString(CultureInfo.InvariantCulture));
-        Reply written = await client.PutAsync("/v1/config", unchanged, new ByteArrayContent(body.ToArray()));
+        Reply written = await client.PutAsync("/v1/config", unchanged, new ByteArrayContent(body));
         if (written.Error is { } refused) return $"Error writing ingress config entry: {refused}";
         if (!written.IsTrue) return "Ingress config entry was changed while attempting to update, please try again.";
         output.WriteLine($"Successfully updated config entry for ingress service {GoText.Quote(gateway)}");
@@ -117,8 +113,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
     {
         error = stored.Error ?? "";
         if (stored.Status == NotFound) return new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
-        if (stored.Error is not null || !FileSource.TryParseRaw(stored.Body, out ConfigObject? written, out error)) return null;
-        if (!EntryDecoder.TryDecode(written, out IConfigEntry? entry, out error)) return null;
+        if (stored.Error is not null || !EntryDecoder.TryParse(stored.Body, out IConfigEntry? entry, out error)) return null;
         if (!stored.TryRead(root => entry.WithIndexes(0, root.Number("ModifyIndex")), out IConfigEntry? read, out error)) return null;
         error = $"the entry is of the kind {entry.EntryKind}";
         return read as IngressGatewayConfigEntry;

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Entries;
-using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
@@ -51,6 +50,5 @@ internal sealed class MeshExamination(DoctorClient client, Diagnosis diagnosis, 
 
     /// <summary>Returns null for an entry that cannot be decoded, which happens only if another Consul version stores it.</summary>
     private static IConfigEntry? Decode(JsonElement entry) =>
-        FileSource.TryParseRaw(Encoding.UTF8.GetBytes(entry.GetRawText()), out ConfigObject? written, out _)
-        && EntryDecoder.TryDecode(written, out IConfigEntry? decoded, out _) ? decoded : null;
+        EntryDecoder.TryParse(Encoding.UTF8.GetBytes(entry.GetRawText()), out IConfigEntry? decoded, out _) ? decoded : null;
 }

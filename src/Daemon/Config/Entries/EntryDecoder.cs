@@ -7,6 +7,13 @@ namespace Consul.Fast.Daemon.Config.Entries;
 /// <summary>Decodes a config entry from user-written JSON or HCL. Never throws.</summary>
 internal static class EntryDecoder
 {
+    /// <summary>Parses and decodes the content of a file.</summary>
+    public static bool TryParse(ReadOnlyMemory<byte> content, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
+    {
+        entry = null;
+        return FileSource.TryParseRaw(content, out ConfigObject? written, out error) && TryDecode(written, out entry, out error);
+    }
+
     /// <param name="written">The parsed input, with the keys as written.</param>
     /// <param name="error">The error message if decoding fails.</param>
     public static bool TryDecode(ConfigObject written, [NotNullWhen(true)] out IConfigEntry? entry, out string error)

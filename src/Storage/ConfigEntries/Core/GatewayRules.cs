@@ -12,13 +12,10 @@ internal static class GatewayRules
     public static IngressGatewayConfigEntry Normalize(IngressGatewayConfigEntry entry) => entry with
     {
         Kind = ConfigEntryKinds.IngressGateway,
-        Listeners = entry.Listeners is not { } listeners ? null :
-        [
-            .. listeners.Select(static listener => listener with
-            {
-                Protocol = listener.Protocol.Length == 0 ? Protocols.Tcp : listener.Protocol.ToLowerInvariant(),
-            }),
-        ],
+        Listeners = EntryLists.Convert(entry.Listeners, static listener => listener with
+        {
+            Protocol = listener.Protocol.Length == 0 ? Protocols.Tcp : listener.Protocol.ToLowerInvariant(),
+        }),
     };
 
     public static string? Check(IngressGatewayConfigEntry entry)
@@ -109,6 +106,10 @@ internal static class GatewayRules
         return rest.Contains('*', StringComparison.Ordinal)
             ? $"Host {GoText.Quote(host)} is not valid, a wildcard specifier is only allowed as the leftmost label" : null;
     }
+
+    /// <summary>Returns whether a DNS label consists of lowercase letters, digits and inner dashes; its length is not checked.</summary>
+    public static bool IsLabel(string label) => label is [not '-', ..] and [.., not '-']
+        && label.All(static letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');
 
     /// <summary>Returns whether the name has valid DNS label and total lengths; its characters are not checked.</summary>
     public static bool IsDomainName(string host)

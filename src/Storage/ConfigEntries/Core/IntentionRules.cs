@@ -24,7 +24,7 @@ internal static class IntentionRules
     /// <returns>The first error, or null.</returns>
     public static string? Check(ServiceIntentionsConfigEntry entry, bool isLegacy)
     {
-        if (entry.Name.Length == 0) return "Name is required";
+        if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;
         if (CheckWildcard(entry.Name) is { } partial) return partial;
         if (isLegacy && entry.Meta is { Count: > 0 }) return "Meta must be omitted for legacy intention writes";
         if (!isLegacy && MetaRules.Check(entry.Meta) is { } meta) return meta;
@@ -49,6 +49,12 @@ internal static class IntentionRules
     public static int Precedence(string source, string destination) =>
         (destination == ConfigEntryKinds.Wildcard ? 6 : 9) - (source == ConfigEntryKinds.Wildcard ? 1 : 0);
 
+    /// <summary>Rejects a name that contains a wildcard beside other characters.</summary>
+    public static string? CheckWildcard(string name, string field = "Name") =>
+        name != ConfigEntryKinds.Wildcard && name.Contains('*', StringComparison.Ordinal)
+            ? $"{field}: wildcard character '*' cannot be used with partial values"
+            : null;
+
     private static SourceIntention Normalize(SourceIntention source, string destination, bool isLegacy)
     {
         source = source with
@@ -72,7 +78,7 @@ internal static class IntentionRules
 
     private static string? CheckNames(SourceIntention source)
     {
-        if (source.Name.Length == 0) return "Name is required";
+        if (source.Name.Length == 0) return ConfigEntryRules.NameRequired;
         if (CheckWildcard(source.Name) is { } partial) return partial;
         if (source.Peer.Contains('*', StringComparison.Ordinal)) return ConfigEntryRules.WildcardPeer;
         return Encoding.UTF8.GetByteCount(source.Description) > MetaRules.MaxValueLength
@@ -80,23 +86,9 @@ internal static class IntentionRules
             : null;
     }
 
-    private static string? CheckWildcard(string name) =>
-        name != ConfigEntryKinds.Wildcard && name.Contains('*', StringComparison.Ordinal)
-            ? "Name: wildcard character '*' cannot be used with partial values"
-            : null;
-
     private static string? CheckLegacyFields(SourceIntention source)
     {
-        SortedMap<string> meta = source.LegacyMeta ?? SortedMap<string>.Empty;
-        if (meta.Count > MetaRules.MaxPairs) return $"Meta exceeds maximum element count {MetaRules.MaxPairs}";
-        foreach ((string key, string value) in meta)
-        {
-            if (Encoding.UTF8.GetByteCount(key) > MetaRules.MaxKeyLength)
-                return $"Meta key {GoText.Quote(key)} exceeds maximum length {MetaRules.MaxKeyLength}";
-            if (Encoding.UTF8.GetByteCount(value) > MetaRules.MaxValueLength)
-                return $"Meta value for key {GoText.Quote(key)} exceeds maximum length {MetaRules.MaxValueLength}";
-        }
-
+        if (MetaRules.Faults(source.LegacyMeta) is [var error, ..]) return error;
         if (source.LegacyCreateTime is null) return "LegacyCreateTime must be set";
         if (source.LegacyUpdateTime is null) return "LegacyUpdateTime must be set";
         return source.LegacyId.Length == 0 ? "LegacyID must be set" : null;

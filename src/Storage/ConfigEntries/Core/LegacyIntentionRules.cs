@@ -1,6 +1,4 @@
 using System.Text;
-using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
@@ -13,31 +11,14 @@ public static class LegacyIntentionRules
         var faults = new List<string>();
         if (intention.SourceName.Length == 0) faults.Add("SourceName must be set");
         if (intention.DestinationName.Length == 0) faults.Add("DestinationName must be set");
-        if (IsPartial(intention.SourceName)) faults.Add("SourceName: wildcard character '*' cannot be used with partial values");
-        if (IsPartial(intention.DestinationName)) faults.Add("DestinationName: wildcard character '*' cannot be used with partial values");
-        if (IsLonger(intention.Description, MetaRules.MaxValueLength))
+        if (IntentionRules.CheckWildcard(intention.SourceName, "SourceName") is { } source) faults.Add(source);
+        if (IntentionRules.CheckWildcard(intention.DestinationName, "DestinationName") is { } destination) faults.Add(destination);
+        if (Encoding.UTF8.GetByteCount(intention.Description) > MetaRules.MaxValueLength)
             faults.Add($"Description exceeds maximum length {MetaRules.MaxValueLength}");
-        AddMetaFaults(intention.Meta ?? SortedMap<string>.Empty, faults);
+        faults.AddRange(MetaRules.Faults(intention.Meta));
         if (!IntentionPermissionRules.IsAction(intention.Action)) faults.Add("Action must be set to 'allow' or 'deny'");
         if (intention.Permissions is { Count: > 0 }) faults.Add("Permissions must not be set when using the legacy APIs");
         if (intention.SourceType != SourceIntention.Consul) faults.Add("SourceType must be set to 'consul'");
         return faults;
     }
-
-    private static void AddMetaFaults(SortedMap<string> meta, List<string> faults)
-    {
-        if (meta.Count > MetaRules.MaxPairs) faults.Add($"Meta exceeds maximum element count {MetaRules.MaxPairs}");
-        foreach ((string key, string value) in meta)
-        {
-            if (IsLonger(key, MetaRules.MaxKeyLength))
-                faults.Add($"Meta key {GoText.Quote(key)} exceeds maximum length {MetaRules.MaxKeyLength}");
-            if (IsLonger(value, MetaRules.MaxValueLength))
-                faults.Add($"Meta value for key {GoText.Quote(key)} exceeds maximum length {MetaRules.MaxValueLength}");
-        }
-    }
-
-    private static bool IsPartial(string name) =>
-        name != ConfigEntryKinds.Wildcard && name.Contains('*', StringComparison.Ordinal);
-
-    private static bool IsLonger(string text, int most) => Encoding.UTF8.GetByteCount(text) > most;
 }

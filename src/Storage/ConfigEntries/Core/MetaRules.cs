@@ -7,9 +7,9 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 /// <summary>Size limits for the metadata of config entries and intentions.</summary>
 internal static class MetaRules
 {
-    public const int MaxPairs = 64;
-    public const int MaxKeyLength = 128;
     public const int MaxValueLength = 512;
+    private const int MaxKeyLength = 128;
+    private const int MaxPairs = 64;
 
     /// <returns>All errors in one message, or null.</returns>
     public static string? Check(SortedMap<string>? meta) => FaultList.Format(Faults(meta));

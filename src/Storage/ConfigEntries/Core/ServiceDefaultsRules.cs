@@ -13,7 +13,7 @@ internal static class ServiceDefaultsRules
         Kind = ConfigEntryKinds.ServiceDefaults,
         Protocol = entry.Protocol.ToLowerInvariant(),
         UpstreamConfig = entry.UpstreamConfig is not { } upstreams ? null : new UpstreamConfiguration(
-            upstreams.Overrides is { } overrides ? [.. overrides.Select(Normalize)] : null, Normalize(upstreams.Defaults)),
+            EntryLists.Convert(upstreams.Overrides, Normalize), Normalize(upstreams.Defaults)),
     };
 
     /// <returns>All errors in one message, or null. An invalid name is reported on its own.</returns>

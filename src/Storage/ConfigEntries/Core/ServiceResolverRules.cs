@@ -26,7 +26,8 @@ internal static class ServiceResolverRules
             if (name.Length == 0) return "Subset defined with empty name";
             if (Encoding.UTF8.GetByteCount(name) > SubsetLengthMax)
                 return $"Subset {GoText.Quote(name)} is invalid: must be non-empty and {SubsetLengthMax} characters or fewer";
-            if (!IsLabel(name))
+            // Subset names become part of the names in certificates.
+            if (!GatewayRules.IsLabel(name))
             {
                 return $"Subset {GoText.Quote(name)} is invalid: must be {SubsetLengthMax} characters or fewer, begin or end with "
                     + "lower case alphanumeric characters, and contain lower case alphanumeric characters or '-' in between";
@@ -102,8 +103,4 @@ internal static class ServiceResolverRules
     };
 
     private static bool IsSubset(ServiceResolverConfigEntry entry, string name) => entry.Subsets?.TryGetValue(name, out _) == true;
-
-    /// <summary>Returns whether the name is a valid DNS label; subset names become part of names in certificates.</summary>
-    private static bool IsLabel(string name) =>
-        name[0] != '-' && name[^1] != '-' && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
 }

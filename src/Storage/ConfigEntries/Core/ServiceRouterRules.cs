@@ -14,7 +14,7 @@ internal static class ServiceRouterRules
     public static ServiceRouterConfigEntry Normalize(ServiceRouterConfigEntry entry) => entry with
     {
         Kind = ConfigEntryKinds.ServiceRouter,
-        Routes = entry.Routes is { } routes ? [.. routes.Select(Normalize)] : null,
+        Routes = EntryLists.Convert(entry.Routes, Normalize),
     };
 
     /// <returns>The first error, or null.</returns>

@@ -9,8 +9,7 @@ internal static class ServiceSplitterRules
     public static ServiceSplitterConfigEntry Normalize(ServiceSplitterConfigEntry entry) => entry with
     {
         Kind = ConfigEntryKinds.ServiceSplitter,
-        Splits = entry.Splits is { } splits
-            ? [.. splits.Select(static split => split with { Weight = SplitWeight.Round(split.Weight) })] : null,
+        Splits = EntryLists.Convert(entry.Splits, static split => split with { Weight = SplitWeight.Round(split.Weight) }),
     };
 
     /// <returns>The first error, or null.</returns>

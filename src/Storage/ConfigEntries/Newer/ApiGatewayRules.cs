@@ -39,7 +39,7 @@ internal static class ApiGatewayRules
 
     private static string? Check(ApiGatewayListener listener)
     {
-        if (!listener.Name.Split('.').All(IsLabel))
+        if (!listener.Name.Split('.').All(GatewayRules.IsLabel))
             return $"Name {GoText.Quote(listener.Name)} must consist of lowercase letters, digits and inner dashes";
         if (listener.Protocol is not ("http" or "tcp")) return $"Protocol must be http or tcp, not {GoText.Quote(listener.Protocol)}";
         if (listener is { Protocol: "tcp", Hostname.Length: > 0 }) return "Hostname cannot be set on a tcp listener";
@@ -58,7 +58,4 @@ internal static class ApiGatewayRules
         { Name: "" } => ConfigEntryRules.NameRequired,
         _ => null,
     };
-
-    private static bool IsLabel(string label) => label is [not '-', ..] and [.., not '-']
-        && label.All(static letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');
 }

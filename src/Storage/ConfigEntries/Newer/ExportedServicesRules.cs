@@ -29,7 +29,7 @@ internal static class ExportedServicesRules
         _ => EntryLists.FirstError("Consumers", service.Consumers, static consumer => consumer switch
         {
             { SamenessGroup: not "" } => "SamenessGroup is a Consul Enterprise feature",
-            { Peer: ConfigEntryKinds.Wildcard } => "Peer cannot be a wildcard",
+            { Peer: ConfigEntryKinds.Wildcard } => ConfigEntryRules.WildcardPeer,
             _ => null,
         }),
     };
