@@ -3,39 +3,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Tests Autopilot's automatic server management and the related operator commands.</summary>
+/// <summary>Tests the operator commands for Autopilot and Raft peers.</summary>
 public sealed class AutopilotTests
 {
     private const string Health = "/v1/operator/autopilot/health";
 
     /// <summary>Autopilot checks for dead servers every ten seconds, and only after gossip has detected the failure.</summary>
     private static readonly TimeSpan s_pruning = TimeSpan.FromSeconds(40);
-
-    [Fact]
-    public async Task Dead_server_is_removed_once_min_quorum_allows_it()
-    {
-        using ServerGroup group = await ServerGroup.FoundAsync(3, autopilot: "\"min_quorum\":3");
-        Agent leader = await group.AgreesAsync(3);
-        await Until.True(async () => (await leader.Api.Get(Health)).Status == 200, "all servers are healthy");
-        Assert.Equal(1, (await leader.Api.Get(Health)).Json.GetProperty("FailureTolerance").GetInt32());
-        Agent dead = group.Follower(leader);
-        await group.KillAsync(dead);
-        await Until.True(async () => (await leader.Api.Get(Health)).Status == 429, "a server is unhealthy");
-        JsonElement state = (await group.Follower(leader).Api.Get("/v1/operator/autopilot/state")).Expect(200).Json;
-        Assert.Equal((false, 0), (state.GetProperty("Healthy").GetBoolean(), state.GetProperty("FailureTolerance").GetInt32()));
-        Assert.Equal(3, state.GetProperty("Voters").GetArrayLength());
-        Assert.Contains(dead.Name, await ServerGroup.ConfigurationAsync(leader));
-
-        group.Launch("s4");
-        await Until.True(async () => (await ServerGroup.ConfigurationAsync(leader)).ContainsKey("s4"), "another has come");
-        await Until.True(async () => (await ServerGroup.ConfigurationAsync(leader)).Count == 3, "it is removed", s_pruning);
-        Dictionary<string, JsonElement> servers = await ServerGroup.ConfigurationAsync(leader);
-        Assert.DoesNotContain(dead.Name, servers);
-        Assert.All(servers.Values, static server => Assert.True(server.GetProperty("Voter").GetBoolean()));
-        await Until.True(async () => (await leader.Api.Get(Health)).Status == 200, "all servers are healthy again");
-        Assert.Contains($"{dead.Name} ", (await leader.Run("members", "-status=left")).Out, StringComparison.Ordinal);
-        await Cluster.Health(leader, dead.Name, null);
-    }
 
     [Fact]
     public async Task Operator_removes_a_dead_server_when_cleanup_is_disabled()

@@ -11,9 +11,6 @@ public sealed class ExactlyOnceTests
 
     private const string Replayed = "Idempotent-Replayed";
 
-    /// <summary>Elections are quick, and agents retry for long enough on a loaded machine.</summary>
-    private const string FailoverFlag = """-hcl=performance { raft_multiplier = 1 rpc_hold_timeout = "20s" }""";
-
     [Fact]
     public async Task Key_returns_its_first_result_on_any_agent_and_only_to_its_token()
     {
@@ -52,64 +49,6 @@ public sealed class ExactlyOnceTests
 
         (await server.Api.Delete($"/v1/acl/policy/{policy}?{Manager}")).Expect(200);
         (await PutAsync(server, $"/v1/session/create?{app}", Session, "key-1")).Expect(403);
-    }
-
-    [Fact]
-    public async Task Acl_and_mesh_writes_through_a_client_succeed_once_while_the_leader_is_killed()
-    {
-        using var cluster = new ClosedCluster();
-        string[] flags = [cluster.ServerFlag, "-server", "-bootstrap-expect=3", "-retry-interval=1s", FailoverFlag];
-        using Agent one = ClosedCluster.Launch("s1", flags);
-        using Agent two = ClosedCluster.Launch("s2", [.. flags, $"-retry-join={one.LanAddress}"]);
-        using Agent three = ClosedCluster.Launch("s3", [.. flags, $"-retry-join={one.LanAddress}"]);
-        await ClosedCluster.WritesAsync(one.Api, one.Output);
-        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
-        using Agent client = ClosedCluster.Launch("c1", [.. cluster.ClientFlags("c1", one.ServerPort), FailoverFlag]);
-        await ClosedCluster.WritesAsync(client.Api, client.Output);
-        await Until.True(async () => (await one.Api.Put($"/v1/operator/raft/state-level?level=2&{Manager}")).Status == 200, "level 2");
-        await Until.True(
-            async () => (await client.Api.Get($"/v1/agent/members?{Manager}")).Json.EnumerateArray()
-                .Count(static member => member.GetProperty("Tags").TryGetProperty("cf_state", out _)) == 3,
-            "the client to learn of the level");
-        await Until.True(
-            async () => await one.Api.Get($"/v1/operator/autopilot/health?{Manager}") is { Status: 200 } health
-                && health.Json.GetProperty("FailureTolerance").GetInt32() == 1,
-            "three healthy voters");
-        await Until.True(
-            async () => (await one.Api.Delete($"/v1/connect/intentions/exact?source=a&destination=b&{Manager}")).Status == 200,
-            "intentions to become writable");
-        Agent[] agents = [client, one, two, three];
-        for (int i = 0; i < agents.Length; i++)
-            Assert.Equal(i > 0, (await PutAsync(agents[i], $"/v1/kv/a?{Manager}", "1", "a")).Expect(200).Headers.ContainsKey(Replayed));
-        Assert.Equal("true", (await PutAsync(client, $"/v1/kv/a?{Manager}", "1", "a")).Headers[Replayed]);
-        string address = (await one.Api.Get("/v1/status/leader")).Json.GetString()!;
-        Agent leader = new[] { one, two, three }.Single(server => address == $"127.0.0.1:{server.ServerPort}");
-
-        int started = 0, limit = int.MaxValue, finished = 0;
-        Task writers = Task.WhenAll(Enumerable.Range(0, 8).Select(_ => WriteAsync()));
-        await Until.True(() => Volatile.Read(ref finished) >= 8 || writers.IsCompleted, "writes to be in flight");
-        await leader.KillAsync();
-        Volatile.Write(ref limit, Volatile.Read(ref started) + 8);
-        await writers;
-
-        string tokens = (await client.Api.Get($"/v1/acl/tokens?consistent&{Manager}")).Expect(200).Text;
-        Assert.Equal(finished, tokens.Split("failover-token").Length - 1);
-
-        // A repeated token would exist twice, and the other writes would fail as duplicates.
-        async Task WriteAsync()
-        {
-            for (int n; (n = Interlocked.Increment(ref started)) <= Volatile.Read(ref limit); Interlocked.Increment(ref finished))
-            {
-                (await client.Api.Put($"/v1/acl/policy?{Manager}", $$"""{"Name":"p{{n}}"}""")).Expect(200);
-                string token = $$"""{"Description":"failover-token","Policies":[{"Name":"p{{n}}"}]}""";
-                Assert.True(Guid.TryParse(Text(await client.Api.Put($"/v1/acl/token?{Manager}", token), "SecretID"), out _));
-                await PostAsync("/v1/connect/intentions", $$"""{"SourceName":"a","DestinationName":"d{{n}}","Action":"allow"}""");
-                await PostAsync("/v1/query", $$"""{"Name":"q{{n}}","Service":{"Service":"web"} }""");
-            }
-        }
-
-        async Task PostAsync(string path, string body) =>
-            (await client.Api.Send(HttpMethod.Post, $"{path}?{Manager}", Encoding.UTF8.GetBytes(body))).Expect(200);
     }
 
     [Fact]

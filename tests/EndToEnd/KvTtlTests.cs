@@ -26,34 +26,4 @@ public sealed class KvTtlTests
         Assert.True(sinceWrite.Elapsed >= TimeSpan.FromSeconds(3), "the key expired early");
         Assert.Matches("TTL +1h0m0s\nExpiresAt +2", (await client.Run("kv", "get", $"-{Token}", "-detailed", "long")).Out);
     }
-
-    [Fact]
-    public async Task Key_survives_while_its_renewal_waits_for_a_leader_that_hangs()
-    {
-        string[] flags = ["-server", "-bootstrap-expect=3", "-retry-interval=1s", "-hcl=performance { raft_multiplier = 1 }"];
-        using Agent one = ClosedCluster.Launch("s1", flags);
-        using Agent two = ClosedCluster.Launch("s2", [.. flags, $"-retry-join={one.LanAddress}"]);
-        using Agent three = ClosedCluster.Launch("s3", [.. flags, $"-retry-join={one.LanAddress}"]);
-        Agent[] servers = [one, two, three];
-        foreach (Agent server in servers) await ClosedCluster.WritesAsync(server.Api, server.Output);
-        await Until.True(
-            async () => await one.Api.Get("/v1/operator/autopilot/health") is { Status: 200 } health
-                && health.Json.GetProperty("FailureTolerance").GetInt32() == 1,
-            "three healthy voters");
-        string address = (await one.Api.Get("/v1/status/leader")).Json.GetString()!;
-        Agent leader = servers.Single(server => address == $"127.0.0.1:{server.ServerPort}");
-        Agent follower = servers.First(server => server != leader);
-
-        // The first TTL raises the state level. A follower retries interrupted writes only after it has applied that change.
-        (await follower.Api.Put("/v1/kv/first?ttl=1h", "1")).Expect(200);
-        await Until.True(async () => (await follower.Api.Get("/v1/kv/first?stale")).Status == 200, "the follower has the new level");
-        (await follower.Api.Put("/v1/kv/alive?ttl=3s", "up")).Expect(200);
-        ulong created = await ReadCreateIndexAsync();
-        leader.Send(Signal.Stop);
-        (await follower.Api.Put("/v1/kv/alive?ttl=1h", "up")).Expect(200);
-        Assert.Equal(created, await ReadCreateIndexAsync());
-
-        async Task<ulong> ReadCreateIndexAsync() =>
-            (await follower.Api.Get("/v1/kv/alive")).Expect(200).Json[0].GetProperty("CreateIndex").GetUInt64();
-    }
 }

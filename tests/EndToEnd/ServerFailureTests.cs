@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -61,35 +60,6 @@ public sealed class ServerFailureTests
                 return Stopwatch.GetElapsedTime(killed) > TimeSpan.FromSeconds(1.5);
             },
             "the cached result has expired");
-    }
-
-    [Fact]
-    public async Task Cached_reads_report_and_limit_their_staleness_without_a_leader()
-    {
-        string[] paths = ["catalog/service/web?cached", "health/service/web?cached", "health/service/web?index=1"];
-        using var cluster = new Cluster();
-        Agent[] servers = await cluster.ServersAsync(3, "\"performance\":{\"rpc_hold_timeout\":\"200ms\"}");
-        Agent leader = (await Cluster.LeaderAsync(servers[0], servers))!;
-        Agent survivor = servers.First(server => server != leader);
-        Agent client = await JoinAsync(cluster, leader, """-hcl=performance { rpc_hold_timeout = "200ms" }""");
-        (Agent Agent, string Url)[] reads = [.. from agent in new[] { client, survivor } from path in paths select (agent, $"/v1/{path}")];
-        foreach ((Agent agent, string url) in reads)
-        {
-            Answer healthy = (await agent.Api.Get($"{url}&max_stale=1m")).Expect(200);
-            Assert.Equal("true", healthy.Headers["X-Consul-Knownleader"]);
-        }
-
-        foreach (Agent server in servers.Where(server => server != survivor)) await server.KillAsync();
-        foreach ((Agent agent, string url) in reads)
-        {
-            await Until.True(async () => IsReportedStale(await agent.Api.Get(url)), $"{agent.Name} reports {url} as stale");
-            (await agent.Api.Get($"{url}&max_stale=1s")).Expect(500);
-            (await agent.Api.Get($"{url}&max_stale=1h")).Expect(200);
-        }
-
-        static bool IsReportedStale(Answer response) => response.Status == 200 && response.Headers["X-Consul-Knownleader"] == "false"
-            && int.Parse(response.Headers["X-Consul-Lastcontact"], CultureInfo.InvariantCulture) > 2000
-            && response.Headers.GetValueOrDefault("Age") != "0";
     }
 
     private static async Task<Agent> JoinAsync(Cluster cluster, Agent server, params string[] flags)

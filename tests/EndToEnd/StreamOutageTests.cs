@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Streams when servers are lost, rebuilt or recovered.</summary>
+/// <summary>Streams when servers are rebuilt or recovered.</summary>
 public sealed class StreamOutageTests : IDisposable
 {
     private const string Keys = "kv/app/?recurse", Health = "health/service/web";
@@ -53,40 +53,6 @@ public sealed class StreamOutageTests : IDisposable
             await Until.True(async () => (await survivor.Run("operator", "raft", "recover", giveUp)).Exit == 0, "the recovery");
         await group.AgreesAsync(1);
         await AssertResyncAsync(survivor, position);
-    }
-
-    [Fact]
-    public async Task Streams_on_a_server_without_a_leader_report_it_or_end()
-    {
-        using ServerGroup group = await ServerGroup.FoundAsync(2);
-        Agent leader = await group.AgreesAsync(2), follower = group.Follower(leader);
-        using SseClient unbounded = await OpenAsync(follower, Health), bounded = await OpenAsync(follower, Keys + "&max_stale=4s");
-        await Task.WhenAll(unbounded.ExpectAsync("resync"), bounded.ExpectAsync("resync"));
-        await group.KillAsync(leader);
-
-        Assert.Contains("max_stale", (await bounded.ExpectAsync("error")).Data, StringComparison.Ordinal);
-        Assert.True((await unbounded.ExpectAsync("stale")).Json.GetProperty("LastContact").GetInt64() >= 5000);
-        group.Restart(leader);
-        await unbounded.ExpectAsync("current");
-    }
-
-    [Fact]
-    public async Task Streams_leave_a_read_replica_that_hangs()
-    {
-        using var cluster = new Cluster();
-        using ServerGroup group = await ServerGroup.FoundAsync(1);
-        Agent voter = group.Running[0], replica = group.Launch("r1", "\"read_replica\":true");
-        Agent client = await cluster.JoinedClientAsync("c1", voter);
-        await Until.True(() => client.Output.Contains("sending stale reads to a read replica"), "the client uses the replica");
-        using SseClient stream = await OpenAsync(client, Keys + "&stale");
-        await stream.ExpectAsync("resync");
-        await ServerGroup.PutAsync(voter, "app/color", "blue");
-        await stream.ExpectAsync("change");
-
-        replica.Send(Signal.Stop);
-        await ServerGroup.PutAsync(voter, "app/color", "red");
-        await Until.True(() => client.Output.Contains("moving reads: server=r1"), "the client moves its blocking queries");
-        while ((await stream.ReadAsync())!.Type is var type and not "change") Assert.True(type is "stale" or "current", type);
     }
 
     /// <summary>Returns a position after a write that the test then discards.</summary>

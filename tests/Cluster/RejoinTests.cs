@@ -1,0 +1,96 @@
+namespace Consul.Fast.Cluster.Tests;
+
+/// <summary>Agents keep looking for their cluster, and an emptied server finds it before it bootstraps another.</summary>
+public sealed class RejoinTests
+{
+    [Fact]
+    public Task Client_and_remote_server_rejoin_a_server_that_left() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = await StartAsync(cluster, "s1", "-server", "-bootstrap");
+        await cluster.PutAsync(server, "key", "value");
+        ClusterAgent[] others =
+        [
+            await StartAsync(cluster, "c1", $"-retry-join={server.Address}", "-retry-max=1"),
+            await StartAsync(cluster, "s2", "-server", "-bootstrap", "-datacenter=dc2", $"-retry-join-wan={server.Address}", "-retry-max-wan=1"),
+        ];
+        foreach (ClusterAgent agent in others) await UntilReadAsync(cluster, agent, "value");
+        await server.LeaveAsync();
+        // More failures than retry_max allows at startup.
+        foreach (ClusterAgent agent in others) await cluster.UntilLoggedAsync(agent, "will retry", times: 2);
+        await server.StartAsync();
+        foreach (ClusterAgent agent in others) await UntilReadAsync(cluster, agent, "value");
+        Assert.All(others, static agent => Assert.DoesNotContain("retry exhausted", agent.Log, StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public Task Client_that_lost_its_servers_stays_out_of_another_cluster_at_its_join_address() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent server = await StartAsync(cluster, "s1", "-server", "-bootstrap");
+        await cluster.PutAsync(server, "key", "value");
+        ClusterAgent client = await StartAsync(cluster, "c1", $"-retry-join={server.Address}");
+        await UntilReadAsync(cluster, client, "value");
+        await server.LeaveAsync();
+        Directory.Delete(server.DataDirectory, recursive: true);
+        await server.StartAsync();
+        await cluster.UntilLoggedAsync(client, "Failed push/pull merge", times: 2);
+        Assert.Equal(1, (await server.Api.Get("/v1/agent/members")).Expect(200).Json.GetArrayLength());
+        Assert.Equal("No known Consul servers", (await client.Api.Get("/v1/kv/key")).Expect(500).Text);
+    });
+
+    [Fact]
+    public Task Emptied_server_in_bootstrap_mode_joins_the_running_cluster() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        string backup = Path.Combine(cluster.Directory, "state.snap");
+        ClusterAgent leader = (await cluster.StartServersAsync(1))[0];
+        await cluster.PutAsync(leader, "key", "old");
+        await File.WriteAllBytesAsync(backup, (await leader.Api.Get("/v1/snapshot")).Expect(200).Body);
+        await cluster.PutAsync(leader, "key", "new");
+
+        string join = $"-retry-join={leader.Address}";
+        ClusterAgent[] emptied =
+        [
+            await StartAsync(cluster, "e1", "-server", "-bootstrap-expect=1", join, $"-restore={backup}"),
+            await StartAsync(cluster, "e2", "-server", "-bootstrap", join),
+        ];
+        foreach (ClusterAgent server in emptied)
+        {
+            await cluster.UntilLoggedAsync(server, "existing cluster found, joining it");
+            Assert.DoesNotContain("cluster leadership acquired", server.Log, StringComparison.Ordinal);
+        }
+
+        // The same settings start a cluster while no peer is up.
+        string joinNobody = $"-retry-join={cluster.Add("down").Address}";
+        await UntilReadAsync(cluster, await StartAsync(cluster, "f1", "-server", "-bootstrap-expect=1", joinNobody, $"-restore={backup}"), "old");
+    });
+
+    [Fact]
+    public Task Server_in_bootstrap_mode_that_lost_its_log_rejoins_through_its_serf_snapshot() => VirtualCluster.RunAsync(seed: 0, async cluster =>
+    {
+        ClusterAgent first = await StartAsync(cluster, "s1", "-server", "-bootstrap");
+        for (int n = 2; n <= 3; n++) await StartAsync(cluster, $"s{n}", "-server", $"-retry-join={first.Address}");
+        await cluster.AgreeOnLeaderAsync(3);
+        await cluster.UntilAsync(
+            async () => (await first.GetRaftServersAsync()).Values.Count(static peer => peer.GetProperty("Voter").GetBoolean()) == 3,
+            "three voters");
+        await cluster.PutAsync(first, "key", "value");
+        string members = Path.Combine(first.DataDirectory, "serf", "local.snapshot");
+        await cluster.UntilAsync(
+            async () => (await File.ReadAllTextAsync(members)).Contains("alive: s2", StringComparison.Ordinal), "a peer in the Serf snapshot");
+        await first.KillAsync();
+        await cluster.AgreeOnLeaderAsync(2);
+        Directory.Delete(Path.Combine(first.DataDirectory, "raft"), recursive: true);
+        await first.StartAsync();
+        await cluster.AgreeOnLeaderAsync(3);
+        await UntilReadAsync(cluster, first, "value");
+    });
+
+    private static Task UntilReadAsync(VirtualCluster cluster, ClusterAgent agent, string value) =>
+        cluster.UntilAsync(async () => (await agent.Api.Get("/v1/kv/key?raw&dc=dc1")).Text == value, $"{agent} to read {value}");
+
+    private static async Task<ClusterAgent> StartAsync(VirtualCluster cluster, string name, params string[] flags)
+    {
+        ClusterAgent agent = cluster.Add(name, ["-retry-interval=1s", "-retry-interval-wan=1s", "-hcl=performance { raft_multiplier = 1 }", .. flags]);
+        await agent.StartAsync();
+        return agent;
+    }
+}
