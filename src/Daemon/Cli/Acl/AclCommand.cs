@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
@@ -15,21 +16,56 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
 
     protected AclKind Kind => kind;
 
+    /// <summary>Null if -format is valid. Checked before any change, which would otherwise appear to have failed.</summary>
+    protected string? FormatError => _format is { Value: not ("pretty" or "json") } format ? $"Unknown format: {format.Value}" : null;
+
     /// <summary>Adds the flags of commands that print objects.</summary>
     protected void AddOutputFlags(bool hasMeta = true)
     {
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
-        if (hasMeta) _meta = Flags.Bool("meta", $"Also show the content hash and Raft indexes of each {kind.Word}");
+        string help = kind.HasHash
+            ? $"Also show the content hash and Raft indexes of each {kind.Word}" : "Also show the Raft create and modify indexes.";
+        if (hasMeta) _meta = Flags.Bool("meta", help);
     }
 
     /// <summary>Validates the flags, then runs the callback with a client.</summary>
     protected async Task<int> WithClientAsync(CommandContext context, Func<ConsulClient, Task<int>> run)
     {
-        // Validate the format before making any change.
-        if (_format is { Value: not ("pretty" or "json") } format) return context.Fail($"Unknown format: {format.Value}");
+        if (FormatError is { } error) return context.Fail(error);
         using ConsulClient? client = Connect(context);
         return client is null ? ExitCode.Error : await run(client);
     }
+
+    /// <summary>Resolves an ID or ID prefix, or the name if the ID is empty, then runs the callback with a client and the ID.</summary>
+    protected Task<int> WithIdAsync(CommandContext context, string id, string name, Func<ConsulClient, string, Task<int>> run) =>
+        WithClientAsync(context, async client =>
+        {
+            var finder = new AclFinder(client);
+            (string found, string? error) = id.Length > 0 ? await finder.FindAsync(kind, id) : await finder.FindNamedAsync(kind, name);
+            return error is null ? await run(client, found) : context.Fail($"Error determining {kind.Noun} ID: {error}");
+        });
+
+    protected Task<int> ListAsync(CommandContext context, QueryText? query = null) => WithClientAsync(context, async client =>
+        Print(context, await client.GetAsync(kind.ListPath, query), $"Failed to retrieve the {kind.Noun} list: ", isList: true));
+
+    protected async Task<int> DeleteAsync(CommandContext context, ConsulClient client, string id)
+    {
+        Reply reply = await client.DeleteAsync(kind.GetPath(id), new QueryText());
+        if (reply.Error is { } error) return context.Fail($"Error deleting {kind.Noun} {GoText.Quote(id)}: {error}");
+        context.Out.WriteLine($"{kind.Title} {GoText.Quote(id)} deleted successfully");
+        return ExitCode.Success;
+    }
+
+    /// <summary>Prints the response to a read of the object whose <paramref name="field"/> has the given value.</summary>
+    protected int PrintRead(CommandContext context, Reply reply, string field, string value) => reply.Status == 404
+        ? FailNotFound(context, field, value) : Print(context, reply, $"Error reading {kind.Noun} {GoText.Quote(value)}: ");
+
+    protected int FailNotFound(CommandContext context, string field, string value) =>
+        context.Fail($"{kind.Title} not found with {field} {GoText.Quote(value)}");
+
+    /// <summary>Replaces an object and prints the result.</summary>
+    protected async Task<int> UpdateAsync(CommandContext context, ConsulClient client, string id, ByteArrayContent body) =>
+        Print(context, await client.PutAsync(kind.GetPath(id), body: body), $"Error updating {kind.Noun} {GoText.Quote(id)}: ");
 
     /// <summary>Prints the object in a response.</summary>
     /// <param name="prefix">The prefix of error messages.</param>
@@ -49,10 +85,10 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     }
 
     /// <summary>Creates a JSON request body.</summary>
-    protected static ByteArrayContent Body<T>(T value, Action<Utf8JsonWriter, T> write)
+    protected static ByteArrayContent Body<T>(T value, Action<Utf8JsonWriter, T> write, JsonWriterOptions options = default)
     {
         using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output)) write(json, value);
+        using (var json = new Utf8JsonWriter(output, options)) write(json, value);
         return new ByteArrayContent(output.ToArray());
     }
 }

@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
@@ -39,15 +38,6 @@ internal sealed class AclDeleteCommand : AclCommand
             return Task.FromResult(context.Fail($"Must specify {missing}"));
         }
 
-        return WithClientAsync(context, async client =>
-        {
-            var finder = new AclFinder(client);
-            (string found, string? error) = id.Length > 0 ? await finder.FindAsync(Kind, id) : await finder.FindNamedAsync(Kind, name);
-            if (error is not null) return context.Fail($"Error determining {Kind.Word} ID: {error}");
-            Reply reply = await client.DeleteAsync($"{Kind.Path}/{found}", new QueryText());
-            if (reply.Error is not null) return context.Fail($"Error deleting {Kind.Word} \"{found}\": {reply.Error}");
-            context.Out.WriteLine($"{Kind.Title} \"{found}\" deleted successfully");
-            return ExitCode.Success;
-        });
+        return WithIdAsync(context, id, name, (client, found) => DeleteAsync(context, client, found));
     }
 }

@@ -14,12 +14,13 @@ internal sealed class AclFinder(ConsulClient client)
         if (given.Length > 0 && given == kind.BuiltIn.Name) return (kind.BuiltIn.Id, null);
         if (given.Length == IdLength) return (given, null);
         (string[]? ids, string? error) = await ListAsync(kind, item => item.Text(kind.IdField).StartsWith(given, StringComparison.Ordinal));
+        string noun = kind == AclKind.BindingRule ? "rule" : kind.Noun;
         return ids switch
         {
             null => ("", error),
-            [] => ("", $"No such {kind.Word} ID with prefix: {given}"),
+            [] => ("", $"No such {noun} ID with prefix: {given}"),
             [var only] => (only, null),
-            _ => ("", $"Partial {kind.Word} ID is not unique"),
+            _ => ("", $"Partial {noun} ID is not unique"),
         };
     }
 

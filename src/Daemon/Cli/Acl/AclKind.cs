@@ -2,8 +2,8 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>The differences between the token, policy, role and templated policy commands.</summary>
-/// <param name="Word">The noun used in messages and help.</param>
+/// <summary>The differences between the commands for each kind of ACL object.</summary>
+/// <param name="Word">The name of the command group.</param>
 /// <param name="Path">The API path of a single object, to which a slash and the ID are appended.</param>
 /// <param name="ListPath">The API path that lists all objects.</param>
 /// <param name="IdField">The name of the JSON field that holds the ID.</param>
@@ -39,22 +39,42 @@ internal sealed record AclKind(string Word, string Path, string ListPath, string
     public static readonly AclKind Template = new(
         "templated-policy", "/v1/acl/templated-policy", "/v1/acl/templated-policies", "TemplateName", ("", ""))
     {
-        Shape = ApiShape.Unchanged,
-        ListShape = ApiShape.Unchanged,
         Describe = static (text, element) => text.Template(element),
         DescribeAll = static (text, map) => text.Templates(map),
     };
 
+    public static readonly AclKind AuthMethod = new("auth-method", "/v1/acl/auth-method", "/v1/acl/auth-methods", "Name", ("", ""))
+    {
+        HasHash = false,
+        Describe = static (text, element) => text.AuthMethod(element),
+        DescribeAll = static (text, list) => text.AuthMethods(list),
+    };
+
+    public static readonly AclKind BindingRule = new("binding-rule", "/v1/acl/binding-rule", "/v1/acl/binding-rules", "ID", ("", ""))
+    {
+        HasHash = false,
+        Describe = static (text, element) => text.BindingRule(element),
+        DescribeAll = static (text, list) => text.BindingRules(list),
+    };
+
+    /// <summary>The noun used in messages.</summary>
+    public string Noun => Word.Replace('-', ' ');
+
     /// <summary>The capitalized noun, for the start of a sentence.</summary>
-    public string Title => char.ToUpperInvariant(Word[0]) + Word[1..];
+    public string Title => char.ToUpperInvariant(Word[0]) + Noun[1..];
 
     public string Plural => ListPath[(ListPath.LastIndexOf('/') + 1)..];
 
-    public required ApiShape Shape { get; init; }
+    public bool HasHash { get; init; } = true;
 
-    public required ApiShape ListShape { get; init; }
+    public ApiShape Shape { get; init; } = ApiShape.Unchanged;
+
+    public ApiShape ListShape { get; init; } = ApiShape.Unchanged;
 
     public required Func<AclText, JsonElement, string> Describe { get; init; }
 
     public required Func<AclText, JsonElement, string> DescribeAll { get; init; }
+
+    /// <summary>Returns the API path of the object with this ID, or of the auth method with this name.</summary>
+    public string GetPath(string id) => $"{Path}/{Uri.EscapeDataString(id)}";
 }

@@ -14,7 +14,5 @@ internal sealed class AclListCommand : AclCommand
           Lists all the ACL {Kind.Plural}.
         """;
 
-    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => WithClientAsync(
-        context,
-        async client => Print(context, await client.GetAsync(Kind.ListPath), $"Failed to retrieve the {Kind.Word} list: ", isList: true));
+    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => ListAsync(context);
 }

@@ -32,20 +32,13 @@ internal sealed class AclReadCommand : AclCommand
     {
         if (_id.Value.Length == 0 && _name.Value.Length == 0)
             return Task.FromResult(context.Fail("Must specify either the -id or -name parameters"));
-        return WithClientAsync(context, async client =>
+        if (_id.Value.Length == 0 && Kind == AclKind.Role)
         {
-            if (_id.Value.Length == 0 && Kind == AclKind.Role)
-                return Show(context, await client.GetAsync($"{Kind.Path}/name/{QueryText.EscapePath(_name.Value)}"), "name", _name.Value);
-            var finder = new AclFinder(client);
-            (string id, string? error) = _id.Value.Length > 0
-                ? await finder.FindAsync(Kind, _id.Value) : await finder.FindNamedAsync(Kind, _name.Value);
-            return error is not null
-                ? context.Fail($"Error determining {Kind.Word} ID: {error}")
-                : Show(context, await client.GetAsync($"{Kind.Path}/{id}"), "ID", id);
-        });
-    }
+            string path = $"{Kind.Path}/name/{QueryText.EscapePath(_name.Value)}";
+            return WithClientAsync(context, async client => PrintRead(context, await client.GetAsync(path), "name", _name.Value));
+        }
 
-    private int Show(CommandContext context, Reply reply, string by, string value) => reply.Status == 404
-        ? context.Fail($"{Kind.Title} not found with {by} \"{value}\"")
-        : Print(context, reply, $"Error reading {Kind.Word} \"{value}\": ");
+        return WithIdAsync(
+            context, _id.Value, _name.Value, async (client, id) => PrintRead(context, await client.GetAsync(Kind.GetPath(id)), "ID", id));
+    }
 }

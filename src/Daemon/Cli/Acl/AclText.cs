@@ -10,14 +10,15 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 
 /// <summary>Formats ACL objects as human-readable text.</summary>
 /// <param name="meta">Whether to include hashes and Raft indexes.</param>
-internal sealed class AclText(bool meta)
+internal sealed partial class AclText(bool meta)
 {
     private readonly StringBuilder _text = new();
 
     /// <summary>Decodes an object from an agent's response. Must be called from within <see cref="Reply.TryRead"/>.</summary>
-    public static T Read<T>(JsonElement element, Func<JsonFields, T> decode)
+    /// <param name="typeName">Names the object's type in error messages; defaults to the name of <typeparamref name="T"/>.</param>
+    public static T Read<T>(JsonElement element, Func<JsonFields, T> decode, string? typeName = null)
     {
-        JsonFields fields = new JsonFields(element, typeof(T).Name).Lenient();
+        JsonFields fields = new JsonFields(element, typeName ?? typeof(T).Name).Lenient();
         T value = decode(fields);
         return fields.Finish() is { } fault ? throw new UnexpectedShapeException(fault) : value;
     }
@@ -182,6 +183,11 @@ internal sealed class AclText(bool meta)
     {
         if (!meta) return;
         Line(indent + "Hash:".PadRight(width), Convert.ToHexStringLower(hash ?? []));
+        AddIndexes(indent, width, created, modified);
+    }
+
+    private void AddIndexes(string indent, int width, ulong created, ulong modified)
+    {
         Line(indent + "Create Index:".PadRight(width), created.ToString(CultureInfo.InvariantCulture));
         Line(indent + "Modify Index:".PadRight(width), modified.ToString(CultureInfo.InvariantCulture));
     }

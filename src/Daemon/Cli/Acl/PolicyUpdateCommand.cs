@@ -36,18 +36,14 @@ internal sealed class PolicyUpdateCommand : AclCommand
     {
         if (_id.Value.Length == 0 && _policy.Name.Value.Length == 0)
             return Task.FromResult(context.Fail("Must specify either the -id or -name parameters"));
-        return WithClientAsync(context, async client =>
+        return WithIdAsync(context, _id.Value, _policy.Name.Value, async (client, id) =>
         {
-            var finder = new AclFinder(client);
-            (string id, string? unknown) = _id.Value.Length > 0
-                ? await finder.FindAsync(Kind, _id.Value) : await finder.FindNamedAsync(Kind, _policy.Name.Value);
-            if (unknown is not null) return context.Fail($"Error determining policy ID: {unknown}");
             (string rules, string? unread) = await TextInput.ReadStringAsync(_policy.Rules.Value, context);
             if (unread is not null) return context.Fail($"Error loading data source: {unread}");
             AclPolicy? present = new();
             if (!_noMerge.Value)
             {
-                Reply reply = await client.GetAsync($"{Kind.Path}/{id}");
+                Reply reply = await client.GetAsync(Kind.GetPath(id));
                 if (!reply.TryRead(static root => AclText.Read(root, RecordInput.AclPolicy), out present, out string error))
                     return context.Fail($"Error reading policy \"{id}\": {error}");
             }
@@ -60,8 +56,7 @@ internal sealed class PolicyUpdateCommand : AclCommand
                 Rules = Given(_policy.Rules) ? rules : present.Rules,
                 Datacenters = Given(_policy.Datacenters) ? _policy.Datacenters.Value : present.Datacenters,
             };
-            Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(policy, RecordJson.Write));
-            return Print(context, changed, $"Error updating policy \"{id}\": ");
+            return await UpdateAsync(context, client, id, Body(policy, RecordJson.Write));
         });
     }
 

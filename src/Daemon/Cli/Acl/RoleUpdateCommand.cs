@@ -41,18 +41,15 @@ internal sealed class RoleUpdateCommand : AclCommand
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (_id.Value.Length == 0) return Task.FromResult(context.Fail("Cannot update a role without specifying the -id parameter"));
-        return WithClientAsync(context, async client =>
+        return WithIdAsync(context, _id.Value, name: "", async (client, id) =>
         {
-            var finder = new AclFinder(client);
-            (string id, string? error) = await finder.FindAsync(Kind, _id.Value);
-            if (error is not null) return context.Fail($"Error determining role ID: {error}");
             // Read the role even with -no-merge, to give a better error if it does not exist.
-            Reply present = await client.GetAsync($"{Kind.Path}/{id}");
-            if (present.Status == 404) return context.Fail($"Role not found with ID \"{id}\"");
+            Reply present = await client.GetAsync(Kind.GetPath(id));
+            if (present.Status == 404) return FailNotFound(context, "ID", id);
             if (!present.TryRead(static root => AclText.Read(root, RecordInput.AclRole), out AclRole? role, out string unread))
                 return context.Fail($"Error when retrieving current role: {unread}");
             if (_noMerge.Value) role = new AclRole { Id = id };
-            (IReadOnlyList<AclLink> policies, error) = await _links.PoliciesAsync(finder, role.Policies);
+            (IReadOnlyList<AclLink> policies, string? error) = await _links.PoliciesAsync(new AclFinder(client), role.Policies);
             IReadOnlyList<AclServiceIdentity> services = role.ServiceIdentities ?? [];
             IReadOnlyList<AclNodeIdentity> nodes = role.NodeIdentities ?? [];
             IReadOnlyList<AclTemplatedPolicy>? templated = role.TemplatedPolicies;
@@ -68,8 +65,7 @@ internal sealed class RoleUpdateCommand : AclCommand
                 NodeIdentities = nodes,
                 TemplatedPolicies = templated,
             };
-            Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(role, RecordJson.Write));
-            return Print(context, changed, $"Error updating role \"{id}\": ");
+            return await UpdateAsync(context, client, id, Body(role, RecordJson.Write));
         });
     }
 }

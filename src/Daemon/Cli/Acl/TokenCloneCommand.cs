@@ -35,12 +35,10 @@ internal sealed class TokenCloneCommand : AclCommand
     {
         string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
         if (given.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
-        return WithClientAsync(context, async client =>
+        return WithIdAsync(context, given, name: "", async (client, id) =>
         {
-            (string id, string? error) = await new AclFinder(client).FindAsync(Kind, given);
-            if (error is not null) return context.Fail($"Error determining token ID: {error}");
             ByteArrayContent body = Body(new AclToken { Description = _description.Value }, RecordJson.Write);
-            return Print(context, await client.PutAsync($"{Kind.Path}/{id}/clone", body: body), "Error cloning token: ");
+            return Print(context, await client.PutAsync($"{Kind.GetPath(id)}/clone", body: body), "Error cloning token: ");
         });
     }
 }

@@ -6,6 +6,8 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 /// <summary><c>consul acl token read</c>.</summary>
 internal sealed class TokenReadCommand : AclCommand
 {
+    private const string SelfPath = "/v1/acl/token/self";
+
     private readonly Flag<string> _id;
     private readonly Flag<string> _accessor;
     private readonly Flag<bool> _self;
@@ -36,12 +38,11 @@ internal sealed class TokenReadCommand : AclCommand
         string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
         if (given.Length == 0 && !_self.Value) return Task.FromResult(context.Fail("Must specify the -id parameter"));
         if (_self.Value && _expanded.Value) return Task.FromResult(context.Fail("Cannot combine -self and -expanded; use -id"));
-        return WithClientAsync(context, async client =>
+        if (_self.Value)
+            return WithClientAsync(context, async client => Print(context, await client.GetAsync(SelfPath), "Error reading token: "));
+        return WithIdAsync(context, given, name: "", async (client, id) =>
         {
-            if (_self.Value) return Print(context, await client.GetAsync($"{Kind.Path}/self"), "Error reading token: ");
-            (string id, string? error) = await new AclFinder(client).FindAsync(Kind, given);
-            if (error is not null) return context.Fail($"Error determining token ID: {error}");
-            Reply reply = await client.GetAsync($"{Kind.Path}/{id}", new QueryText().AddIf(_expanded.Value, "expanded", "true"));
+            Reply reply = await client.GetAsync(Kind.GetPath(id), new QueryText().AddIf(_expanded.Value, "expanded", "true"));
             if (_expanded.Value && reply.TryRead(static root => root.Text("ResolvedByAgent"), out string? server, out _) && server == "")
                 return context.Fail("The agent or its servers do not support -expanded");
             return Print(context, reply, $"Error reading token \"{id}\": ");

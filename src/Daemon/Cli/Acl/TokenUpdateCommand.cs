@@ -59,12 +59,9 @@ internal sealed class TokenUpdateCommand : AclCommand
     {
         string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
         if (given.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
-        return WithClientAsync(context, async client =>
+        return WithIdAsync(context, given, name: "", async (client, id) =>
         {
-            var finder = new AclFinder(client);
-            (string id, string? unknown) = await finder.FindAsync(Kind, given);
-            if (unknown is not null) return context.Fail($"Error determining token ID: {unknown}");
-            Reply present = await client.GetAsync($"{Kind.Path}/{id}");
+            Reply present = await client.GetAsync(Kind.GetPath(id));
             if (!present.TryRead(static root => AclText.Read(root, RecordInput.AclToken), out AclToken? token, out string error))
                 return context.Fail($"Error when retrieving current token: {error}");
             if (_upgradeLegacy.Value && token.Rules.Length == 0) return context.Fail("Can't use -upgrade-legacy on a non-legacy token");
@@ -74,9 +71,9 @@ internal sealed class TokenUpdateCommand : AclCommand
                 return context.Fail(invalid);
             token = token with { TemplatedPolicies = templated };
             bool keepsLinks = (_description.Value.Length > 0 || _templated.HasAny) && !_links.HasAny && !_appended.HasAny;
-            (token, string? fault) = keepsLinks ? (token, null) : await LinkAsync(finder, token);
+            (token, string? fault) = keepsLinks ? (token, null) : await LinkAsync(new AclFinder(client), token);
             if (fault is not null) return context.Fail(fault);
-            Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(token, RecordJson.Write));
+            Reply changed = await client.PutAsync(Kind.GetPath(id), body: Body(token, RecordJson.Write));
             return Print(context, changed, $"Failed to update token {id}: ");
         });
     }

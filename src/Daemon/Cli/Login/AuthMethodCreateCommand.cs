@@ -1,24 +1,25 @@
-using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
 /// <summary><c>consul acl auth-method create</c></summary>
-internal sealed class AuthMethodCreateCommand : AuthMethodCommand
+internal sealed class AuthMethodCreateCommand : AclCommand
 {
     private readonly Flag<string> _type;
     private readonly Flag<string> _name;
     private readonly AuthMethodFlags _method;
 
     public AuthMethodCreateCommand()
+        : base(AclKind.AuthMethod, "create")
     {
         _type = Flags.String("type", "Type of the auth method: `jwt|kubernetes`. Required.");
         _name = Flags.String("name", "Name of the auth method. Required.");
         _method = new AuthMethodFlags(Flags);
+        AddOutputFlags();
     }
-
-    public override string Name => "acl auth-method create";
 
     public override string Synopsis => "Create an ACL auth method";
 
@@ -33,13 +34,12 @@ internal sealed class AuthMethodCreateCommand : AuthMethodCommand
     {
         if (_type.Value.Length == 0) return FailWithHelp(context, "Missing required '-type' flag");
         if (_name.Value.Length == 0) return FailWithHelp(context, "Missing required '-name' flag");
-        if (RefusesFormat(context)) return ExitCode.Error;
+        if (FormatError is { } invalid) return context.Fail(invalid);
         var plain = new AclAuthMethod { Name = _name.Value, Type = _type.Value };
         (AclAuthMethod? method, string error) = await _method.ApplyAsync(plain, isWhole: true, context);
         if (method is null) return context.Fail(error);
-        using ConsulClient? client = Connect(context);
-        if (client is null) return ExitCode.Error;
-        using ByteArrayContent body = Body(method);
-        return Show(context, await client.PutAsync(Path, body: body), "Failed to create new auth method", Write);
+        using ByteArrayContent body = Body(method, RecordJson.Write, JsonLayout.Compact);
+        return await WithClientAsync(
+            context, async client => Print(context, await client.PutAsync(Kind.Path, body: body), "Failed to create new auth method: "));
     }
 }

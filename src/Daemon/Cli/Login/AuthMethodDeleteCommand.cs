@@ -1,19 +1,15 @@
-using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
 /// <summary><c>consul acl auth-method delete</c></summary>
-internal sealed class AuthMethodDeleteCommand : ClientCommand
+internal sealed class AuthMethodDeleteCommand : AclCommand
 {
     private readonly Flag<string> _name;
 
     public AuthMethodDeleteCommand()
-        : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace) =>
-        _name = Flags.String("name", "Name of the auth method. Required.");
-
-    public override string Name => "acl auth-method delete";
+        : base(AclKind.AuthMethod, "delete") => _name = Flags.String("name", "Name of the auth method. Required.");
 
     public override string Synopsis => "Delete an ACL auth method";
 
@@ -23,15 +19,7 @@ internal sealed class AuthMethodDeleteCommand : ClientCommand
           Deletes an auth method, its binding rules and all tokens created through it.
         """;
 
-    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
-    {
-        string name = _name.Value;
-        if (name.Length == 0) return context.Fail("Must specify the -name parameter");
-        using ConsulClient? client = Connect(context);
-        if (client is null) return ExitCode.Error;
-        Reply reply = await client.DeleteAsync("/v1/acl/auth-method/" + Uri.EscapeDataString(name), new QueryText());
-        if (reply.Error is { } error) return context.Fail($"Error deleting auth method {GoText.Quote(name)}: {error}");
-        context.Out.WriteLine($"Auth method {GoText.Quote(name)} deleted successfully");
-        return ExitCode.Success;
-    }
+    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => _name.Value.Length == 0
+        ? Task.FromResult(context.Fail("Must specify the -name parameter"))
+        : WithClientAsync(context, client => DeleteAsync(context, client, _name.Value));
 }

@@ -1,13 +1,12 @@
-using System.Text.Json;
-using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Daemon.Cli.Acl;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
 /// <summary><c>consul acl auth-method list</c></summary>
-internal sealed class AuthMethodListCommand : AuthMethodCommand
+internal sealed class AuthMethodListCommand : AclCommand
 {
-    public override string Name => "acl auth-method list";
+    public AuthMethodListCommand()
+        : base(AclKind.AuthMethod, "list") => AddOutputFlags();
 
     public override string Synopsis => "Lists ACL auth methods";
 
@@ -17,23 +16,5 @@ internal sealed class AuthMethodListCommand : AuthMethodCommand
           Lists all auth methods, without their configuration.
         """;
 
-    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
-    {
-        if (RefusesFormat(context)) return ExitCode.Error;
-        using ConsulClient? client = Connect(context);
-        if (client is null) return ExitCode.Error;
-        return Show(context, await client.GetAsync("/v1/acl/auth-methods"), "Failed to retrieve the auth method list", WriteList);
-    }
-
-    private static void WriteList(TextWriter output, JsonElement methods, bool hasIndexes)
-    {
-        foreach (JsonElement method in methods.Items())
-        {
-            output.WriteLine($"{method.Text("Name")}:");
-            output.WriteLine($"   Type:         {method.Text("Type")}");
-            if (method.Text("DisplayName") is { Length: > 0 } shown) output.WriteLine($"   DisplayName:  {TerminalText.Escape(shown)}");
-            output.WriteLine($"   Description:  {TerminalText.Escape(method.Text("Description"))}");
-            if (hasIndexes) WriteIndexes(output, method, "   ");
-        }
-    }
+    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => ListAsync(context);
 }

@@ -1,17 +1,19 @@
-using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
 /// <summary><c>consul acl auth-method read</c></summary>
-internal sealed class AuthMethodReadCommand : AuthMethodCommand
+internal sealed class AuthMethodReadCommand : AclCommand
 {
     private readonly Flag<string> _name;
 
-    public AuthMethodReadCommand() => _name = Flags.String("name", "Name of the auth method. Required.");
-
-    public override string Name => "acl auth-method read";
+    public AuthMethodReadCommand()
+        : base(AclKind.AuthMethod, "read")
+    {
+        _name = Flags.String("name", "Name of the auth method. Required.");
+        AddOutputFlags();
+    }
 
     public override string Synopsis => "Read an ACL auth method";
 
@@ -21,15 +23,8 @@ internal sealed class AuthMethodReadCommand : AuthMethodCommand
           Shows an auth method and its configuration.
         """;
 
-    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
-    {
-        string name = _name.Value;
-        if (name.Length == 0) return context.Fail("Must specify the -name parameter");
-        if (RefusesFormat(context)) return ExitCode.Error;
-        using ConsulClient? client = Connect(context);
-        if (client is null) return ExitCode.Error;
-        Reply reply = await client.GetAsync(PathOf(name));
-        return reply.Status == 404
-            ? context.Fail(NotFound(name)) : Show(context, reply, $"Error reading auth method {GoText.Quote(name)}", Write);
-    }
+    protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => _name.Value.Length == 0
+        ? Task.FromResult(context.Fail("Must specify the -name parameter"))
+        : WithClientAsync(
+            context, async client => PrintRead(context, await client.GetAsync(Kind.GetPath(_name.Value)), "name", _name.Value));
 }

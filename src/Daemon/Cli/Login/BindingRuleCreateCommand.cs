@@ -1,22 +1,23 @@
-using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Cli.Acl;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
 /// <summary><c>consul acl binding-rule create</c></summary>
-internal sealed class BindingRuleCreateCommand : BindingRuleCommand
+internal sealed class BindingRuleCreateCommand : AclCommand
 {
     private readonly Flag<string> _method;
     private readonly BindingRuleFlags _rule;
 
     public BindingRuleCreateCommand()
+        : base(AclKind.BindingRule, "create")
     {
         _method = Flags.String("method", "Name of the auth method that the rule is for. Required.");
         _rule = new BindingRuleFlags(Flags);
+        AddOutputFlags();
     }
-
-    public override string Name => "acl binding-rule create";
 
     public override string Synopsis => "Create an ACL binding rule";
 
@@ -32,10 +33,9 @@ internal sealed class BindingRuleCreateCommand : BindingRuleCommand
         if (_method.Value.Length == 0) return FailWithHelp(context, "Missing required '-method' flag");
         if (_rule.Missing is { } missing) return FailWithHelp(context, missing);
         if (_rule.Invalid is { } invalid) return context.Fail(invalid);
-        if (RefusesFormat(context)) return ExitCode.Error;
-        using ConsulClient? client = Connect(context);
-        if (client is null) return ExitCode.Error;
-        using ByteArrayContent body = Body(_rule.Apply(new AclBindingRule { AuthMethod = _method.Value, BindType = _rule.Type }));
-        return Show(context, await client.PutAsync(Path, body: body), "Failed to create new binding rule", Write);
+        AclBindingRule rule = _rule.Apply(new AclBindingRule { AuthMethod = _method.Value, BindType = _rule.Type });
+        using ByteArrayContent body = Body(rule, RecordJson.Write, JsonLayout.Compact);
+        return await WithClientAsync(
+            context, async client => Print(context, await client.PutAsync(Kind.Path, body: body), "Failed to create new binding rule: "));
     }
 }
