@@ -24,6 +24,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
 
     private const int QueryBytes = 128;
     private const int QueriesMax = 16384;
+    private const int LargeTargetSlots = 4096;
     private const int RetainedScratchMax = 16 * 1024;
     private const string InvalidPatch = "rpc error: the server's reply to a conditional read does not fit the rows that this agent holds";
 
@@ -33,6 +34,9 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
     private readonly ExpiringTable<string, object> _rowsByVersion = new(limit, time);
     private readonly ExpiringTable<QueryKey, Query> _queries = new(QueriesMax * QueryBytes, time);
 
+    /// <summary>The hashes of the targets whose last result was large. A collision or a race only selects the costlier read.</summary>
+    private readonly int[] _largeTargets = new int[LargeTargetSlots];
+
     /// <summary>The number of held versions.</summary>
     public int Count => _rowsByVersion.Count;
 
@@ -41,9 +45,8 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
     {
         if (method.Conditional is null) return send;
-        Func<TRequest, ValueTask<RpcResult<TReply>>> conditional = request => CallAsync(method, request, send);
-        return method.ConditionalIfLarge is { } rule
-            ? new LargeResultReads<TRequest, TReply>(rule, send, conditional).CallAsync : conditional;
+        if (method.ConditionalIfLarge is null) return request => CallAsync(method, request, send);
+        return request => request is QueryRequest { MinQueryIndex: > 0 } ? send(request) : CallIfLargeAsync(method, request, send);
     }
 
     private static ulong HashOf<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
@@ -53,6 +56,20 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         method.WriteRequest(new MsgPackWriter(encoded), request);
         if (encoded.Capacity > RetainedScratchMax) _scratch = null;
         return XxHash3.HashToUInt64(encoded.WrittenSpan, method.Slot);
+    }
+
+    /// <summary>Makes a read conditional only if the previous result for its target was large.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResult<TReply>> CallIfLargeAsync<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> send)
+    {
+        LargeResultRule<TRequest, TReply> rule = method.ConditionalIfLarge!;
+        int hash = rule.HashTarget(request);
+        int slot = hash & (LargeTargetSlots - 1);
+        bool wasLarge = _largeTargets[slot] == hash;
+        RpcResult<TReply> result = await (wasLarge ? CallAsync(method, request, send) : send(request));
+        if (result.Error is null && rule.IsLarge(result.Value) != wasLarge) _largeTargets[slot] = wasLarge ? ~hash : hash;
+        return result;
     }
 
     private ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(

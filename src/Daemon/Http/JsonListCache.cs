@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
@@ -63,7 +64,7 @@ internal sealed class JsonListCache<T>
         while (true)
         {
             bool exists = _entries.TryGetValue(key, out Entry? entry);
-            if (exists && entry!.IsOf(items, _same)) return entry;
+            if (exists && RowIdentity.AreSame(entry!.Items, items, _same)) return entry;
             made ??= new Entry(items);
             if (exists ? _entries.TryUpdate(key, made, entry!) : _entries.TryAdd(key, made)) return made;
         }
@@ -114,17 +115,5 @@ internal sealed class JsonListCache<T>
         public SharedBytes Text { get; } = new();
 
         public SharedBytes Gzip { get; } = new();
-
-        public bool IsOf(IReadOnlyList<T> asked, Func<T, T, bool> same)
-        {
-            if (ReferenceEquals(items, asked)) return true;
-            if (asked.Count != items.Count) return false;
-            for (int i = 0; i < items.Count; i++)
-            {
-                if (!same(items[i], asked[i])) return false;
-            }
-
-            return true;
-        }
     }
 }

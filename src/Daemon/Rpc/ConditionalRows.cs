@@ -10,6 +10,8 @@ internal sealed class ConditionalRows<TReply, TRow>(
     /// <summary>Separates the fingerprints of methods that return the same rows.</summary>
     private readonly ulong _seed = (ulong)Random.Shared.NextInt64();
 
+    private readonly Func<TRow, TRow, bool> _isSameRow = comparer.Equals;
+
     public override bool IsHeld(TReply value, string heldVersion, SentVersions sent) =>
         sent.Find(heldVersion) is Snapshot held && AreSame(held.Rows, rowsOf(value));
 
@@ -60,17 +62,7 @@ internal sealed class ConditionalRows<TReply, TRow>(
         Snapshot? FindSame() => sent.Find(fingerprint) is Snapshot found && AreSame(found.Rows, rows) ? found : null;
     }
 
-    private bool AreSame(IReadOnlyList<TRow> one, IReadOnlyList<TRow> other)
-    {
-        if (ReferenceEquals(one, other)) return true;
-        if (one.Count != other.Count) return false;
-        for (int i = 0; i < one.Count; i++)
-        {
-            if (!comparer.Equals(one[i], other[i])) return false;
-        }
-
-        return true;
-    }
+    private bool AreSame(IReadOnlyList<TRow> one, IReadOnlyList<TRow> other) => RowIdentity.AreSame(one, other, _isSameRow);
 
     /// <summary>Returns the <see cref="RowPatch.Runs"/> that produce the rows from the held rows and the added ones.</summary>
     private List<int> Compare(Snapshot held, IReadOnlyList<TRow> rows, out IReadOnlyList<TRow> added)

@@ -11,6 +11,19 @@ internal sealed class RowIdentity : IEqualityComparer<CheckServiceNode>, IEquali
 {
     public static readonly RowIdentity Comparer = new();
 
+    /// <summary>Returns whether two lists have the same rows in the same order.</summary>
+    public static bool AreSame<T>(IReadOnlyList<T> one, IReadOnlyList<T> other, Func<T, T, bool> isSameRow)
+    {
+        if (ReferenceEquals(one, other)) return true;
+        if (one.Count != other.Count) return false;
+        for (int i = 0; i < one.Count; i++)
+        {
+            if (!isSameRow(one[i], other[i])) return false;
+        }
+
+        return true;
+    }
+
     public static bool HaveSameTags(ServiceTags left, ServiceTags right) =>
         ReferenceEquals(left, right) || (left.Service == right.Service && left.Tags.SequenceEqual(right.Tags));
 

@@ -20,16 +20,7 @@ internal sealed class SharedListWriter<T>(MsgPackCollections.ItemWriter<T> write
         else MsgPackCollections.WriteList(writer, Unset.Is(rows) ? null : rows, write);
     }
 
-    private static bool AreSame(IReadOnlyList<T> one, IReadOnlyList<T> other)
-    {
-        if (one.Count != other.Count) return false;
-        for (int i = 0; i < one.Count; i++)
-        {
-            if (!ReferenceEquals(one[i], other[i])) return false;
-        }
-
-        return true;
-    }
+    private static bool AreSame(IReadOnlyList<T> one, IReadOnlyList<T> other) => RowIdentity.AreSame(one, other, ReferenceEquals);
 
     private Encoded? Find(IReadOnlyList<T> rows)
     {
