@@ -18,7 +18,7 @@ internal sealed class JsonListCache<T>
 
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>The entries of a client agent's held lists, which need no key and expire with their list.</summary>
+    /// <summary>The entries of a client agent's held lists, which need no key and also expire with their list.</summary>
     private readonly ConditionalWeakTable<IReadOnlyList<T>, Entry> _held = [];
 
     private readonly ResponseCacheBudget _memory;
@@ -34,6 +34,7 @@ internal sealed class JsonListCache<T>
         _write = write;
         _same = same;
         memory.Join(_entries.Clear);
+        memory.Join(_held.Clear);
     }
 
     /// <summary>Responds 200 with the list.</summary>
@@ -78,7 +79,7 @@ internal sealed class JsonListCache<T>
         {
             byte[] bytes = await make(entry);
             form.Complete(bytes);
-            if (key is not null) _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
+            _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
             return bytes;
         }
         catch (Exception exception)

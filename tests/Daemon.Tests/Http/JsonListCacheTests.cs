@@ -20,7 +20,7 @@ public sealed class JsonListCacheTests
     [InlineData("gzip")]
     public async Task Large_response_is_encoded_once_for_concurrent_readers(string encoding)
     {
-        await using HttpTestServer server = await StartAsync(isLocal: true, new ResponseCacheBudget());
+        await using HttpTestServer server = await StartAsync(ResultOrigin.Local, new ResponseCacheBudget());
         await ReadAllAsync(server, encoding);
         Assert.Equal(1, _written);
         await ReadAllAsync(server, encoding);
@@ -30,30 +30,33 @@ public sealed class JsonListCacheTests
     [Fact]
     public async Task Rows_from_another_server_are_not_cached()
     {
-        await using HttpTestServer server = await StartAsync(isLocal: false, new ResponseCacheBudget());
+        await using HttpTestServer server = await StartAsync(ResultOrigin.Remote, new ResponseCacheBudget());
         await ReadAllAsync(server, "");
         Assert.Equal(Readers, _written);
     }
 
-    [Fact]
-    public async Task Response_above_the_budget_is_sent_but_not_cached()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Response_above_the_budget_is_sent_but_not_cached(bool isHeld)
     {
-        await using HttpTestServer server = await StartAsync(isLocal: true, new ResponseCacheBudget(limit: 1_000_000));
+        ResultOrigin origin = isHeld ? ResultOrigin.Held : ResultOrigin.Local;
+        await using HttpTestServer server = await StartAsync(origin, new ResponseCacheBudget(limit: 1_000_000));
         await ReadAllAsync(server, "");
         int before = _written;
         await ReadAllAsync(server, "");
         Assert.True(_written > before);
     }
 
-    private async Task<HttpTestServer> StartAsync(bool isLocal, ResponseCacheBudget memory)
+    private async Task<HttpTestServer> StartAsync(ResultOrigin origin, ResponseCacheBudget memory)
     {
         var cache = new JsonListCache<string>(memory, Write, ReferenceEquals);
         return await HttpTestServer.StartAsync(routes => routes.Add("/v1/list", "GET", async exchange =>
         {
             if (Interlocked.Increment(ref _asked) == Readers) _allAsked.SetResult();
             await _allAsked.Task;
-            var meta = new QueryMeta { Origin = isLocal ? ResultOrigin.Local : ResultOrigin.Remote };
-            await cache.SendAsync(new ReadResponse(exchange, meta), "key", [.. s_rows]);
+            var meta = new QueryMeta { Origin = origin };
+            await cache.SendAsync(new ReadResponse(exchange, meta), "key", origin == ResultOrigin.Held ? s_rows : [.. s_rows]);
         }));
     }
 
