@@ -1,26 +1,16 @@
+using Consul.Fast.Net.Buffers;
+
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>Reads a stream in blocks and copies everything it reads to a second stream.</summary>
 /// <param name="cancellation">Cancels a read that is waiting for the source.</param>
-internal sealed class StoringStream(Stream source, Stream copy, CancellationToken cancellation) : Stream
+internal sealed class StoringStream(Stream source, Stream copy, CancellationToken cancellation) : SequentialStream
 {
     private readonly byte[] _block = new byte[64 * 1024];
     private int _start;
     private int _end;
 
     public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>Bytes stored so far.</summary>
     public long Stored { get; private set; }
@@ -43,17 +33,6 @@ internal sealed class StoringStream(Stream source, Stream copy, CancellationToke
         {
         }
     }
-
-    public override void Flush()
-    {
-        // Writes to the copy are not buffered.
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     private bool Fill()
     {

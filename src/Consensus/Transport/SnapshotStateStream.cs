@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
@@ -9,7 +10,7 @@ namespace Consul.Fast.Consensus.Transport;
 /// The raw bytes that follow a snapshot request. Yields exactly the announced number of bytes, read from the connection on demand. Supports
 /// one reader at a time.
 /// </summary>
-internal sealed class SnapshotStateStream : Stream
+internal sealed class SnapshotStateStream : SequentialStream
 {
     /// <summary>The leader is considered gone if a read receives nothing for this long.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
@@ -32,10 +33,6 @@ internal sealed class SnapshotStateStream : Stream
     }
 
     public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
 
     public override long Length => _size;
 
@@ -71,17 +68,6 @@ internal sealed class SnapshotStateStream : Stream
             _reader.Release();
         }
     }
-
-    public override void Flush()
-    {
-        // The stream is read-only.
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ReadOnlyMemory<byte>> NextAsync(long wanted, CancellationToken cancellation)

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Outbound;
 
 /// <summary>A response body, delimited by Content-Length, chunked encoding or the end of the connection.</summary>
 /// <param name="length">Null if the body is chunked or ends with the connection.</param>
-internal sealed class ResponseBody(ResponseInput input, long? length, bool isChunked) : Stream
+internal sealed class ResponseBody(ResponseInput input, long? length, bool isChunked) : SequentialStream
 {
     /// <summary>The bytes remaining in the body, or in the current chunk.</summary>
     private long _left = length ?? (isChunked ? 0 : long.MaxValue);
@@ -12,18 +13,6 @@ internal sealed class ResponseBody(ResponseInput input, long? length, bool isChu
     private bool _ended;
 
     public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -38,18 +27,6 @@ internal sealed class ResponseBody(ResponseInput input, long? length, bool isChu
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-    }
 
     private int End()
     {

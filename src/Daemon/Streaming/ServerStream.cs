@@ -1,10 +1,11 @@
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Streaming;
 
 /// <summary>Exposes a connection to a server as a stream for the HTTP client.</summary>
 /// <param name="onRefused">Called once if the server closes the connection without sending any data.</param>
-internal sealed class ServerStream(TcpConnection connection, Action onRefused, Action onClosed) : Stream
+internal sealed class ServerStream(TcpConnection connection, Action onRefused, Action onClosed) : SequentialStream
 {
     private int _hasAnswered;
     private int _isClosed;
@@ -12,16 +13,6 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -56,15 +47,7 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
 
     public override Task FlushAsync(CancellationToken cancellationToken) => connection.Stream.FlushAsync(cancellationToken);
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
     public override void Flush() => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

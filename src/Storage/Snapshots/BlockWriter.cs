@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Storage.Files;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>Writes a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
-internal sealed class BlockWriter : Stream
+internal sealed class BlockWriter : SequentialStream
 {
     private readonly WriteBackFile _file;
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
@@ -21,10 +22,6 @@ internal sealed class BlockWriter : Stream
 
     /// <summary>Raw bytes written so far.</summary>
     public long Written { get; private set; }
-
-    public override bool CanRead => false;
-
-    public override bool CanSeek => false;
 
     public override bool CanWrite => true;
 
@@ -75,17 +72,6 @@ internal sealed class BlockWriter : Stream
         _file.Write(trailer);
         _file.Complete();
     }
-
-    public override void Flush()
-    {
-        // No-op: data is written only in whole blocks.
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {
