@@ -20,12 +20,8 @@ internal static class CliJson
     };
 
     /// <summary>Returns the output of <paramref name="write"/> as indented JSON, without a trailing newline.</summary>
-    public static string Text(Action<Utf8JsonWriter> write, char character = ' ', int size = 4)
-    {
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, Indented(character, size))) write(writer);
-        return Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);
-    }
+    public static string Text(Action<Utf8JsonWriter> write, char character = ' ', int size = 4) =>
+        Encoding.UTF8.GetString(JsonBytes.Encode(write, Indented(character, size)));
 
     /// <summary>Formats an agent's response with tab indentation, leaving its content unchanged.</summary>
     public static string Tabbed(JsonElement value) => Text(value.WriteTo, '\t', 1);

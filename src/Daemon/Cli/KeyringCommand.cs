@@ -95,18 +95,7 @@ internal sealed class KeyringCommand : ClientCommand
         return reply.Error is null ? ExitCode.Success : context.Fail($"error: {reply.Error}");
     }
 
-    private static byte[] Body(string key)
-    {
-        using var body = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Key"u8, key);
-            writer.WriteEndObject();
-        }
-
-        return body.ToArray();
-    }
+    private static byte[] Body(string key) => JsonBytes.EncodeObject(writer => writer.WriteString("Key"u8, key), JsonLayout.Compact);
 
     /// <summary>
     /// Formats one pool: a blank line, the pool name, messages from members, and the number of members that have each key.

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Execution;
 
@@ -17,16 +16,5 @@ internal static class ExecutionJson
         return error.Length == 0 ? value : null;
     }
 
-    public static byte[] Write(Action<Utf8JsonWriter> members)
-    {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = GoJsonEncoder.Instance }))
-        {
-            json.WriteStartObject();
-            members(json);
-            json.WriteEndObject();
-        }
-
-        return output.ToArray();
-    }
+    public static byte[] Write(Action<Utf8JsonWriter> members) => JsonBytes.EncodeObject(members, JsonLayout.Compact);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
@@ -95,10 +94,5 @@ internal static class AutoConfigJson
         }
     }
 
-    private static byte[] Written(Action<Utf8JsonWriter> write)
-    {
-        var content = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(content, JsonLayout.Indented)) write(writer);
-        return content.WrittenSpan.ToArray();
-    }
+    private static byte[] Written(Action<Utf8JsonWriter> write) => JsonBytes.Encode(write, JsonLayout.Indented);
 }

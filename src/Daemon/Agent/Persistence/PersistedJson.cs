@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -163,12 +162,8 @@ internal static class PersistedJson
         else JsonFreeMap.Write(writer, map);
     }
 
-    private static byte[] Write<T>(T value, Action<Utf8JsonWriter, T> write)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact)) write(writer, value);
-        return buffer.WrittenSpan.ToArray();
-    }
+    private static byte[] Write<T>(T value, Action<Utf8JsonWriter, T> write) =>
+        JsonBytes.Encode(writer => write(writer, value), JsonLayout.Compact);
 
     private static string SourceName(DefinitionSource source) => source == DefinitionSource.Remote ? "remote" : "local";
 

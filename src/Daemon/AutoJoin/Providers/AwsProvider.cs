@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 
@@ -97,7 +98,7 @@ internal sealed class AwsProvider(CloudLookup lookup, string endpoint, AwsSigner
     private Task<DataNode> CallEcsAsync(string operation, Action<Utf8JsonWriter> writeMembers) => lookup.FetchJsonAsync(signer.Sign(
         new CloudRequest(operation, $"{endpoint}/")
             .WithHeader("X-Amz-Target", $"AmazonEC2ContainerServiceV20141113.{operation}")
-            .WithBody("application/x-amz-json-1.1", JsonTree.WriteObject(writeMembers)),
+            .WithBody("application/x-amz-json-1.1", JsonBytes.EncodeObject(writeMembers)),
         lookup.Now));
 
     private static void WriteList(Utf8JsonWriter json, string name, string[] values)

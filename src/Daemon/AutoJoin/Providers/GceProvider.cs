@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.AutoJoin.Formats;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.AutoJoin.Providers;
 
@@ -78,13 +79,13 @@ internal static class GceProvider
         if (account["type"].Text != "service_account") throw new DiscoveryException("the credentials file must have type service_account");
         string url = account["token_uri"].IsEmpty ? "https://oauth2.googleapis.com/token" : account["token_uri"].Text;
         _ = CloudLookup.ParseUrl("token_uri", url);
-        byte[] header = JsonTree.WriteObject(json =>
+        byte[] header = JsonBytes.EncodeObject(json =>
         {
             json.WriteString("alg", "RS256");
             json.WriteString("typ", "JWT");
             if (!account["private_key_id"].IsEmpty) json.WriteString("kid", account["private_key_id"].Text);
         });
-        byte[] claims = JsonTree.WriteObject(json =>
+        byte[] claims = JsonBytes.EncodeObject(json =>
         {
             json.WriteString("iss", account["client_email"].Text);
             json.WriteString("aud", url);

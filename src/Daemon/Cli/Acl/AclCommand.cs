@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
@@ -85,10 +86,6 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     }
 
     /// <summary>Creates a JSON request body.</summary>
-    protected static ByteArrayContent Body<T>(T value, Action<Utf8JsonWriter, T> write, JsonWriterOptions options = default)
-    {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output, options)) write(json, value);
-        return new ByteArrayContent(output.ToArray());
-    }
+    protected static ByteArrayContent Body<T>(T value, Action<Utf8JsonWriter, T> write, JsonWriterOptions options = default) =>
+        new(JsonBytes.Encode(json => write(json, value), options));
 }

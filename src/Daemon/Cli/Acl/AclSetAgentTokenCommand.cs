@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
@@ -76,16 +76,5 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         _ => null,
     };
 
-    private static byte[] Encode(string token)
-    {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output))
-        {
-            json.WriteStartObject();
-            json.WriteString("Token", token);
-            json.WriteEndObject();
-        }
-
-        return output.ToArray();
-    }
+    private static byte[] Encode(string token) => JsonBytes.EncodeObject(json => json.WriteString("Token", token));
 }

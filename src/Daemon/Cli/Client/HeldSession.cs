@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
@@ -49,17 +49,15 @@ internal sealed class HeldSession : IAsyncDisposable
     public static async Task<HeldSession> CreateAsync(
         ConsulClient client, Action<Utf8JsonWriter> definition, TimeSpan renewal, Action<string> failed, string doing)
     {
-        using var body = new MemoryStream();
-        using (var json = new Utf8JsonWriter(body, new JsonWriterOptions { Encoder = GoJsonEncoder.Instance }))
-        {
-            json.WriteStartObject();
-            definition(json);
-            json.WriteString("TTL", $"{Ttl.TotalSeconds}s");
-            json.WriteEndObject();
-        }
-
+        byte[] body = JsonBytes.EncodeObject(
+            json =>
+            {
+                definition(json);
+                json.WriteString("TTL", $"{Ttl.TotalSeconds}s");
+            },
+            JsonLayout.Compact);
         long sentAt = Stopwatch.GetTimestamp();
-        Reply reply = await client.PutAsync("/v1/session/create", null, new ByteArrayContent(body.ToArray()));
+        Reply reply = await client.PutAsync("/v1/session/create", null, new ByteArrayContent(body));
         return reply.TryRead(static root => root.Text("ID"), out string? id, out string error)
             ? new HeldSession(client, id, sentAt, renewal, failed) : throw new CallFailedException(doing + error);
     }

@@ -42,10 +42,9 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
         (ReadOnlyMemory<byte> file, string? unread) = TextInput.ReadFile(_configFile.Value);
         if (unread is not null) return context.Fail($"Error reading config file: {unread}");
         if (!TryRead(file, out CAConfiguration configuration, out string error)) return context.Fail($"Error parsing config file: {error}");
-        using var body = new MemoryStream();
-        await using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
-            RecordJson.Write(writer, configuration with { ForceWithoutCrossSigning = _force.Value });
-        Reply reply = await client.PutAsync("/v1/connect/ca/configuration", body: new ByteArrayContent(body.ToArray()));
+        configuration = configuration with { ForceWithoutCrossSigning = _force.Value };
+        byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, configuration), JsonLayout.Compact);
+        Reply reply = await client.PutAsync("/v1/connect/ca/configuration", body: new ByteArrayContent(body));
         if (reply.Error is { } refused) return context.Fail($"Error setting CA configuration: {refused}");
         context.Out.WriteLine("Configuration updated!");
         return ExitCode.Success;

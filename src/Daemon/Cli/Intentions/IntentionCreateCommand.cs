@@ -163,10 +163,5 @@ internal sealed class IntentionCreateCommand : IntentionCommand
 
     private static string SideOf(string space, string name) => space is "" or Intention.DefaultNamespace ? name : $"{space}/{name}";
 
-    private static ByteArrayContent Body(Intention intention)
-    {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output)) RecordJson.Write(json, intention);
-        return new ByteArrayContent(output.ToArray());
-    }
+    private static ByteArrayContent Body(Intention intention) => new(JsonBytes.Encode(json => RecordJson.Write(json, intention)));
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Kv;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
@@ -22,21 +23,13 @@ internal sealed record SemaphoreEntry(ulong Limit, SortedSet<string> Holders, ul
             ? entry : throw new CallFailedException($"lock decoding failed: {error}");
     }
 
-    public byte[] Encode()
+    public byte[] Encode() => JsonBytes.EncodeObject(json =>
     {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output))
-        {
-            json.WriteStartObject();
-            json.WriteNumber(nameof(Limit), Limit);
-            json.WriteStartObject(nameof(Holders));
-            foreach (string holder in Holders) json.WriteBoolean(holder, true);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
-
-        return output.ToArray();
-    }
+        json.WriteNumber(nameof(Limit), Limit);
+        json.WriteStartObject(nameof(Holders));
+        foreach (string holder in Holders) json.WriteBoolean(holder, true);
+        json.WriteEndObject();
+    });
 
     private static SemaphoreEntry Read(JsonElement root, ulong index)
     {

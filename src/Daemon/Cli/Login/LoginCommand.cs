@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Files;
@@ -92,8 +91,6 @@ internal sealed class LoginCommand : ClientCommand
     private byte[] Parameters(string bearer)
     {
         var login = new LoginParameters { AuthMethod = _method.Value, BearerToken = bearer, Meta = SortedMap<string>.Create(_meta.Value) };
-        using var json = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(json, JsonLayout.Compact)) RecordJson.Write(writer, login);
-        return json.ToArray();
+        return JsonBytes.Encode(writer => RecordJson.Write(writer, login), JsonLayout.Compact);
     }
 }

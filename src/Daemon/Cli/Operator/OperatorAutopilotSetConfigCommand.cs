@@ -90,12 +90,8 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
 
     private static string IndexOf(JsonElement root) => root.Number("ModifyIndex").ToString(CultureInfo.InvariantCulture);
 
-    private static ByteArrayContent Body(AutopilotConfiguration configuration)
-    {
-        using var body = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact)) RecordJson.Write(writer, configuration);
-        return new ByteArrayContent(body.ToArray());
-    }
+    private static ByteArrayContent Body(AutopilotConfiguration configuration) =>
+        new(JsonBytes.Encode(writer => RecordJson.Write(writer, configuration), JsonLayout.Compact));
 
     private AutopilotConfiguration Merge(AutopilotConfiguration present) => present with
     {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
@@ -95,12 +94,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static byte[] Encode(ServiceDefinition service)
-    {
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output)) RecordJson.Write(json, AgentServiceRegistration.Of(service));
-        return output.ToArray();
-    }
+    private static byte[] Encode(ServiceDefinition service) =>
+        JsonBytes.Encode(json => RecordJson.Write(json, AgentServiceRegistration.Of(service)));
 
     private ServiceDefinition FromFlags(SortedMap<ServiceAddress> addresses) => new()
     {

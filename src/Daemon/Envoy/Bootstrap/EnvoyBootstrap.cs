@@ -1,10 +1,10 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Envoy.Bootstrap;
 
@@ -60,10 +60,8 @@ internal static class EnvoyBootstrap
 
     public static string Format(JsonNode node)
     {
-        var buffer = new ArrayBufferWriter<byte>();
         var options = new JsonWriterOptions { Indented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-        using (var writer = new Utf8JsonWriter(buffer, options)) node.WriteTo(writer);
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+        return Encoding.UTF8.GetString(JsonBytes.Encode(writer => node.WriteTo(writer), options));
     }
 
     public static JsonObject WithoutNulls(JsonObject json)

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Encodings.Web;
-using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -43,8 +42,6 @@ internal static class UiPage
         var settings = new PageSettings(
             options.Datacenter, options.Node.Name, ConsulVersion.Product, root + "v1/", hasAccessControl, options.Ui.DashboardUrlTemplates,
             new PageMetrics(metrics.Provider, metrics.ProviderOptionsJson, metrics.BaseUrl.Length > 0, metrics.NeedsFiles));
-        using var output = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(output)) RecordJson.Write(writer, settings);
-        return Encoding.UTF8.GetString(output.GetBuffer().AsSpan(0, (int)output.Length));
+        return Encoding.UTF8.GetString(JsonBytes.Encode(writer => RecordJson.Write(writer, settings)));
     }
 }

@@ -42,10 +42,8 @@ internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, s
 
     private async Task<bool> IsAllowedAsync(MeshPeer peer, CancellationToken cancellation)
     {
-        using var body = new MemoryStream();
-        await using (var writer = new Utf8JsonWriter(body))
-            RecordJson.Write(writer, new AuthorizationQuestion(service, peer.Uri, peer.SerialNumber));
-        var content = new ByteArrayContent(body.ToArray()) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+        byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, new AuthorizationQuestion(service, peer.Uri, peer.SerialNumber)));
+        var content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         Reply reply = await client.SendAsync(HttpMethod.Post, "/v1/agent/connect/authorize", query: null, content, cancellation);
         if (!reply.TryRead(Verdict.Of, out Verdict? verdict, out string error))
         {

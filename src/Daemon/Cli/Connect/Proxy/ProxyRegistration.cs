@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
@@ -50,9 +49,8 @@ internal sealed class ProxyRegistration(ConsulClient client, string service, str
     /// <summary>Registers the service, in case the agent has lost the registration. This also resets the check to passing.</summary>
     private async Task RegisterAsync()
     {
-        using var body = new MemoryStream();
-        await using (var writer = new Utf8JsonWriter(body)) RecordJson.Write(writer, AgentServiceRegistration.Of(Definition));
-        Reply reply = await client.PutAsync("/v1/agent/service/register", body: new ByteArrayContent(body.ToArray()));
+        byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, AgentServiceRegistration.Of(Definition)));
+        Reply reply = await client.PutAsync("/v1/agent/service/register", body: new ByteArrayContent(body));
         if (reply.Error is { } error) ProxyLog.RegistrationFailed(logger, "Failed to register Consul service", error);
         else ProxyLog.Registered(logger, _id);
     }
