@@ -56,7 +56,7 @@ internal sealed class RulesHcl(string text)
                 return ReadValue();
             case HclTokenKind.End or HclTokenKind.RightBrace when keys.Count > 0:
                 throw Fault($"key '{string.Join(' ', keys)}' expected start of object ('{{') or assignment ('=')");
-            default: throw Fault($"expected: IDENT | STRING | ASSIGN | LBRACE got: {NameOf(_token.Kind)}");
+            default: throw Fault($"expected: IDENT | STRING | ASSIGN | LBRACE got: {_token.KindName}");
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class RulesHcl(string text)
                 return new RuleFlag(place);
             case HclTokenKind.LeftBrace: return ReadBlock();
             case HclTokenKind.LeftBracket: return ReadList();
-            default: throw Fault($"Unknown token: {place} {NameOf(token.Kind)} {token.Text}".TrimEnd());
+            default: throw Fault($"Unknown token: {place} {token.KindName} {token.Text}".TrimEnd());
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class RulesHcl(string text)
             values.Add(ReadValue());
             if (_token.Kind == HclTokenKind.Comma) Advance();
             else if (_token.Kind != HclTokenKind.RightBracket)
-                throw Fault($"error parsing list, expected comma or list end, got: {NameOf(_token.Kind)}");
+                throw Fault($"error parsing list, expected comma or list end, got: {_token.KindName}");
         }
 
         Advance();
@@ -151,20 +151,4 @@ internal sealed class RulesHcl(string text)
         if (token.Kind == HclTokenKind.End && endsInWord) column++;
         return string.Create(CultureInfo.InvariantCulture, $"{token.Line}:{column}");
     }
-
-    private static string NameOf(HclTokenKind kind) => kind switch
-    {
-        HclTokenKind.End => "EOF",
-        HclTokenKind.Identifier => "IDENT",
-        HclTokenKind.Text => "STRING",
-        HclTokenKind.Integer => "NUMBER",
-        HclTokenKind.Fraction => "FLOAT",
-        HclTokenKind.Bool => "BOOL",
-        HclTokenKind.LeftBrace => "LBRACE",
-        HclTokenKind.RightBrace => "RBRACE",
-        HclTokenKind.LeftBracket => "LBRACK",
-        HclTokenKind.RightBracket => "RBRACK",
-        HclTokenKind.Assign => "ASSIGN",
-        _ => "COMMA",
-    };
 }

@@ -163,18 +163,9 @@ internal sealed class HclReader
 
     private static string Describe(HclToken token) => token.Kind switch
     {
-        HclTokenKind.End => "EOF",
-        HclTokenKind.Identifier => $"IDENT {token.Text}",
-        HclTokenKind.Text => $"STRING \"{token.Text}\"",
-        HclTokenKind.Integer => $"NUMBER {token.Value}",
-        HclTokenKind.Fraction => $"FLOAT {token.Value}",
-        HclTokenKind.Bool => $"BOOL {token.Value}",
-        HclTokenKind.LeftBrace => "LBRACE",
-        HclTokenKind.RightBrace => "RBRACE",
-        HclTokenKind.LeftBracket => "LBRACK",
-        HclTokenKind.RightBracket => "RBRACK",
-        HclTokenKind.Assign => "ASSIGN",
-        _ => "COMMA",
+        HclTokenKind.Text => $"{token.KindName} \"{token.Text}\"",
+        HclTokenKind.Identifier or HclTokenKind.Integer or HclTokenKind.Fraction or HclTokenKind.Bool => $"{token.KindName} {token.Value}",
+        _ => token.KindName,
     };
 
     /// <summary>

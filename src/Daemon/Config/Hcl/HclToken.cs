@@ -22,6 +22,23 @@ internal enum HclTokenKind
 internal readonly record struct HclToken(HclTokenKind Kind, object? Value, int Line, int Column)
 {
     public string Text => Value as string ?? "";
+
+    /// <summary>The name of the token kind in error messages.</summary>
+    public string KindName => Kind switch
+    {
+        HclTokenKind.End => "EOF",
+        HclTokenKind.Identifier => "IDENT",
+        HclTokenKind.Text => "STRING",
+        HclTokenKind.Integer => "NUMBER",
+        HclTokenKind.Fraction => "FLOAT",
+        HclTokenKind.Bool => "BOOL",
+        HclTokenKind.LeftBrace => "LBRACE",
+        HclTokenKind.RightBrace => "RBRACE",
+        HclTokenKind.LeftBracket => "LBRACK",
+        HclTokenKind.RightBracket => "RBRACK",
+        HclTokenKind.Assign => "ASSIGN",
+        _ => "COMMA",
+    };
 }
 
 /// <summary>An HCL syntax error. The message starts with the position: <c>At 3:7: </c>.</summary>

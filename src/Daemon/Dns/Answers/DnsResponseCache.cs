@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
@@ -19,7 +19,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     /// </summary>
     private const int FreshMs = 1000;
 
-    private readonly ConcurrentDictionary<byte[], Entry> _entries = new(Comparer.Instance);
+    private readonly ConcurrentDictionary<byte[], Entry> _entries = new(BytesComparer.Instance);
     private long _bytes;
 
     /// <summary>The approximate size of the cached responses in bytes.</summary>
@@ -78,26 +78,5 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         public DnsSettings Settings => settings;
 
         public object? Rows => _rows is not null && _rows.TryGetTarget(out object? target) ? target : null;
-    }
-
-    /// <summary>Compares question keys, and supports lookup by span.</summary>
-    private sealed class Comparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
-    {
-        public static readonly Comparer Instance = new();
-
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode([DisallowNull] byte[] obj) => GetHashCode(obj.AsSpan());
-
-        public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
-
-        public int GetHashCode(ReadOnlySpan<byte> alternate)
-        {
-            var hash = new HashCode();
-            hash.AddBytes(alternate);
-            return hash.ToHashCode();
-        }
-
-        public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
     }
 }
