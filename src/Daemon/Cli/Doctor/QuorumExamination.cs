@@ -87,7 +87,7 @@ internal sealed class QuorumExamination(DoctorClient client, Diagnosis diagnosis
         }
         else if (server is { InRaft: true, IsReachable: false })
         {
-            string risk = failureTolerance == 0 ? "; one more failure stops writes" : "";
+            string risk = ServerCountExamination.DescribeRisk(failureTolerance);
             string advice = failureTolerance < 0 ? "Start it" : "Start it, or remove it if it is permanently lost";
             string remedy = failureTolerance < 0
                 ? "" : remedies.FormatForDatacenter("operator raft remove-peer", ShellText.Command($"-id={server.Id}"));

@@ -24,15 +24,16 @@ internal sealed class ServerCountExamination(DoctorClient client, Diagnosis diag
         if (present.Length >= expected) return;
         string[] departed = [.. members.Select(static each => each.Name).Except(present).Order(StringComparer.Ordinal)];
         string names = departed.Length > 0 ? $" (left or failed: {string.Join(", ", departed)})" : "";
-        string risk = failureTolerance == 0 ? "; one more failure stops writes" : "";
         // If the agent lists exactly the present servers, none has gone recently: the cluster was shrunk and the setting remained.
         bool isShrunk = departed.Length == 0 && members.Length == present.Length;
         diagnosis.Add(new Finding(
             Areas.Quorum, failureTolerance <= 0 ? Severity.Critical : isShrunk ? Severity.Advisory : Severity.Warning,
-            $"the cluster has {present.Length} of the {expected} servers in bootstrap_expect{names}{risk}. "
+            $"the cluster has {present.Length} of the {expected} servers in bootstrap_expect{names}{DescribeRisk(failureTolerance)}. "
             + "Start or replace the missing servers, or lower bootstrap_expect if they were removed on purpose",
             remedies.FormatForAgent("members")));
     }
+
+    public static string DescribeRisk(int failureTolerance) => failureTolerance == 0 ? "; one more failure stops writes" : "";
 
     /// <summary>Uses the lowest value, so that the rolling restart that lowers <c>bootstrap_expect</c> can proceed.</summary>
     private static int FindExpected(IEnumerable<int> expectations) => expectations.Where(static each => each > 0).DefaultIfEmpty().Min();

@@ -28,11 +28,9 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public int BootstrapExpect { get; } = (int)item.Field("BootstrapExpect").Real();
 
-    public int? MaxStateLevel { get; } =
-        item.Field("MaxStateLevel") is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;
+    public int? MaxStateLevel { get; } = ReadLevel(item, "MaxStateLevel");
 
-    public int? StateLevelCap { get; } =
-        item.Field("StateLevelCap") is { ValueKind: JsonValueKind.Number } cap ? (int)cap.Real() : null;
+    public int? StateLevelCap { get; } = ReadLevel(item, "StateLevelCap");
 
     public int StateLevel { get; } = (int)item.Field("Report").Number("StateLevel");
 
@@ -58,4 +56,7 @@ internal sealed class SurveyedServer(JsonElement item)
     public bool IsCaDown { get; } = item.Field("Report").Flag("AuthorityDown");
 
     public string BackupError { get; } = item.Field("Report").Text("BackupError");
+
+    private static int? ReadLevel(JsonElement item, string name) =>
+        item.Field(name) is { ValueKind: JsonValueKind.Number } level ? (int)level.Real() : null;
 }
