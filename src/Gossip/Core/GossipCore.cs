@@ -82,9 +82,6 @@ internal sealed partial class GossipCore
     /// <summary>The member table. Callers must not modify it.</summary>
     public MemberTable Members => _context.Members;
 
-    /// <summary>The exclusive upper bound of the slots that may hold members.</summary>
-    public int MemberSlots => _context.Members.End;
-
     /// <summary>Returns a member's slot, or a negative value if no member has this name.</summary>
     public int FindMember(ReadOnlySpan<byte> name)
     {

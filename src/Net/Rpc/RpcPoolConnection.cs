@@ -35,15 +35,6 @@ internal sealed class RpcPoolConnection
     /// <summary>Whether further RPCs should use another connection.</summary>
     public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;
 
-    /// <summary>Number of idle streams.</summary>
-    public int IdleStreams
-    {
-        get
-        {
-            lock (_gate) return _idle.Count;
-        }
-    }
-
     /// <summary>Starts watching for the end of the session.</summary>
     public void Start()
     {

@@ -273,7 +273,7 @@ internal sealed class ScriptBed
         switch (line.Word(0))
         {
             case "members":
-                for (int slot = 0; slot < _core.MemberSlots; slot++)
+                for (int slot = 0; slot < _core.Members.End; slot++)
                 {
                     if (!_core.Members.IsUsed(slot)) continue;
                     MemberSlot member = _core.Members[slot];
