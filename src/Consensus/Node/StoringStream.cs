@@ -1,3 +1,4 @@
+using Consul.Fast.Net;
 using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Consensus.Node;
@@ -48,9 +49,7 @@ internal sealed class StoringStream(Stream source, Stream copy, CancellationToke
         try
         {
             // The state is read synchronously, but only an asynchronous read can be cancelled.
-            return cancellation.CanBeCanceled
-                ? source.ReadAsync(_block, cancellation).AsTask().GetAwaiter().GetResult()
-                : source.Read(_block);
+            return cancellation.CanBeCanceled ? DedicatedWork.Wait(source.ReadAsync(_block, cancellation)) : source.Read(_block);
         }
         catch (EndOfStreamException e)
         {

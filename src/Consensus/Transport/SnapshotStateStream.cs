@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Timers;
@@ -55,8 +56,7 @@ internal sealed class SnapshotStateStream : SequentialStream
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) =>
-        ReadAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+    public override int Read(byte[] buffer, int offset, int count) => DedicatedWork.Wait(ReadAsync(buffer.AsMemory(offset, count)));
 
     /// <summary>Discards the remaining bytes.</summary>
     /// <exception cref="IOException">The connection broke, or ended before the last byte.</exception>
