@@ -89,8 +89,9 @@ internal static class ConfigEntryMethods
     {
         // A secondary datacenter would never receive the entry, so redirecting the write would export the wrong datacenter's services.
         bool targetsPrimary = request.Datacenter.Length == 0 ? here.IsPrimary : request.Datacenter == here.Primary;
-        return request.Entry.EntryKind == ConfigEntryKinds.ExportedServices && !targetsPrimary
-            ? RpcResult<ConfigEntryRequest>.Fail($"exported-services entries can only be written in the primary datacenter {here.Primary}")
+        string kind = request.Entry.EntryKind;
+        return ConfigEntryKinds.GetDeclaration(kind).IsPrimaryOnly && !targetsPrimary
+            ? RpcResult<ConfigEntryRequest>.Fail($"{kind} entries can only be written in the primary datacenter {here.Primary}")
             : request with { Datacenter = here.Primary };
     }
 
