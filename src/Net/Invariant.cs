@@ -5,9 +5,9 @@ using System.Text;
 namespace Consul.Fast.Net;
 
 /// <summary>
-/// Assertions that are active in release builds, for rules whose violation would corrupt replicated data. A violation aborts the process
-/// instead of throwing, so that no exception handler or supervisor can continue with the broken state. Never check input from a peer, a
-/// user or the disk this way: reject such input with an error.
+/// Assertions that are active in release builds, for rules whose violation would corrupt state or the wire. A violation aborts the
+/// process instead of throwing, so that no exception handler or supervisor can continue with the broken state. Never check input from a
+/// peer, a user or the disk this way: reject such input with an error.
 /// </summary>
 public static class Invariant
 {

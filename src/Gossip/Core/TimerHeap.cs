@@ -1,3 +1,5 @@
+using Consul.Fast.Net;
+
 namespace Consul.Fast.Gossip.Core;
 
 /// <summary>
@@ -48,17 +50,18 @@ internal sealed class TimerHeap
 
     public void Move(int id, TimeSpan deadline)
     {
+        int place = Locate(id);
         bool earlier = deadline < _timers[id].Deadline;
         _timers[id].Deadline = deadline;
-        if (earlier) SiftUp(_timers[id].Place, id);
-        else SiftDown(_timers[id].Place, id);
+        if (earlier) SiftUp(place, id);
+        else SiftDown(place, id);
     }
 
     /// <summary>Removes the timer and resets the ID. Does nothing if the ID is <see cref="None"/>.</summary>
     public void Remove(ref int id)
     {
         if (id == None) return;
-        RemoveAt(_timers[id].Place);
+        RemoveAt(Locate(id));
         id = None;
     }
 
@@ -75,6 +78,14 @@ internal sealed class TimerHeap
         (kind, argument) = (first.Kind, first.Argument);
         RemoveAt(0);
         return true;
+    }
+
+    /// <summary>Returns a pending timer's position in the heap. A stale ID would move or remove another timer.</summary>
+    private int Locate(int id)
+    {
+        int place = _timers[id].Place;
+        Invariant.Check((uint)place < (uint)Count && _heap[place] == id, $"gossip timer {(uint)id} used after it ended");
+        return place;
     }
 
     private void RemoveAt(int place)

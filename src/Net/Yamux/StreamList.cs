@@ -26,6 +26,7 @@ internal sealed class StreamList(bool timed)
     public void Remove(YamuxStream stream)
     {
         ref StreamLink link = ref Link(stream);
+        Invariant.Check(link.List == this, $"yamux stream {stream.Id} removed from a list that it is not in");
         if (link.Previous is null) First = link.Next;
         else Link(link.Previous).Next = link.Next;
         if (link.Next is null) _last = link.Previous;

@@ -84,7 +84,8 @@ internal sealed class StreamTable
     private void Place(uint id, YamuxStream stream)
     {
         int at = SlotOf(id);
-        while (_slots[at].Stream is not null) at = (at + 1) & (_slots.Length - 1);
+        for (; _slots[at].Stream is not null; at = (at + 1) & (_slots.Length - 1))
+            Invariant.Check(_slots[at].Id != id, $"yamux stream ID {id} used by two streams");
         _slots[at] = new Slot { Id = id, Stream = stream };
     }
 

@@ -344,6 +344,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     /// <summary>Writes one frame for a stream: a data frame, or a SYN or FIN without data.</summary>
     private int Emit(YamuxStream stream, int sendable, Span<byte> target)
     {
+        Invariant.Check(!stream.IsFinSent && !stream.IsRemoved, $"yamux stream {stream.Id} sent a frame after it ended");
         var flags = FrameFlags.None;
         if (stream.IsSynPending)
         {

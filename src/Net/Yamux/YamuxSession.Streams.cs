@@ -180,6 +180,8 @@ public sealed partial class YamuxSession
     private YamuxStream RentStream()
     {
         if (_spare is not { } stream) return new YamuxStream(this, _pool);
+        // Two RPCs would share the stream and receive each other's data.
+        Invariant.Check(stream.IsRemoved, $"yamux stream {stream.Id} reused while open");
         _spare = stream.NextSpare;
         stream.NextSpare = null;
         _spares--;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
+using Xunit.Sdk;
 
 namespace Consul.Fast.Tests;
 
@@ -22,6 +23,13 @@ internal static class OwnProcess
 
     /// <param name="test">A static lambda whose parameters are primitives, strings or enums.</param>
     public static Task RunAsync<T1, T2>(T1 first, T2 second, Func<T1, T2, Task> test) => StartAsync(test.Method, first, second);
+
+    /// <summary>Asserts that a static lambda aborts its process by violating the invariant with this message.</summary>
+    public static async Task AssertViolatesAsync(string message, Func<Task> violate)
+    {
+        TrueException aborted = await Assert.ThrowsAsync<TrueException>(() => RunAsync(violate));
+        Assert.Contains($"invariant violated: {message}", aborted.Message, StringComparison.Ordinal);
+    }
 
     private static async Task StartAsync(MethodInfo test, params object?[] values)
     {

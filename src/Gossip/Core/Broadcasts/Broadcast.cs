@@ -1,4 +1,5 @@
 using Consul.Fast.Gossip.Core.Members;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Gossip.Core.Broadcasts;
 
@@ -68,6 +69,9 @@ internal sealed class Broadcast
 
     /// <summary>The next entry in the pool's free list.</summary>
     public int NextFree;
+
+    /// <summary>Whether the broadcast is in the pool's free list.</summary>
+    public bool IsFree;
 }
 
 /// <summary>The pool of one core's broadcasts, addressed by index. Free broadcasts are reused before new ones are allocated.</summary>
@@ -85,6 +89,7 @@ internal sealed class BroadcastPool
         {
             Broadcast reused = _all[_free];
             _free = reused.NextFree;
+            reused.IsFree = false;
             return reused;
         }
 
@@ -96,6 +101,9 @@ internal sealed class BroadcastPool
 
     public void Return(Broadcast broadcast)
     {
+        // Two later messages would share the broadcast, and one would be sent with the other's contents.
+        Invariant.Check(!broadcast.IsFree, $"gossip broadcast {(uint)broadcast.Handle} freed twice");
+        broadcast.IsFree = true;
         broadcast.Notice = default;
         broadcast.Subject = null;
         broadcast.Slot = MemberSlot.None;

@@ -58,6 +58,7 @@ internal sealed class MemberTable
     public void Remove(int slot)
     {
         ref MemberSlot gone = ref _slots[slot];
+        Invariant.Check(!gone.IsListed && gone.Status == StatusByte.None, $"gossip member slot {(uint)slot} freed while in use");
         ref int link = ref _buckets[gone.Identity.Hash & (ulong)(_buckets.Length - 1)];
         while (link != slot) link = ref _slots[link].Next;
         link = gone.Next;
@@ -71,6 +72,7 @@ internal sealed class MemberTable
     /// </summary>
     public void Enlist(int slot, SeededRandom random)
     {
+        Invariant.Check(!_slots[slot].IsListed, $"gossip member slot {(uint)slot} added to the probe list twice");
         if (ListCount == _list.Length) Array.Resize(ref _list, ListCount * 2);
         int place = ListCount == 0 ? 0 : random.Below(ListCount);
         _list[ListCount] = _list[place];
