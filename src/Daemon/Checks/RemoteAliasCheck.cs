@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Tasks;
@@ -11,9 +12,9 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
     : IRunningCheck
 #pragma warning restore CA1001
 {
-    private const int FailuresBeforeBackOff = 3;
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan BackOffMax = TimeSpan.FromMinutes(1);
+    private static readonly BackoffPolicy s_backoff =
+        new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), QuickRetries: 2, QuickDelay: TimeSpan.FromSeconds(1));
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
@@ -29,31 +30,28 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
         _stop.Cancel();
     }
 
-    private async Task RunAsync(CancellationToken stop)
+    private Task RunAsync(CancellationToken stop)
     {
         var request = new NodeSpecificRequest { Node = type.AliasNode, AllowStale = true, MaxQueryTime = Wait, Cancellation = stop };
-        int failures = 0;
-        while (!stop.IsCancellationRequested)
-        {
-            request.Token = token();
-            RpcResult<IReadOnlyList<HealthCheck>> answer = await environment.Services
-                .CallAsync(HealthMethods.NodeChecks, request).ConfigureAwait(false);
-            if (stop.IsCancellationRequested) return;
-            if (answer.Error is { } error)
-            {
-                request.MinQueryIndex = 0;
-                await ReportFailureAsync(error, ++failures, stop).ConfigureAwait(false);
-                continue;
-            }
+        var loop = new QueryLoop(s_backoff, environment.Wheel.Time, stop) { RereadsAfterRollback = true };
+        return loop.FollowAsync(QueryAsync, reply => EvaluateAsync(reply.Value, stop), ReportFailure);
 
-            failures = 0;
-            // Never use 0, which would not block. If the index moved backwards, as after a snapshot restore, reset it to 1.
-            request.MinQueryIndex = answer.Meta.Index < request.MinQueryIndex ? 1 : Math.Max(answer.Meta.Index, 1);
-            await EvaluateAsync(answer.Value, stop).ConfigureAwait(false);
+        ValueTask<RpcResult<IReadOnlyList<HealthCheck>>> QueryAsync(ulong index)
+        {
+            (request.Token, request.MinQueryIndex) = (token(), index);
+            return environment.Services.CallAsync(HealthMethods.NodeChecks, request);
+        }
+
+        void ReportFailure(string error)
+        {
+            loop.Index = 0;
+            environment.Logger.AliasQueryFailed(type.CheckId, error);
+            // A single failure may be a leader change; only the second one makes the check critical.
+            if (loop.Failures > 1) Publish(CheckStatus.Critical, $"Failure checking aliased node or service: {error}");
         }
     }
 
-    private async Task EvaluateAsync(IReadOnlyList<HealthCheck> checks, CancellationToken stop)
+    private async ValueTask<string?> EvaluateAsync(IReadOnlyList<HealthCheck> checks, CancellationToken stop)
     {
         var health = new AliasHealth(AliasHealth.NoChecks);
         bool found = false;
@@ -68,15 +66,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
         // A node or service without checks may still exist.
         if (found || await ExistsAsync(stop).ConfigureAwait(false)) Publish(health.Status, health.Output);
         else Publish(CheckStatus.Critical, AliasHealth.Missing(type.AliasService, type.AliasNode));
-    }
-
-    private async Task ReportFailureAsync(string error, int failures, CancellationToken stop)
-    {
-        environment.Logger.AliasQueryFailed(type.CheckId, error);
-        // A single failure may be a leader change; only the second one makes the check critical.
-        if (failures > 1) Publish(CheckStatus.Critical, $"Failure checking aliased node or service: {error}");
-        TimeSpan wait = Backoff.ForRetry(failures - FailuresBeforeBackOff + 1, TimeSpan.FromSeconds(1), BackOffMax);
-        await Task.Delay(wait, environment.Wheel.Time, stop).ConfigureAwait(false);
+        return null;
     }
 
     /// <summary>

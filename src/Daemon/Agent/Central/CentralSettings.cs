@@ -21,8 +21,7 @@ internal sealed class CentralSettings(
     ILogger logger)
 {
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(1);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Followed> _followed = new(StringComparer.OrdinalIgnoreCase);
@@ -53,7 +52,7 @@ internal sealed class CentralSettings(
                 ? null : $"could not retrieve initial service_defaults config for service \"{service.Id}\": {error}";
         }
 
-        (asked.Settings, asked.Index) = (answer.Value, answer.Meta.Index);
+        (asked.Settings, asked.StartIndex) = (answer.Value, answer.Meta.Index);
         lock (_gate) _asked[service.Id] = asked;
         return null;
     }
@@ -141,43 +140,20 @@ internal sealed class CentralSettings(
     private void Follow(Followed followed) => _ = Task.Run(() => BackgroundTask.SuperviseAsync(
         $"central configuration of service {followed.ServiceId}", stop => FollowAsync(followed, stop), time, logger, followed.Stop.Token));
 
-    private async Task FollowAsync(Followed followed, CancellationToken stop)
+    private Task FollowAsync(Followed followed, CancellationToken stop)
     {
-        try
-        {
-            await WatchAsync(followed, stop);
-        }
-        catch
-        {
-            // The last result may not have been applied, so the restarted watch must fetch it without blocking.
-            lock (_gate) followed.Index = 0;
-            throw;
-        }
-    }
+        var loop = new QueryLoop(s_backoff, time, stop) { Index = followed.StartIndex, RereadsAfterRollback = true };
+        // After an exception, the last result may not have been applied, so a restarted watch must fetch it without blocking.
+        followed.StartIndex = 0;
+        return loop.FollowAsync(
+            index => CallAsync(followed, index), ApplyAsync, error => logger.SettingsUnknown(followed.ServiceId, error));
 
-    private async Task WatchAsync(Followed followed, CancellationToken stop)
-    {
-        var backoff = new Backoff(s_pause, s_pauseMax);
-        while (!stop.IsCancellationRequested)
+        async ValueTask<string?> ApplyAsync(RpcResult<ServiceConfigResponse> reply)
         {
-            long start = time.GetTimestamp();
-            ulong known = followed.Index;
-            RpcResult<ServiceConfigResponse> answer = await CallAsync(followed, known);
-            if (stop.IsCancellationRequested) return;
-            if (answer.Error is { } error)
-            {
-                logger.SettingsUnknown(followed.ServiceId, error);
-                await Task.Delay(backoff.Next(), time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                continue;
-            }
-
-            backoff.Reset();
             lock (_gate)
             {
-                if (stop.IsCancellationRequested) return;
-                // If the index went backwards, the servers have returned to an older state, so reset the index.
-                followed.Index = answer.Meta.Index < followed.Index ? 0 : Math.Max(1, answer.Meta.Index);
-                followed.Settings = answer.Value;
+                if (stop.IsCancellationRequested) return null;
+                followed.Settings = reply.Value;
             }
 
             await changes.RunAsync(() =>
@@ -186,9 +162,7 @@ internal sealed class CentralSettings(
                 Keep(followed);
                 Changed(followed.ServiceId);
             });
-            // Rate-limit queries to a server that returns without blocking.
-            if (known > 0 && known == followed.Index && time.GetElapsedTime(start) < s_pause)
-                await Task.Delay(s_pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return null;
         }
     }
 
@@ -245,7 +219,7 @@ internal sealed class CentralSettings(
 
         public ServiceConfigResponse? Settings { get; set; }
 
-        public ulong Index { get; set; }
+        public ulong StartIndex { get; set; }
 
         public NodeService Shown => Settings is null ? Registered! : SettingsMerge.Merge(Registered!, Settings);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
@@ -19,7 +20,7 @@ internal sealed class AgentCertificate(
     TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan s_step = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(10);
+    private static readonly BackoffPolicy s_backoff = BackoffPolicy.Constant(TimeSpan.FromSeconds(10));
 
     /// <summary>Short, because the servers of a rebuilt cluster reject the restored certificate, and all RPCs fail meanwhile.</summary>
     private static readonly TimeSpan s_maxReplaceBackoff = TimeSpan.FromSeconds(15);
@@ -85,7 +86,8 @@ internal sealed class AgentCertificate(
     private async Task RenewAsync(CancellationToken stopping)
     {
         long? enrolledAt = null;
-        while (!stopping.IsCancellationRequested)
+        var loop = new QueryLoop(s_backoff, time, stopping);
+        while (await loop.NextAsync())
         {
             try
             {
@@ -109,12 +111,8 @@ internal sealed class AgentCertificate(
             {
                 CertificateLog.NotUsable(logger, unusable.Message);
             }
-            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-            {
-                return;
-            }
 
-            await Task.Delay(s_pauseAfterError, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            loop.Fail();
         }
     }
 

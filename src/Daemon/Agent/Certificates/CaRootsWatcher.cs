@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
@@ -11,7 +12,7 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 /// </summary>
 internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly BackoffPolicy s_backoff = BackoffPolicy.Constant(TimeSpan.FromSeconds(1));
 
     private readonly BackgroundTask _task = new("CA roots watch", time, logger);
 
@@ -19,25 +20,20 @@ internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvide
 
     public ValueTask DisposeAsync() => _task.StopAsync();
 
-    private async Task FollowAsync(CancellationToken stopping)
+    private Task FollowAsync(CancellationToken stopping)
     {
-        ulong index = 0;
-        while (!stopping.IsCancellationRequested)
-        {
-            var asked = new DcSpecificRequest { MinQueryIndex = index, Cancellation = stopping };
-            RpcResult<IndexedCARoots> roots = await cache.RootsAsync(asked);
-            bool isNews = roots.Error is null && roots.Meta.Index != index && roots.Value.Roots.Count > 0;
-            if (!isNews)
-            {
-                await Task.Delay(s_pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                continue;
-            }
+        var loop = new QueryLoop(s_backoff, time, stopping);
+        // Failures are not logged, because they are expected until the CA is initialized.
+        return loop.FollowAsync(
+            index => cache.RootsAsync(new() { MinQueryIndex = index, Cancellation = stopping }), TrustAsync, static _ => { });
 
-            string[] trusted = [.. roots.Value.Roots.Select(static root => root.RootCert)];
-            var given = new AutoConfigCertificates("", "", [], trusted);
-            if (await tls.TakeAsync(given, verifiesNames: false) is { } unusable)
-                CertificateLog.NotUsable(logger, unusable);
-            index = roots.Meta.Index;
+        async ValueTask<string?> TrustAsync(RpcResult<IndexedCARoots> roots)
+        {
+            if (roots.Value.Roots.Count == 0) return "the CA has no roots yet";
+            if (roots.Meta.Index == loop.Index) return null;
+            var trusted = new AutoConfigCertificates("", "", [], [.. roots.Value.Roots.Select(static root => root.RootCert)]);
+            if (await tls.TakeAsync(trusted, verifiesNames: false) is { } unusable) CertificateLog.NotUsable(logger, unusable);
+            return null;
         }
     }
 }

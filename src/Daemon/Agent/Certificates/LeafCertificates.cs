@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
@@ -118,7 +119,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             TimeSpan left = limit - time.GetElapsedTime(start);
             bool isNews = present!.ModifyIndex > request.MinIndex;
             if (isNews || left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return present;
-            if (roots.Error is not null) await PauseAsync(request);
+            if (roots.Error is not null) await time.SleepAsync(s_pauseAfterError, request.Cancellation);
             seen = roots.Error is null ? roots.Meta.Index : 0;
             pause = due - now < left ? due - now : left;
             if (pause < TimeSpan.FromMilliseconds(1)) pause = TimeSpan.FromMilliseconds(1);
@@ -131,10 +132,6 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     /// </summary>
     private bool MayStay(string error, IssuedCert present) =>
         !RpcErrors.IsAclDenied(error) && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
-
-    private Task PauseAsync(LeafRequest request) => Suppressed(Task.Delay(s_pauseAfterError, time, request.Cancellation));
-
-    private static async Task Suppressed(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <param name="seen">The index to block on; 0 to return the current roots.</param>
     /// <param name="wait">The maximum wait time.</param>

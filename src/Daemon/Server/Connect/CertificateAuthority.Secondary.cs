@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Replication;
@@ -19,35 +20,20 @@ internal sealed partial class CertificateAuthority
     private static readonly TimeSpan s_followStep = TimeSpan.FromSeconds(1);
 
     /// <summary>Replicates the primary's roots whenever they change.</summary>
-    private async Task FollowPrimaryAsync(AuthorityTerm term, CancellationToken leading)
+    private Task FollowPrimaryAsync(AuthorityTerm term, CancellationToken leading)
     {
-        var backoff = new Backoff(s_pauseMin, s_pauseMax);
         // Reading the roots needs no token.
         var primary = new PrimaryReader(context.Server, context.Others, static () => "", logger);
-        while (!leading.IsCancellationRequested)
-        {
-            RpcResult<IndexedCARoots> roots = await WatchRootsAsync(primary, leading);
-            if (leading.IsCancellationRequested) return;
-            string? error = roots.Error;
-            if (error is null)
+        return new QueryLoop(s_backoff, context.Server.Time, leading) { Interval = s_followStep }.FollowAsync(
+            _ => WatchRootsAsync(primary, leading),
+            roots => term.RunAsync(
+                term.Active is null ? AuthorityPhase.Initializing : AuthorityPhase.Reconfiguring, () => AdoptAsync(term, roots.Value)),
+            error =>
             {
-                AuthorityPhase phase = term.Active is null ? AuthorityPhase.Initializing : AuthorityPhase.Reconfiguring;
-                error = await term.RunAsync(phase, () => AdoptAsync(term, roots.Value));
-            }
-
-            if (error is null)
-            {
-                backoff.Reset();
-                await WaitAsync(s_followStep, leading);
-                continue;
-            }
-
-            if (leading.IsCancellationRequested) return;
-            if (term.Active is null) ConnectLog.NotInitialized(logger, error);
-            else ConnectLog.RootsNotCopied(logger, error);
-            primary.SkipNextWait();
-            await WaitAsync(backoff.Next(), leading);
-        }
+                if (term.Active is null) ConnectLog.NotInitialized(logger, error);
+                else ConnectLog.RootsNotCopied(logger, error);
+                primary.SkipNextWait();
+            });
     }
 
     private async ValueTask<RpcResult<IndexedCARoots>> WatchRootsAsync(PrimaryReader primary, CancellationToken leading)
@@ -126,19 +112,16 @@ internal sealed partial class CertificateAuthority
     /// <summary>Renews the intermediate certificate when half of its lifetime has passed.</summary>
     private async Task RenewAsync(AuthorityTerm term, CancellationToken leading)
     {
-        TimeSpan pause = s_upkeep;
-        var backoff = new Backoff(s_pauseMin, s_pauseMax);
-        while (true)
+        TimeSpan delay = s_upkeep;
+        for (int failures = 0; await context.Server.Time.SleepAsync(delay, leading);)
         {
-            await WaitAsync(pause, leading);
-            if (leading.IsCancellationRequested) return;
             string? error = term.Active is { } active && IsHalfOver(active.Provider.SigningCertificate)
                 ? await term.RunAsync(
                     AuthorityPhase.Renewing, () => SignUnderPrimaryAsync(term, active.Provider, change: null, isRenewal: true))
                 : null;
-            pause = error is null ? s_upkeep : backoff.Next();
-            if (error is null) backoff.Reset();
-            else ConnectLog.NotRenewed(logger, error);
+            if (error is not null) ConnectLog.NotRenewed(logger, error);
+            failures = error is null ? 0 : failures + 1;
+            delay = error is null ? s_upkeep : s_backoff.GetDelay(failures, chance: 0);
         }
     }
 

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
@@ -16,8 +17,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     /// <summary>Interval for pruning old roots and for checking whether the intermediate needs renewal.</summary>
     private static readonly TimeSpan s_upkeep = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan s_pauseMin = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(256);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(256));
 
     /// <summary>How long a request waits for a newly elected leader to initialize the CA.</summary>
     private static readonly TimeSpan s_startPatience = TimeSpan.FromMilliseconds(500);
@@ -77,21 +77,16 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
 
     private async Task RetryAsync(AuthorityTerm term, CancellationToken leading)
     {
-        var backoff = new Backoff(s_pauseMin, s_pauseMax);
-        do
-        {
-            await WaitAsync(backoff.Next(), leading);
-        }
-        while (!leading.IsCancellationRequested && term.Active is null && !await InitializeAsync(term));
+        var loop = new QueryLoop(s_backoff, context.Server.Time, leading);
+        do loop.Fail();
+        while (await loop.NextAsync() && term.Active is null && !await InitializeAsync(term));
     }
 
     /// <summary>Periodically prunes roots that were rotated out so long ago that all their leaf certificates have expired.</summary>
     private async Task PruneAsync(CancellationToken leading)
     {
-        while (true)
+        while (await context.Server.Time.SleepAsync(s_upkeep, leading))
         {
-            await WaitAsync(s_upkeep, leading);
-            if (leading.IsCancellationRequested) return;
             if (await PruneAsync() is { } error) ConnectLog.NotPruned(logger, error);
         }
     }
@@ -155,7 +150,4 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         RpcResult<object?> replaced = await context.ApplyAsync(request);
         return replaced.Error ?? (replaced.Value is false ? "could not atomically update roots and config" : null);
     }
-
-    private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
-        await Task.Delay(time, context.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

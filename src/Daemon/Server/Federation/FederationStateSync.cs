@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
@@ -25,8 +26,7 @@ internal sealed class FederationStateSync(
 {
     private const int Burst = 5;
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(256);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(256));
     private static readonly TimeSpan s_pruning = TimeSpan.FromHours(1);
 
     private readonly BackgroundTask _task = new("federation state sync", server.Time, logger);
@@ -48,35 +48,21 @@ internal sealed class FederationStateSync(
         return new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync(leading);
     }
 
-    private async Task TellAsync(CancellationToken leading)
+    private Task TellAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
-        var backoff = new Backoff(s_firstPause, s_pauseMax);
-        ulong reached = 0;
-        while (!leading.IsCancellationRequested)
+        var loop = new QueryLoop(s_backoff, server.Time, leading)
         {
-            if (!isKnownToAll() || !pace.TryTake())
+            Precondition = (() => isKnownToAll() && pace.TryTake(), s_backoff.First),
+        };
+        return loop.FollowAsync(
+            index => ReadAsync(index, leading),
+            local => IsSame(local.Value.Told, local.Value.Now) ? default : TellAsync(local.Value.Now),
+            error =>
             {
-                await WaitAsync(s_firstPause, leading);
-                continue;
-            }
-
-            RpcResult<(FederationState? Told, FederationState Now)> own = await ReadAsync(reached, leading);
-            if (leading.IsCancellationRequested) return;
-            string? error = own.Error;
-            if (error is null && !IsSame(own.Value.Told, own.Value.Now)) error = await TellAsync(own.Value.Now);
-            if (error is null)
-            {
-                reached = own.Meta.Index;
-                backoff.Reset();
-                continue;
-            }
-
-            if (leading.IsCancellationRequested) return;
-            FederationLog.NotTold(logger, error);
-            reached = 0;
-            await WaitAsync(backoff.Next(), leading);
-        }
+                FederationLog.NotTold(logger, error);
+                loop.Index = 0;
+            });
     }
 
     /// <summary>Returns this datacenter's stored federation state and its actual gateways. Blocks until either changes.</summary>
@@ -119,10 +105,8 @@ internal sealed class FederationStateSync(
 
     private async Task PruneAsync(CancellationToken leading)
     {
-        while (true)
+        while (await server.Time.SleepAsync(s_pruning, leading))
         {
-            await WaitAsync(s_pruning, leading);
-            if (leading.IsCancellationRequested) return;
             foreach (FederationState state in server.Store.Current.FederationStates(watches: null).Value)
             {
                 if (server.Datacenters.Contains(state.Datacenter)) continue;
@@ -137,9 +121,6 @@ internal sealed class FederationStateSync(
             }
         }
     }
-
-    private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
-        await Task.Delay(time, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private static bool IsSame(FederationState? told, FederationState now) => told is not null && FederationGateways.AreSame(told, now);
 }

@@ -6,7 +6,6 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 
@@ -82,13 +81,13 @@ internal sealed class KvReplicator(
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken leading)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8));
-        while (true)
+        var loop = new QueryLoop(new BackoffPolicy(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8)), server.Time, leading);
+        while (await loop.NextAsync())
         {
             await ReplicateAsync(leading);
             // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
-            if (_status.Error.Length == 0 || RpcErrors.IsNoPathToDatacenter(_status.Error)) backoff.Reset();
-            if (_status.Error.Length > 0) await Task.Delay(backoff.Next(), server.Time, leading);
+            if (_status.Error.Length == 0 || RpcErrors.IsNoPathToDatacenter(_status.Error)) loop.ResetBackoff();
+            if (_status.Error.Length > 0) loop.Fail();
         }
     }
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -54,7 +55,7 @@ internal sealed class PrimaryReader(IServerContext server, DatacenterCaller othe
         blocking.MinQueryIndex = Index;
         blocking.Cancellation = stop.Token;
         Task<RpcResult<TReply>> parked = ReadMonotonicAsync(method, blocking).AsTask();
-        await ((Task)parked.WaitAsync(s_checkDelay, server.Time, stop.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await parked.WaitAtMostAsync(s_checkDelay, server.Time, stop.Token);
         if (parked.IsCompleted || stop.IsCancellationRequested) return await parked;
         RpcResult<TReply> current = await ReadMonotonicAsync(method, request);
         if (current.Error is null && current.Meta.Index == Index) return await parked;

@@ -1,4 +1,4 @@
-using Consul.Fast.Net.Tasks;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -26,7 +26,7 @@ internal sealed class ReplicationLoop(
 {
     private const int Burst = 5;
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_backoffMax = TimeSpan.FromSeconds(64);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(64));
 
     /// <summary>Receives the primary datacenter's index after each successful round.</summary>
     public Action<ulong>? Succeeded { get; init; }
@@ -35,29 +35,24 @@ internal sealed class ReplicationLoop(
     public async Task RunAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
-        var backoff = new Backoff(s_step * 2, s_backoffMax);
-        while (!leading.IsCancellationRequested)
+        var loop = new QueryLoop(s_backoff, server.Time, leading) { Precondition = (() => replicator.IsWanted && pace.TryTake(), s_step) };
+        while (await loop.NextAsync())
         {
-            if (!replicator.IsWanted || !pace.TryTake())
-            {
-                await WaitAsync(s_step, leading);
-                continue;
-            }
-
             ReplicationError? error = await replicator.ReplicateAsync(primary, leading);
             if (leading.IsCancellationRequested) return;
             Report(error);
             if (error is null or { IsPartialSuccess: true })
             {
-                backoff.Reset();
+                loop.ResetBackoff();
                 continue;
             }
 
             primary.SkipNextWait();
+            loop.Fail();
+            if (!RpcErrors.IsNoPathToDatacenter(error.Message)) continue;
             // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
-            bool hasNoRoute = RpcErrors.IsNoPathToDatacenter(error.Message);
-            if (hasNoRoute) backoff.Reset();
-            await WaitAsync(hasNoRoute ? s_step : backoff.Next(), leading);
+            loop.ResetBackoff();
+            loop.Delay(s_step);
         }
     }
 
@@ -74,7 +69,4 @@ internal sealed class ReplicationLoop(
         Succeeded?.Invoke(primary.Index);
         server.Metrics.SetGauge($"leader.replication.{replicator.Name}.index", primary.Index);
     }
-
-    private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
-        await Task.Delay(time, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Xds.Watches;
 
@@ -10,11 +9,7 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
     /// <summary>The longest wait for a change. It costs no RPC, and each wait ends with a check of the token's permissions.</summary>
     public static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromSeconds(10);
-
-    /// <summary>The shortest interval between reads that return no change, in case a server does not block.</summary>
-    private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(1);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10), Jitter: 0.5);
 
     /// <summary>The interval for data that has no blocking query; null if reads block.</summary>
     public TimeSpan? PollInterval { get; init; }
@@ -28,32 +23,20 @@ internal sealed class SourceLoop(ISourceSink sink, TimeProvider time, Cancellati
     /// <param name="read">Returns a result with a higher index than its argument, or the current result after <see cref="Wait"/>.</param>
     /// <param name="select">Returns the source's value for a reply.</param>
     /// <param name="same">Returns whether two replies have the same content.</param>
-    public async Task RunAsync<T>(Func<ulong, ValueTask<RpcResult<T>>> read, Func<T, object?> select, Func<T, T, bool> same)
+    public Task RunAsync<T>(Func<ulong, ValueTask<RpcResult<T>>> read, Func<T, object?> select, Func<T, T, bool> same)
     {
-        var backoff = new Backoff(s_firstBackoff, s_maxBackoff);
+        var loop = new QueryLoop(s_backoff, time, stop) { Interval = PollInterval };
         RpcResult<T>? last = null;
-        while (!stop.IsCancellationRequested)
+        return loop.FollowAsync(read, Apply, error =>
         {
-            long start = time.GetTimestamp();
-            ulong index = last is { } known ? Math.Max(known.Meta.Index, 1) : 0;
-            RpcResult<T> reply = await read(index);
-            if (stop.IsCancellationRequested) return;
-            TimeSpan delay;
-            if (reply.Error is { } error)
-            {
-                if (HandleError(error, hasValue: last is not null)) last = null;
-                delay = backoff.Next() * (1 + (Random.Shared.NextDouble() / 2));
-            }
-            else
-            {
-                if (last is not { } previous || !same(previous.Value, reply.Value)) sink.Set(select(reply.Value));
-                last = reply;
-                backoff.Reset();
-                bool isNew = Math.Max(reply.Meta.Index, 1) != index;
-                delay = PollInterval ?? (isNew ? TimeSpan.Zero : s_minInterval - time.GetElapsedTime(start));
-            }
+            if (HandleError(error, hasValue: last is not null)) (last, loop.Index) = (null, 0);
+        });
 
-            if (delay > TimeSpan.Zero) await Task.Delay(delay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ValueTask<string?> Apply(RpcResult<T> reply)
+        {
+            if (last is not { } previous || !same(previous.Value, reply.Value)) sink.Set(select(reply.Value));
+            last = reply;
+            return default;
         }
     }
 

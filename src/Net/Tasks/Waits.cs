@@ -1,0 +1,18 @@
+using System.Runtime.CompilerServices;
+
+namespace Consul.Fast.Net.Tasks;
+
+/// <summary>Waits for which a timeout or a cancellation is a normal outcome, so they do not throw.</summary>
+public static class Waits
+{
+    /// <returns>False if the caller was cancelled.</returns>
+    public static async ValueTask<bool> SleepAsync(this TimeProvider time, TimeSpan delay, CancellationToken cancellation)
+    {
+        await Task.Delay(delay, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return !cancellation.IsCancellationRequested;
+    }
+
+    /// <summary>Waits for a task without observing its outcome. The caller checks whether it has completed.</summary>
+    public static ConfiguredTaskAwaitable WaitAtMostAsync(this Task task, TimeSpan limit, TimeProvider time, CancellationToken stop) =>
+        task.WaitAsync(limit, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}
