@@ -183,7 +183,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         await idle.ReadAsync(2);
         await busy.ReadAsync(2);
         string padding = new('x', 2000);
-        for (int i = 0; i < 2 * RecentEvents.CountMax; i++)
+        for (int i = 0; i < 2 * ServiceEvents.EventsMax; i++)
         {
             await RegisterAsync("w1", more: $$$""","Tags":["{{{i}}}{{{padding}}}"]""");
             Assert.Equal($"+n1/w1@{Index}", await busy.ReadAsync(1));

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Http.Streams;
@@ -35,7 +36,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<EventStream> _streams = [];
-    private readonly Queue<EventBatch> _batches = new();
+    private readonly ChangeBuffer<EventBatch> _batches = new(BatchesMax, BytesMax);
 
     /// <summary>A copy of <see cref="_streams"/> for use outside the lock; null after a change.</summary>
     private EventStream[]? _streamsCopy;
@@ -43,12 +44,8 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>The latest catch-up, which streams at the same position share.</summary>
     private (StreamPosition From, Task<RpcResult<EventBatch>> Result)? _catchUp;
 
-    /// <summary>The retained batches hold all events after this index, up to <see cref="_head"/>.</summary>
-    private ulong _start;
-
     /// <summary>The position that the loop continues from; none until the loop starts.</summary>
     private StreamPosition _head = StreamPosition.None;
-    private long _bytes;
     private volatile int _resyncs;
     private volatile bool _isEnded;
     private volatile byte[]? _staleEvent;
@@ -97,14 +94,8 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         batch = null;
         lock (_gate)
         {
-            if (resyncs != _resyncs || position.View != _head.View || position.Index < _start) return false;
-            if (position.Index >= _head.Index) return true;
-            foreach (EventBatch retained in _batches)
-            {
-                batch = retained;
-                if (retained.End.Index > position.Index) break;
-            }
-
+            if (resyncs != _resyncs || position.View != _head.View || position.Index < _batches.Floor) return false;
+            batch = _batches.FindAfter(position.Index);
             return true;
         }
     }
@@ -160,7 +151,8 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         lock (_gate)
         {
             if (_head.Index != 0) return result;
-            (_start, _head) = (result.Value.End.Index, result.Value.End);
+            _head = result.Value.End;
+            _batches.Reset(_head.Index);
         }
 
         _ = FollowAsync();
@@ -246,17 +238,14 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         {
             if (batch.IsResync)
             {
-                _batches.Clear();
-                (_start, _bytes) = (batch.End.Index, 0);
+                _batches.Reset(batch.End.Index);
                 _catchUp = (StreamPosition.None, Task.FromResult(RpcResult<EventBatch>.Ok(batch)));
                 _resyncs++;
             }
             else
             {
                 if (batch.End.Index <= _head.Index && batch.End.View == _head.View) return;
-                _batches.Enqueue(batch);
-                _bytes += batch.Bytes;
-                while (_batches.Count > BatchesMax || (_bytes > BytesMax && _batches.Count > 1)) DropOldestBatch();
+                _batches.Add((batch, batch.End.Index, batch.Bytes));
             }
 
             _head = batch.End;
@@ -276,16 +265,9 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
 
     private void DropSentBatches()
     {
-        if (_batches.Count == 0) return;
+        if (_batches.IsEmpty) return;
         ulong sent = _head.Index;
         foreach (EventStream stream in _streams) sent = Math.Min(sent, stream.Index);
-        while (_batches.TryPeek(out EventBatch? oldest) && oldest.End.Index <= sent) DropOldestBatch();
-    }
-
-    private void DropOldestBatch()
-    {
-        EventBatch oldest = _batches.Dequeue();
-        _bytes -= oldest.Bytes;
-        _start = oldest.End.Index;
+        _batches.RemoveThrough(sent);
     }
 }

@@ -19,7 +19,7 @@ internal sealed class EventSubscription(ServiceEvents service) : IValueTaskSourc
     public bool MustReset { get; set; }
 
     /// <summary>The sequence number of the next event.</summary>
-    public long Next { get; set; }
+    public ulong Next { get; set; }
 
     /// <summary>The index in the list of parked subscriptions, or -1 if not parked.</summary>
     public int Place { get; set; } = -1;

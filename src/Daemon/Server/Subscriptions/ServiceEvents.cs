@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
 using Consul.Fast.Net.Tasks;
@@ -17,13 +18,16 @@ internal readonly record struct EventTopic(SubscriptionTopic Kind, string Servic
 /// </summary>
 internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic, ILogger logger) : IDisposable
 {
+    /// <summary>How far a subscriber can lag behind during a burst of changes.</summary>
+    internal const int EventsMax = 256, BytesMax = 1024 * 1024;
+
     /// <summary>A watch needs a timeout. When it expires, the state is simply checked again.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly WatchSet _watches = new();
-    private readonly RecentEvents _recent = new();
+    private readonly ChangeBuffer<byte[]> _recent = new(EventsMax, BytesMax);
     private readonly HashSet<EventSubscription> _subscribers = [];
     private readonly List<EventSubscription> _asleep = [];
 
@@ -60,7 +64,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
 
             _subscribers.Add(subscription);
             subscription.IsEnded = _isOver;
-            subscription.Next = _recent.Next;
+            subscription.Next = _recent.End;
             if (index == 0 || index != _lastEvent) subscription.Snapshot = Snapshot();
             subscription.MustReset = index > 0 && subscription.Snapshot is not null;
         }
@@ -86,8 +90,8 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
                 return snapshot;
             }
 
-            if (subscription.Next == _recent.Next) return null;
-            byte[]? message = _recent.Find(subscription.Next++);
+            if (subscription.Next == _recent.End) return null;
+            byte[]? message = subscription.Next < _recent.Floor ? null : _recent.FindAfter(subscription.Next++);
             // The subscriber has fallen behind the buffer. It must resubscribe, and then gets a snapshot instead of the missed events.
             if (message is null) subscription.IsEnded = true;
             return message;
@@ -100,10 +104,10 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         lock (_gate)
         {
             if (subscription.IsEnded) return new ValueTask<bool>(false);
-            if (subscription.Snapshot is not null || subscription.Next != _recent.Next) return new ValueTask<bool>(true);
+            if (subscription.Snapshot is not null || subscription.Next != _recent.End) return new ValueTask<bool>(true);
             subscription.Place = _asleep.Count;
             _asleep.Add(subscription);
-            if (_asleep.Count == _subscribers.Count) _recent.Clear();
+            if (_asleep.Count == _subscribers.Count) _recent.RemoveThrough(_recent.End);
             return subscription.Sleep();
         }
     }
@@ -178,7 +182,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
             _snapshot.SetTarget(null);
             if (message is null) return true;
             _lastEvent = index;
-            _recent.Add(message);
+            _recent.Add((message, _recent.End + 1, message.Length));
         }
 
         Wake(hasMore: true);
