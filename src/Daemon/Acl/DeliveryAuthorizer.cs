@@ -25,6 +25,10 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
     /// </summary>
     private readonly ConcurrentDictionary<string, bool> _overdue = new(StringComparer.Ordinal);
 
+    /// <summary>Returns whether a result was authorized under the caller's current permissions, or those are unknown.</summary>
+    public static bool MayDeliver(string? authorizedVersion, ResolvedToken? caller) =>
+        caller is null || caller.PermissionsVersion == authorizedVersion;
+
     /// <summary>
     /// Returns the token's current permissions, or null if the earlier authorization stands: ACLs are disabled, or nothing is known
     /// about the token and the servers are unreachable. Completes synchronously and allocates nothing while the token is cached.

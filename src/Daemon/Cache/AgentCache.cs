@@ -1,8 +1,8 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache;
@@ -25,7 +25,6 @@ internal sealed class AgentCache(
     /// <summary>How long a fetch may take before requests that outlast an outage get the expired result.</summary>
     internal static readonly TimeSpan RevalidationWait = TimeSpan.FromMilliseconds(800);
 
-    private readonly CancellationTokenSource _stop = new();
     private readonly long _start = time.GetTimestamp();
     private int _noted = -1;
     private int _notedExpired;
@@ -39,15 +38,13 @@ internal sealed class AgentCache(
     internal CacheCore Core { get; } = new(limits);
 
     /// <summary>Guards <see cref="Core"/> and all entries.</summary>
-    internal Lock Gate { get; } = new();
+    internal Lock Gate => Core.Gate;
 
     internal CacheMetrics Metrics { get; } = new(metrics);
 
     internal TimeProvider Time => time;
 
     internal ILogger Logger => logger;
-
-    internal CancellationToken Stopping => _stop.Token;
 
     internal TimeSpan Now => time.GetElapsedTime(_start);
 
@@ -99,7 +96,7 @@ internal sealed class AgentCache(
             if (!hasMissed && TryGetCached(type, request, caller, out CacheResult<TReply> cached)) return cached;
             CacheResult<TReply> fetched = await FetchAsync(type, request, caller);
             ResolvedToken? current = await ResolveAsync(type.Rules, request);
-            if (current is null || current.PermissionsVersion == caller?.PermissionsVersion) return fetched;
+            if (DeliveryAuthorizer.MayDeliver(caller?.PermissionsVersion, current)) return fetched;
             (request, caller, hasMissed) = ((TRequest)request.CopyWithoutBlocking(), current, true);
         }
 
@@ -109,11 +106,7 @@ internal sealed class AgentCache(
         return new CacheResult<TReply>(await services.CallAsync(type.Method, uncached), IsHit: false, default);
     }
 
-    public void Dispose()
-    {
-        _stop.Cancel();
-        _stop.Dispose();
-    }
+    public void Dispose() => Core.Shutdown();
 
     /// <summary>Updates the entry metrics. Requires <see cref="Gate"/>.</summary>
     internal void NoteEntries()
@@ -150,7 +143,7 @@ internal sealed class AgentCache(
         CacheKey key = type.KeyOf(request, datacenter);
         lock (Gate)
         {
-            CachedReply<TRequest, TReply> entry = Open(key, type, request, caller?.PermissionsVersion);
+            CachedReply<TRequest, TReply> entry = Open(key, type, request, caller);
             if (entry.Satisfies(demand, Now))
             {
                 entry.Metrics.NoteHit();
@@ -182,7 +175,7 @@ internal sealed class AgentCache(
             lock (Gate)
             {
                 // After the first iteration, the caller's permissions may be older than the entry's, so they must not evict it.
-                entry = Open(key, type, request, known is null ? caller?.PermissionsVersion : null);
+                entry = Open(key, type, request, known is null ? caller : null);
                 // Another fetch may have completed in the meantime.
                 if (entry.Satisfies(demand, Now)) return new CacheResult<TReply>(entry.Reply, IsHit: false, default);
                 known ??= entry.Index;
@@ -196,10 +189,10 @@ internal sealed class AgentCache(
                 }
             }
 
-            await ((Task)fetched.WaitAsync(left, time, request.Cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await fetched.WaitAtMostAsync(left, time, request.Cancellation);
             if (!fetched.IsCompleted) continue;
             (RpcResult<TReply> reply, bool isLost) = await fetched;
-            if (isLost && !_stop.IsCancellationRequested) continue;
+            if (isLost && !Core.IsShutDown) continue;
             if (reply.Error is not null) return OnError(entry, demand, reply);
             // An index that went backwards is also a change: the servers have restored a snapshot.
             if (!type.Rules.Blocks || demand.MinIndex == 0 || reply.Meta.Index > demand.MinIndex || reply.Meta.Index < known)
@@ -225,13 +218,13 @@ internal sealed class AgentCache(
         where TRequest : QueryRequest => new(entry.Reply, isHit, entry.Age(Now)) { Entry = entry.Rules.Refreshes ? entry : null };
 
     private CachedReply<TRequest, TReply> Open<TRequest, TReply>(
-        in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, string? permissionsVersion)
+        in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest => (CachedReply<TRequest, TReply>)Core.Open(
             key,
             (Cache: this, type, request),
             static (key, state) => new CachedReply<TRequest, TReply>(state.Cache, key, state.type, state.request),
             Now,
-            permissionsVersion);
+            caller);
 
     private CacheResult<TReply> OnError<TRequest, TReply>(
         CachedReply<TRequest, TReply> entry, in CacheDemand demand, in RpcResult<TReply> failure)
@@ -249,6 +242,5 @@ internal sealed class AgentCache(
     private CacheResult<TReply> OutOfTime<TRequest, TReply>(CachedReply<TRequest, TReply> entry, TimeSpan limit)
         where TRequest : QueryRequest => entry.Value is not null
             ? Cached(entry, isHit: false)
-            : new CacheResult<TReply>(
-                RpcResult<TReply>.Fail($"no reply from the servers within {GoDuration.Format(limit)}"), IsHit: false, default);
+            : new CacheResult<TReply>(RpcResult<TReply>.Fail(LocalWait.FormatTimeout(limit)), IsHit: false, default);
 }

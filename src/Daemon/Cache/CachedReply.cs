@@ -16,10 +16,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     private readonly AgentCache _cache;
     private readonly CacheType<TRequest, TReply> _type;
     private readonly TRequest _request;
-    private readonly CancellationTokenSource _stop;
-    private readonly CancellationToken _stopping;
+    private readonly QueryLoop _loop;
     private TaskCompletionSource<FetchEnd> _ended = NewEnd();
-    private TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="request">The first request. Requests that share the entry are equivalent to it.</param>
     public CachedReply(AgentCache cache, in CacheKey key, CacheType<TRequest, TReply> type, TRequest request)
@@ -29,8 +27,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         _type = type;
         _request = (TRequest)request.Copy();
         _request.Cancellation = default;
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(cache.Stopping);
-        _stopping = _stop.Token;
+        _loop = new QueryLoop(CacheCore.Retries, cache.Time, Stopping);
         Metrics = cache.Metrics.Of(type.Rules.Name);
     }
 
@@ -42,50 +39,21 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <summary>Triggers the next fetch and returns a task for its outcome. Requires the cache's lock.</summary>
     public Task<FetchEnd> FetchAsync(TimeSpan now)
     {
+        _loop.SkipDelay();
         if (CacheCore.Want(this, now)) _ = Task.Run(SuperviseAsync);
-        else _wanted.TrySetResult();
         return _ended.Task;
-    }
-
-    internal override void OnDropped() => _ = StopAsync();
-
-    private async Task StopAsync()
-    {
-        await _stop.CancelAsync();
-        _stop.Dispose();
     }
 
     private static TaskCompletionSource<FetchEnd> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private Task SuperviseAsync() =>
-        BackgroundTask.SuperviseAsync("agent cache fetch", _ => RunAsync(), _cache.Time, _cache.Logger, _stopping);
+        BackgroundTask.SuperviseAsync("agent cache fetch", _ => RunAsync(), _cache.Time, _cache.Logger, Stopping);
 
     private async Task RunAsync()
     {
-        do
-        {
-            await PauseAsync();
-        }
-        while (End(await FetchAsync()));
-    }
-
-    /// <summary>Waits until the next fetch is due, or until a request needs it.</summary>
-    private async Task PauseAsync()
-    {
-        while (!_stopping.IsCancellationRequested)
-        {
-            TimeSpan left;
-            Task wanted;
-            lock (_cache.Gate)
-            {
-                left = CacheCore.TimeToFetch(this, _cache.Now);
-                if (_wanted.Task.IsCompleted) _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                wanted = _wanted.Task;
-            }
-
-            if (left <= TimeSpan.Zero) return;
-            await wanted.WaitAsync(left, _cache.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        // A stopped entry also completes its fetch, with an error, so that the waiting requests return.
+        do await _loop.NextAsync();
+        while (Complete(await FetchAsync()));
     }
 
     private async Task<RpcResult<TReply>> FetchAsync()
@@ -99,9 +67,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
             (index, wasLost) = (Index, LostAt is not null);
         }
 
-        if (held > TimeSpan.Zero)
-            await Task.Delay(held, _cache.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_stopping.IsCancellationRequested) return RpcResult<TReply>.Fail(RpcErrors.Canceled);
+        if (!await _cache.Time.SleepAsync(held, Stopping)) return RpcResult<TReply>.Fail(RpcErrors.Canceled);
         try
         {
             return await _cache.Services.CallAsync(_type.Method, RequestFor(index, wasLost));
@@ -128,7 +94,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         next.MinQueryIndex = _type.Rules.Blocks ? index : 0;
         next.MaxQueryTime = !_type.Rules.Blocks ? default : wasLost ? s_catchUpTime : BlockingTime;
         next.AllowNotModified = index > 0 && !wasLost;
-        next.Cancellation = _stopping;
+        next.Cancellation = Stopping;
         next.IsUrgent = _request.IsUrgent && index == 0;
         next.Affinity = Feed = new ServerAffinity();
         return next;
@@ -136,7 +102,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
 
     /// <summary>Records the outcome of a fetch and notifies all waiting requests.</summary>
     /// <returns>Whether to fetch again.</returns>
-    private bool End(RpcResult<TReply> reply)
+    private bool Complete(RpcResult<TReply> reply)
     {
         bool isRefused = reply.Error is { } error && RpcErrors.IsAclDenied(error);
         bool isGone = reply.Error is not null && _type.IsGone(reply.Error);
@@ -148,20 +114,21 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         bool goesOn;
         lock (_cache.Gate)
         {
-            bool wasDropped = IsDropped;
+            bool wasDropped = IsEnded;
             goesOn = reply.Error is null
                 ? _cache.Core.Succeeded(this, notModified ? null : new Answer(reply), reply.Meta.Index, bytes, _cache.Now, chance)
                 : _cache.Core.Failed(this, isRefused || isGone, _cache.Now, chance);
             end = reply.Error is null ? new FetchEnd(Reply, IsLost: false) : new FetchEnd(reply, wasDropped);
+            _loop.Delay(CacheCore.TimeToFetch(this, _cache.Now));
             ended = _ended;
             _ended = NewEnd();
             _cache.NoteEntries();
         }
 
         if (reply.Error is null) Metrics.NoteFetched(notModified);
-        else if (!_stopping.IsCancellationRequested) Metrics.NoteFailed(isRefused);
+        else if (!Stopping.IsCancellationRequested) Metrics.NoteFailed(isRefused);
         ended.SetResult(end);
-        return goesOn && !_stopping.IsCancellationRequested;
+        return goesOn && !Stopping.IsCancellationRequested;
     }
 
     /// <summary>The outcome of a fetch.</summary>

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache;
@@ -44,8 +45,7 @@ internal sealed class LeaderContacts(RpcServices services, string datacenter, Ti
 
         (Task probe, TimeSpan startedAt) = Probe(source);
         TimeSpan left = startedAt + WaitMax - now;
-        if (left > TimeSpan.Zero)
-            await probe.WaitAsync(left, time, request.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (left > TimeSpan.Zero) await probe.WaitAtMostAsync(left, time, request.Cancellation);
         if (!probe.IsCompleted) return UpperBound(sample, knownLeader: false);
         await probe;
         sample = source.Last!;

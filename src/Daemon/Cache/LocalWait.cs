@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cache;
 
@@ -10,4 +11,7 @@ internal static class LocalWait
 
     public static TimeSpan Of(QueryRequest request) =>
         request.MaxQueryTime <= TimeSpan.Zero ? s_default : request.MaxQueryTime > s_longest ? s_longest : request.MaxQueryTime;
+
+    /// <summary>Returns the error for a wait that ends without any result.</summary>
+    public static string FormatTimeout(TimeSpan limit) => $"no reply from the servers within {GoDuration.Format(limit)}";
 }

@@ -63,7 +63,7 @@ public sealed class CacheCoreTests
         }
 
         Assert.Equal([0, 0, 0, 2, 4, 8, 16, 32, 60, 60, 60, 60], pauses);
-        Assert.Equal(TimeSpan.FromSeconds(90), CacheCore.Pause(50, chance: 0.5));
+        Assert.Equal(TimeSpan.FromSeconds(90), CacheCore.Retries.GetDelay(50, chance: 0.5));
         Assert.False(CacheCore.Want(entry, _now));
         Assert.Equal(TimeSpan.Zero, CacheCore.TimeToFetch(entry, _now));
         Begin(entry);
@@ -115,7 +115,7 @@ public sealed class CacheCoreTests
         Entry entry = Fetched(s_refreshed, index: 1);
         Begin(entry);
         Assert.False(_core.Failed(entry, evicts: true, _now, 0));
-        Assert.True(entry.IsDropped);
+        Assert.True(entry.IsEnded);
         Assert.Equal(1, entry.Stops);
         Assert.Equal((0, 0L), (_core.Count, _core.Bytes));
         Assert.NotSame(entry, Open(s_refreshed));
@@ -130,7 +130,7 @@ public sealed class CacheCoreTests
         Assert.Same(asked, Open(s_refreshed, "asked"));
         _now += TimeSpan.FromHours(1);
         Assert.Same(asked, Open(s_refreshed, "asked"));
-        Assert.Equal((true, 1), (forgotten.IsDropped, _core.Expired));
+        Assert.Equal((true, 1), (forgotten.IsEnded, _core.Expired));
         // The background refresh stops even if no request arrives to trigger eviction.
         Begin(asked);
         _now += TimeSpan.FromHours(72);
@@ -145,7 +145,7 @@ public sealed class CacheCoreTests
         Entry second = Fetched(s_simple, index: 1, subject: "second");
         Open(s_simple, "first");
         Entry third = Fetched(s_simple, index: 1, subject: "third");
-        Assert.Equal((false, true, false), (first.IsDropped, second.IsDropped, third.IsDropped));
+        Assert.Equal((false, true, false), (first.IsEnded, second.IsEnded, third.IsEnded));
         Assert.Equal(20, _core.Bytes);
         Entry huge = Open(s_simple, "huge");
         CacheCore.Want(huge, _now);
@@ -205,7 +205,7 @@ public sealed class CacheCoreTests
                 bool goesOn = true;
                 if (entry.Phase == FetchPhase.Pausing)
                 {
-                    if (!entry.IsDropped && CacheCore.TimeToFetch(entry, now) > TimeSpan.Zero) return;
+                    if (!entry.IsEnded && CacheCore.TimeToFetch(entry, now) > TimeSpan.Zero) return;
                     core.Begin(entry, now);
                     return;
                 }
@@ -214,7 +214,7 @@ public sealed class CacheCoreTests
                     ? core.Failed(entry, random.Next(4) == 0, now, random.NextDouble())
                     : core.Succeeded(entry, "value", (ulong)random.Next(5), random.Next(60), now, random.NextDouble());
                 if (goesOn) return;
-                Assert.True(entry.IsDropped || entry.Phase == FetchPhase.Idle, $"seed {seed}: nobody fetches and nobody will");
+                Assert.True(entry.IsEnded || entry.Phase == FetchPhase.Idle, $"seed {seed}: nobody fetches and nobody will");
                 entry.Loops--;
                 live.Remove(entry);
             }
@@ -246,6 +246,6 @@ public sealed class CacheCoreTests
         /// <summary>The number of fetch loops running for the entry.</summary>
         public int Loops { get; set; }
 
-        internal override void OnDropped() => Stops++;
+        protected override void OnEnded() => Stops++;
     }
 }

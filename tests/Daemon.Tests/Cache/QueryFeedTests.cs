@@ -19,7 +19,7 @@ public sealed class QueryFeedTests
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AnswerAsync).AsServices();
         using var views = new ServiceViews(new QueryFeed(services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
-        var view = new ServiceView(views, ViewKey.Of(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"), permissionsVersion: null);
+        var view = new ServiceView(views, ViewKey.Of(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"));
         Task<FeedEnd> following = views.Feed.FollowAsync(view, stop.Token);
         Assert.False(following.IsCompleted);
         await stop.CancelAsync();

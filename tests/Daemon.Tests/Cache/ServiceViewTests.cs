@@ -204,9 +204,9 @@ public sealed class ServiceViewTests : IDisposable
     public void Backoff_grows_to_a_minute()
     {
         int[] failures = [1, 2, 3, 4, 9, 10, 11, 99];
-        double[] pauses = [.. failures.Select(static count => ServiceView.Pause(count, 0).TotalSeconds)];
+        double[] pauses = [.. failures.Select(static count => ServiceView.Retries.GetDelay(count, 0).TotalSeconds)];
         Assert.Equal([0, 0.2, 0.4, 0.8, 25.6, 51.2, 60, 60], pauses);
-        Assert.Equal(TimeSpan.FromSeconds(90), ServiceView.Pause(99, 0.5));
+        Assert.Equal(TimeSpan.FromSeconds(90), ServiceView.Retries.GetDelay(99, 0.5));
     }
 
     [Fact]

@@ -58,7 +58,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
             bool mayWrite = caller.Authorizer.MayWrite(AccessResource.Service, request.Service);
             // Without a resolved token, as with ACLs that are disabled only on this agent, the permission has not been verified.
             if (mayWrite && caller.Token is not null) entry.Leaf = Open(request.SharedKey, entry.Leaf).Leaf;
-            else if (!mayWrite && caller.PermissionsVersion != entry.PermissionsVersion) entry.Leaf = new CachedLeaf();
+            else if (!mayWrite && !DeliveryAuthorizer.MayDeliver(entry.PermissionsVersion, caller)) entry.Leaf = new CachedLeaf();
             entry.PermissionsVersion = caller.PermissionsVersion;
             return entry.Leaf;
         }

@@ -8,6 +8,9 @@ internal static class ChangeFetcher
 {
     public const string NotSupported = "Change streams are not supported by a server that runs Consul or an earlier release; upgrade it";
 
+    /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
+    public static bool IsTransient(string error) => !RpcErrors.IsAclDenied(error) && error != NotSupported;
+
     /// <summary>Makes one RPC, and repeats it on the leader if the server is too stale or cannot validate the index.</summary>
     public static async ValueTask<RpcResult<TSet>> FetchAsync<TRequest, TSet>(
         RpcServices services, ServiceMethod<TRequest, TSet> method, TRequest request)

@@ -1,5 +1,4 @@
 using System.Text;
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Watches;
 
@@ -24,42 +23,32 @@ internal readonly record struct KvFeedKey(string Datacenter, string Token, strin
 }
 
 /// <summary>The state of one upstream subscription, and the consumers that wait for it. Thread safe.</summary>
-internal sealed class KvChangeFeed
+internal sealed class KvChangeFeed : SharedQuery<KvFeedKey>
 {
-    private readonly Lock _gate = new();
     private readonly WatchSet _watches = new();
     private readonly ChangeSet _wakeup = new();
     private readonly WatchHub _hub;
     private readonly KvChangeRing _ring;
-    private readonly string? _permissionsVersion;
-    private volatile bool _isEnded;
-    private string? _error;
-    private int _waiting;
     private bool _wasRead = true;
 
     /// <param name="hub">Parks the consumers, under a topic that is unique to this feed.</param>
     /// <param name="start">The reply after which the subscription begins.</param>
-    public KvChangeFeed(WatchHub hub, RpcResult<KvChangeSet> start, ResolvedToken? caller)
+    public KvChangeFeed(KvFeedKey key, WatchHub hub, RpcResult<KvChangeSet> start)
+        : base(key)
     {
         _hub = hub;
         _ring = new KvChangeRing(start);
-        _permissionsVersion = caller?.PermissionsVersion;
         byte[] topic = Guid.NewGuid().ToByteArray();
         _watches.AddKey(WatchTable.Kv, topic);
         _wakeup.Add(WatchTable.Kv, topic);
     }
 
-    public bool IsEnded => _isEnded;
-
-    /// <summary>Whether the feed was created under the token's current permissions, or those are unknown.</summary>
-    public bool IsValidFor(ResolvedToken? caller) => caller is null || caller.PermissionsVersion == _permissionsVersion;
-
     /// <summary>Returns whether a consumer is waiting, or has read since the previous call.</summary>
     public bool TakeUse()
     {
-        lock (_gate)
+        lock (Gate)
         {
-            bool isUsed = _wasRead || Volatile.Read(ref _waiting) > 0;
+            bool isUsed = _wasRead || HasWaiters;
             _wasRead = false;
             return isUsed;
         }
@@ -68,7 +57,7 @@ internal sealed class KvChangeFeed
     /// <summary>Adds an upstream reply, and wakes the consumers unless it is empty.</summary>
     public void Add(in RpcResult<KvChangeSet> reply)
     {
-        lock (_gate)
+        lock (Gate)
         {
             _ring.Add(reply);
             if (!reply.Value.IsEmpty) _hub.Publish(_wakeup, version: 0);
@@ -78,18 +67,7 @@ internal sealed class KvChangeFeed
     /// <inheritdoc cref="KvChangeRing.Confirm"/>
     public void Confirm(ulong index)
     {
-        lock (_gate) _ring.Confirm(index);
-    }
-
-    /// <param name="error">The error for the waiting consumers; null to send them to the servers.</param>
-    public void End(string? error)
-    {
-        lock (_gate)
-        {
-            if (_isEnded) return;
-            (_error, _isEnded) = (error, true);
-            _hub.Publish(_wakeup, version: 0);
-        }
+        lock (Gate) _ring.Confirm(index);
     }
 
     /// <summary>
@@ -98,24 +76,32 @@ internal sealed class KvChangeFeed
     public async ValueTask<RpcResult<KvChangeSet>?> NextAsync(ulong after, string view, TimeSpan wait, CancellationToken cancellation)
     {
         ValueTask<WakeReason> woken;
-        lock (_gate)
+        lock (Gate)
         {
             RpcResult<KvChangeSet>? ready = Read(after, view);
             if (ready is not { Error: null, Value.IsEmpty: true } || wait <= TimeSpan.Zero) return ready;
-            Interlocked.Increment(ref _waiting);
+            BeginWait();
             // The lock orders this wait with the next wakeup, so the hub needs no versions.
             woken = _hub.WaitAsync(_watches, seenVersion: 0, wait, cancellation);
         }
 
         await woken;
-        Interlocked.Decrement(ref _waiting);
-        lock (_gate) return Read(after, view);
+        EndWait();
+        lock (Gate) return Read(after, view);
+    }
+
+    internal override void Shutdown() => End();
+
+    /// <summary>The waiting consumers get the error. Without one, they query the servers.</summary>
+    protected override void OnEnded()
+    {
+        lock (Gate) _hub.Publish(_wakeup, version: 0);
     }
 
     private RpcResult<KvChangeSet>? Read(ulong after, string view)
     {
         _wasRead = true;
-        if (_error is not null) return RpcResult<KvChangeSet>.Fail(_error);
-        return _isEnded ? null : _ring.Read(after, view);
+        if (Error is not null) return RpcResult<KvChangeSet>.Fail(Error);
+        return IsEnded ? null : _ring.Read(after, view);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -21,7 +20,7 @@ namespace Consul.Fast.Daemon.Cache.Changes;
 /// <param name="datacenter">The local datacenter.</param>
 internal sealed class KvChangeFeeds(
     RpcServices services, DeliveryAuthorizer authorizer, string datacenter, TimerWheel timers, IMetrics metrics, ILogger logger)
-    : IDisposable
+    : SharedQueries<KvFeedKey, KvChangeFeed>, IDisposable
 {
     /// <summary>Beyond this many subscriptions, each further consumer has its own RPC.</summary>
     private const int MaxFeeds = 4096;
@@ -35,18 +34,10 @@ internal sealed class KvChangeFeeds(
     /// </summary>
     private static readonly TimeSpan s_upstreamWait = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan s_backoff = TimeSpan.FromMilliseconds(250);
+    private static readonly BackoffPolicy s_backoff = BackoffPolicy.Constant(TimeSpan.FromMilliseconds(250));
 
-    private readonly ConcurrentDictionary<KvFeedKey, KvChangeFeed> _feeds = new();
-    private readonly CancellationTokenSource _stop = new();
     private readonly WatchHub _hub = new(timers);
     private readonly IMetricSeries _subscriptions = metrics.Series(MetricKind.Gauge, "kvs.changes.subscriptions");
-    private readonly Lock _gate = new();
-    private int _count;
-    private volatile bool _isDisposed;
-
-    /// <summary>The number of upstream subscriptions.</summary>
-    public int Count => Volatile.Read(ref _count);
 
     /// <summary>The number of consumers that wait for a subscription.</summary>
     public int Waiting => _hub.Sleeping;
@@ -68,7 +59,7 @@ internal sealed class KvChangeFeeds(
             KvChangeFeed? feed = Find(key, caller);
             RpcResult<KvChangeSet>? next = feed is null ? null : await feed.NextAsync(after, view, left, request.Cancellation);
             // A shutdown ends the wait like a timeout, as it does for other blocking queries.
-            if (next is null && feed is not null && _isDisposed)
+            if (next is null && feed is not null && IsShutDown)
                 return RpcResult<KvChangeSet>.Ok(new KvChangeSet { Index = after, View = view }, new QueryMeta { Index = after });
             if (next is null)
             {
@@ -86,18 +77,9 @@ internal sealed class KvChangeFeeds(
         }
     }
 
-    public void Dispose()
-    {
-        lock (_gate)
-        {
-            if (_isDisposed) return;
-            _isDisposed = true;
-        }
+    public void Dispose() => Shutdown();
 
-        foreach (KvChangeFeed feed in _feeds.Values) feed.End(error: null);
-        _stop.Cancel();
-        _stop.Dispose();
-    }
+    protected override void OnRemoved(KvChangeFeed query) => _subscriptions.Record(Count);
 
     private static KvChangesRequest Resume(KvChangesRequest request, ulong after, string view, TimeSpan wait)
     {
@@ -110,81 +92,54 @@ internal sealed class KvChangeFeeds(
     private ValueTask<RpcResult<KvChangeSet>> FetchAsync(KvChangesRequest request) =>
         ChangeFetcher.FetchAsync(services, KvsMethods.Changes, request);
 
-    private KvChangeFeed? Find(in KvFeedKey key, ResolvedToken? caller)
-    {
-        if (!_feeds.TryGetValue(key, out KvChangeFeed? feed)) return null;
-        if (feed.IsValidFor(caller)) return feed;
-        Drop(key, feed, error: null);
-        return null;
-    }
-
     /// <summary>Starts a subscription after a server's reply, or confirms the reply's index to the existing subscription.</summary>
     private void Subscribe(KvFeedKey key, RpcResult<KvChangeSet> reply, ResolvedToken? caller)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (_feeds.TryGetValue(key, out KvChangeFeed? existing))
+            if (Find(key, caller: null) is { } existing)
             {
                 existing.Confirm(reply.Value.Index);
-                return;
             }
-
-            if (_isDisposed || _count >= MaxFeeds) return;
-            var feed = new KvChangeFeed(_hub, reply, caller);
-            _feeds[key] = feed;
-            _subscriptions.Record(++_count);
-            KvChangesRequest upstream = key.CreateRequest();
-            (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
-            (upstream.MaxQueryTime, upstream.Cancellation) = (s_upstreamWait, _stop.Token);
-            _ = Task.Run(() => RunAsync(key, feed, upstream));
+            else if (!IsShutDown && Count < MaxFeeds)
+            {
+                KvChangeFeed feed = Add(new KvChangeFeed(key, _hub, reply), caller);
+                _subscriptions.Record(Count);
+                KvChangesRequest upstream = key.CreateRequest();
+                (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
+                (upstream.MaxQueryTime, upstream.Cancellation) = (s_upstreamWait, feed.Stopping);
+                _ = Task.Run(() => FollowAsync(feed, upstream));
+            }
         }
     }
 
-    private async Task RunAsync(KvFeedKey key, KvChangeFeed feed, KvChangesRequest upstream)
+    private async Task FollowAsync(KvChangeFeed feed, KvChangesRequest upstream)
     {
-        string? error;
+        var loop = new QueryLoop(s_backoff, timers.Time, feed.Stopping);
+        long checkedAt = timers.Time.GetTimestamp();
         try
         {
-            error = await FollowAsync(feed, upstream);
+            while (await loop.NextAsync())
+            {
+                RpcResult<KvChangeSet> reply = await FetchAsync(upstream);
+                if (reply.Error is { } error)
+                {
+                    if (loop.Fail() > HiddenFailures || !ChangeFetcher.IsTransient(error)) feed.End(error);
+                    continue;
+                }
+
+                loop.ResetBackoff();
+                feed.Add(reply);
+                (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
+                if (timers.Time.GetElapsedTime(checkedAt) < s_upstreamWait) continue;
+                if (!feed.TakeUse()) feed.End();
+                checkedAt = timers.Time.GetTimestamp();
+            }
         }
         catch (Exception ex)
         {
             CacheLog.FetchBroke(logger, ex, "kv-changes");
-            error = $"internal error: {ex.Message}";
+            feed.End($"internal error: {ex.Message}");
         }
-
-        Drop(key, feed, error);
-        lock (_gate) _subscriptions.Record(--_count);
-    }
-
-    /// <returns>The error that ended the subscription; null if it is no longer needed.</returns>
-    private async Task<string?> FollowAsync(KvChangeFeed feed, KvChangesRequest upstream)
-    {
-        long checkedAt = timers.Time.GetTimestamp();
-        for (int failures = 0; !feed.IsEnded;)
-        {
-            RpcResult<KvChangeSet> reply = await FetchAsync(upstream);
-            if (reply.Error is { } error)
-            {
-                if (++failures > HiddenFailures || error == ChangeFetcher.NotSupported || RpcErrors.IsAclDenied(error)) return error;
-                await Task.Delay(s_backoff, timers.Time, upstream.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                continue;
-            }
-
-            failures = 0;
-            feed.Add(reply);
-            (upstream.MinQueryIndex, upstream.View) = (reply.Value.Index, reply.Value.View);
-            if (timers.Time.GetElapsedTime(checkedAt) < s_upstreamWait) continue;
-            if (!feed.TakeUse()) break;
-            checkedAt = timers.Time.GetTimestamp();
-        }
-
-        return null;
-    }
-
-    private void Drop(in KvFeedKey key, KvChangeFeed feed, string? error)
-    {
-        _feeds.TryRemove(KeyValuePair.Create(key, feed));
-        feed.End(error);
     }
 }

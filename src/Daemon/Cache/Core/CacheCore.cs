@@ -1,4 +1,5 @@
-using Consul.Fast.Net.Tasks;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Cache.Core;
 
@@ -9,29 +10,21 @@ namespace Consul.Fast.Daemon.Cache.Core;
 /// 2. Otherwise call <see cref="Want"/>, and start the fetch loop if it returns true.
 /// 3. Wait for <see cref="TimeToFetch"/>, recomputing it after each <see cref="Want"/>.
 /// 4. Call <see cref="Begin"/>, fetch, and call <see cref="Succeeded"/> or <see cref="Failed"/>.
-/// 5. Repeat from step 3 if that call returned true, unless the entry <see cref="CacheEntry.IsDropped"/>.
+/// 5. Repeat from step 3 if that call returned true, unless the entry has ended.
 /// Not thread safe.
 /// </remarks>
-internal sealed class CacheCore(CacheLimits limits)
+internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, CacheEntry>
 {
     /// <summary>How long a result stays cached and refreshed after its last request.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromHours(72);
 
-    /// <summary>The number of consecutive failures that are retried without backoff.</summary>
-    private const int FailuresWithoutPause = 3;
-
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
-
-    private readonly Dictionary<CacheKey, CacheEntry> _entries = [];
+    internal static readonly BackoffPolicy Retries = new(TimeSpan.FromSeconds(2), TimeSpan.FromMinutes(1), Jitter: 1, QuickRetries: 3);
 
     /// <summary>The LRU list, most recently requested first.</summary>
     private readonly LinkedList<CacheEntry> _order = [];
 
     /// <summary>The limits, which also apply to existing entries.</summary>
     public CacheLimits Limits { get; set; } = limits;
-
-    public int Count => _entries.Count;
 
     /// <summary>The total estimated memory of all results.</summary>
     public long Bytes { get; private set; }
@@ -40,26 +33,15 @@ internal sealed class CacheCore(CacheLimits limits)
     public int Expired { get; private set; }
 
     /// <summary>Returns the entry for a request, creating it if necessary.</summary>
-    /// <param name="permissionsVersion">
-    /// The token's current permissions version; null if unknown. An entry with a different version is replaced.
-    /// </param>
+    /// <param name="caller">The token's current permissions; null if unknown. An entry with other permissions is replaced.</param>
     public CacheEntry Open<TState>(
-        in CacheKey key, TState state, Func<CacheKey, TState, CacheEntry> create, TimeSpan now, string? permissionsVersion = null)
+        in CacheKey key, TState state, Func<CacheKey, TState, CacheEntry> create, TimeSpan now, ResolvedToken? caller = null)
     {
         DropExpired(now);
-        if (_entries.TryGetValue(key, out CacheEntry? entry) && permissionsVersion is not null
-            && permissionsVersion != entry.PermissionsVersion)
+        if (Find(key, caller) is not { } entry)
         {
-            Drop(entry);
-            entry = null;
-        }
-
-        if (entry is null)
-        {
-            entry = create(key, state);
-            entry.PermissionsVersion = permissionsVersion;
+            entry = Add(create(key, state), caller);
             entry.Place = _order.AddFirst(entry);
-            _entries.Add(key, entry);
         }
         else if (!ReferenceEquals(_order.First, entry.Place))
         {
@@ -67,7 +49,7 @@ internal sealed class CacheCore(CacheLimits limits)
             _order.AddFirst(entry.Place!);
         }
 
-        entry.AskedAt = now;
+        entry.UsedAt = now;
         return entry;
     }
 
@@ -117,7 +99,7 @@ internal sealed class CacheCore(CacheLimits limits)
         entry.Failures = index == 0 ? entry.Failures + 1 : 0;
         bool goesOn = Next(entry, now, chance);
         DropExcess();
-        return goesOn && !entry.IsDropped;
+        return goesOn && !entry.IsEnded;
     }
 
     /// <summary>Records a failed fetch. The last successful result is retained.</summary>
@@ -128,54 +110,43 @@ internal sealed class CacheCore(CacheLimits limits)
     {
         entry.LostAt ??= now;
         entry.Failures++;
-        if (evicts) Drop(entry);
+        if (evicts) entry.End();
         return Next(entry, now, chance);
     }
 
-    /// <summary>Returns the backoff after the given number of consecutive failures.</summary>
-    internal static TimeSpan Pause(int failures, double chance)
+    protected override void OnRemoved(CacheEntry query)
     {
-        if (failures <= FailuresWithoutPause) return TimeSpan.Zero;
-        return Backoff.ForRetry(failures - FailuresWithoutPause, FirstPause, LongestPause) * (1 + chance);
+        _order.Remove(query.Place!);
+        Bytes -= query.Bytes;
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)
     {
         // Types without background refresh are fetched again only when a request needs them.
-        bool goesOn = entry.Rules.Refreshes && !entry.IsDropped && now - entry.AskedAt < Lifetime;
+        bool goesOn = entry.Rules.Refreshes && !entry.IsEnded && now - entry.UsedAt < Lifetime;
         entry.Phase = goesOn ? FetchPhase.Pausing : FetchPhase.Idle;
-        entry.FetchAt = now + Pause(entry.Failures, chance);
+        entry.FetchAt = now + Retries.GetDelay(entry.Failures, chance);
         return goesOn;
     }
 
     private void SetBytes(CacheEntry entry, long bytes)
     {
-        if (entry.IsDropped) return;
+        if (entry.IsEnded) return;
         Bytes += bytes - entry.Bytes;
         entry.Bytes = bytes;
     }
 
     private void DropExpired(TimeSpan now)
     {
-        while (_order.Last is { } last && now - last.Value.AskedAt >= Lifetime)
+        while (_order.Last is { } last && now - last.Value.UsedAt >= Lifetime)
         {
-            Drop(last.Value);
+            last.Value.End();
             Expired++;
         }
     }
 
     private void DropExcess()
     {
-        while (Bytes > Limits.Bytes && _order.Last is { } last) Drop(last.Value);
-    }
-
-    private void Drop(CacheEntry entry)
-    {
-        if (entry.IsDropped) return;
-        entry.IsDropped = true;
-        _order.Remove(entry.Place!);
-        _entries.Remove(entry.Key);
-        Bytes -= entry.Bytes;
-        entry.OnDropped();
+        while (Bytes > Limits.Bytes && _order.Last is { } last) last.Value.End();
     }
 }

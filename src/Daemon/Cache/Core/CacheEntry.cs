@@ -3,14 +3,12 @@ using Consul.Fast.Daemon.Rpc;
 namespace Consul.Fast.Daemon.Cache.Core;
 
 /// <summary>A cached result and its fetch state. Subclasses implement the fetching.</summary>
-internal abstract class CacheEntry(CacheKey key, CacheRules rules)
+internal abstract class CacheEntry(CacheKey key, CacheRules rules) : SharedQuery<CacheKey>(key)
 {
     /// <summary>A fetch that has blocked for this long has reached its server, because an unreachable server fails sooner.</summary>
     internal static readonly TimeSpan ConnectedAfter = TimeSpan.FromSeconds(31);
 
     private readonly CacheRules _rules = rules;
-
-    public CacheKey Key => key;
 
     public CacheRules Rules => _rules;
 
@@ -31,20 +29,11 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     public FetchPhase Phase { get; internal set; }
 
-    /// <summary>True once the entry has been evicted, after which it is not fetched again.</summary>
-    public bool IsDropped { get; internal set; }
-
     internal LinkedListNode<CacheEntry>? Place;
     internal FetchBucket Bucket;
 
-    /// <summary>The version of the token's permissions when the entry was created; null if it was unknown.</summary>
-    internal string? PermissionsVersion;
-
     internal long Bytes;
     internal int Failures;
-
-    /// <summary>Time of the last request.</summary>
-    internal TimeSpan AskedAt;
 
     /// <summary>The start time of the in-flight fetch, or the earliest time for the next fetch.</summary>
     internal TimeSpan FetchAt;
@@ -68,7 +57,7 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     /// <summary>Returns whether the cached result may be served after a failed fetch (stale-if-error).</summary>
     public bool SatisfiesOnError(in CacheDemand demand, TimeSpan now) =>
-        Value is not null && !IsDropped && !_rules.Blocks
+        Value is not null && !IsEnded && !_rules.Blocks
         && (demand.OutlastsOutage || (demand.StaleIfError > TimeSpan.Zero && now - FetchedAt <= demand.MaxAge + demand.StaleIfError));
 
     /// <summary>Returns how stale the result may be.</summary>
@@ -78,9 +67,6 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
         if (LostAt is not { } lost) return TimeSpan.Zero;
         return Phase == FetchPhase.Fetching && now - FetchAt >= ConnectedAfter ? TimeSpan.Zero : now - lost;
     }
-
-    /// <summary>Cancels the in-flight fetch. Called when the entry is evicted; must not call back into the cache.</summary>
-    internal abstract void OnDropped();
 }
 
 /// <summary>The state of an entry's fetch loop.</summary>

@@ -1,15 +1,13 @@
-using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
 /// <summary>The materialized views of all services queried on this agent. Thread safe.</summary>
-internal sealed class ServiceViews : IDisposable
+internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDisposable
 {
     /// <summary>Exceeds the number of services that one host typically queries. Each view costs the servers a subscription.</summary>
     private const int DefaultCapacity = 4096;
@@ -19,8 +17,6 @@ internal sealed class ServiceViews : IDisposable
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<ViewKey, ServiceView> _views = new();
-    private readonly CancellationTokenSource _stop = new();
     private readonly DeliveryAuthorizer _authorizer;
     private readonly LeaderContacts _contacts;
     private readonly string _datacenter;
@@ -42,22 +38,17 @@ internal sealed class ServiceViews : IDisposable
         Feed = feed;
         Time = time;
         Logger = logger;
-        Stopping = _stop.Token;
         _datacenter = datacenter;
         _capacity = capacity;
         _start = time.GetTimestamp();
-        _sweeper = time.CreateTimer(static views => ((ServiceViews)views!).DropIdle(), this, SweepInterval, SweepInterval);
+        _sweeper = time.CreateTimer(static views => ((ServiceViews)views!).EvictIdle(), this, SweepInterval, SweepInterval);
     }
-
-    public int Count => _views.Count;
 
     internal IViewFeed Feed { get; }
 
     internal TimeProvider Time { get; }
 
     internal ILogger Logger { get; }
-
-    internal CancellationToken Stopping { get; }
 
     internal TimeSpan Now => Time.GetElapsedTime(_start);
 
@@ -70,19 +61,9 @@ internal sealed class ServiceViews : IDisposable
     public ServiceView Open(ServiceSpecificRequest request, ResolvedToken? caller, out bool isNew)
     {
         ViewKey key = ViewKey.Of(request, _datacenter);
-        isNew = !_views.TryGetValue(key, out ServiceView? view) || !view.IsValidFor(caller);
-        if (!isNew)
-        {
-            view!.Touch();
-            return view;
-        }
-
-        if (view is not null) Drop(view);
-        if (_views.Count >= _capacity) MakeRoom();
-        var made = new ServiceView(this, key, caller?.PermissionsVersion);
-        view = _views.GetOrAdd(key, made);
-        if (ReferenceEquals(view, made)) view.Start();
-        else made.Stop();
+        isNew = false;
+        ServiceView view = Find(key, caller) ?? Create(key, caller, out isNew);
+        view.UsedAt = Now;
         return view;
     }
 
@@ -104,11 +85,11 @@ internal sealed class ServiceViews : IDisposable
         {
             if (view.State is null) _contacts.Check(Feed.Server, request);
             RpcResult<ServiceState> found = await view.WaitAsync(request.MinQueryIndex, limit, request.Cancellation);
-            bool wasDropped = found.Error == RpcErrors.Canceled && !Stopping.IsCancellationRequested;
+            bool wasDropped = found.Error == RpcErrors.Canceled && !IsShutDown;
             if (found.Error is not null && (!wasDropped || request.Cancellation.IsCancellationRequested)) return found;
             ResolvedToken? caller = await ResolveAsync(request);
             if (caller?.Error is not null) return await ReadFromLeaderAsync(view.Key, request.Cancellation);
-            if (!view.IsValidFor(caller))
+            if (!view.MayDeliverTo(caller))
             {
                 request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
             }
@@ -128,16 +109,22 @@ internal sealed class ServiceViews : IDisposable
     public void Dispose()
     {
         _sweeper.Dispose();
-        _stop.Cancel();
-        _stop.Dispose();
+        Shutdown();
     }
 
-    internal static string NoAnswer(TimeSpan limit) => $"no reply from the servers within {GoDuration.Format(limit)}";
-
-    /// <summary>Removes and stops a view. Later requests create a new view.</summary>
-    internal void Drop(ServiceView view)
+    private ServiceView Create(in ViewKey key, ResolvedToken? caller, out bool isNew)
     {
-        if (_views.TryRemove(KeyValuePair.Create(view.Key, view))) view.Stop();
+        lock (Gate)
+        {
+            ServiceView? view = Find(key, caller);
+            isNew = view is null;
+            if (view is not null) return view;
+            // Evict in a batch, so that not every new view triggers an eviction.
+            if (Count >= _capacity) Evict(unused => unused.OrderBy(static old => old.UsedAt).Take(Math.Max(1, _capacity / 16)));
+            view = Add(new ServiceView(this, key), caller);
+            view.Start();
+            return view;
+        }
     }
 
     private async ValueTask<RpcResult<ServiceState>> ConfirmAndDeliverAsync(
@@ -168,19 +155,11 @@ internal sealed class ServiceViews : IDisposable
             : RpcResult<ServiceState>.Ok(ServiceState.Create(found.Meta.Index, found.Value), found.Meta);
     }
 
-    private void DropIdle()
-    {
-        TimeSpan now = Now;
-        foreach (ServiceView view in _views.Values)
-        {
-            if (view.Waiting == 0 && now - view.AskedAt >= IdleTime) Drop(view);
-        }
-    }
+    private void EvictIdle() => Evict(unused => unused.Where(view => Now - view.UsedAt >= IdleTime));
 
-    /// <summary>Evicts the least recently used idle views in a batch, so that not every new view triggers an eviction.</summary>
-    private void MakeRoom()
+    /// <summary>Ends a selection of the views that have no waiting request.</summary>
+    private void Evict(Func<IEnumerable<ServiceView>, IEnumerable<ServiceView>> select)
     {
-        IEnumerable<ServiceView> idle = _views.Values.Where(static view => view.Waiting == 0).OrderBy(static view => view.AskedAt);
-        foreach (ServiceView view in idle.Take(Math.Max(1, _capacity / 16)).ToArray()) Drop(view);
+        foreach (ServiceView view in select(Queries.Where(static view => !view.HasWaiters))) view.End();
     }
 }

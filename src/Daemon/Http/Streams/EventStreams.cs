@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
@@ -6,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http.Streams;
 
 /// <summary>The agent's event streams and their topics. They share one timer, which runs only while any is open. Thread safe.</summary>
-internal sealed class EventStreams : IDisposable
+internal sealed class EventStreams : SharedQueries<TopicKey, StreamTopic>, IDisposable
 {
     internal const string PermissionsChanged = RpcErrors.PermissionDenied + ": the token's permissions have changed";
 
@@ -14,12 +15,9 @@ internal sealed class EventStreams : IDisposable
 
     private static readonly TimeSpan s_tickInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<TopicKey, StreamTopic> _topics = [];
     private readonly HashSet<EventStream> _streams = [];
     private readonly DeliveryAuthorizer _authorizer;
     private readonly ITimer _timer;
-    private bool _isDisposed;
 
     public EventStreams(DeliveryAuthorizer authorizer, TimeProvider time, IMetrics metrics, ILogger logger)
     {
@@ -35,7 +33,7 @@ internal sealed class EventStreams : IDisposable
     {
         get
         {
-            lock (_gate) return (_streams.Count, _topics.Count);
+            lock (Gate) return (_streams.Count, Count);
         }
     }
 
@@ -46,7 +44,7 @@ internal sealed class EventStreams : IDisposable
     internal ILogger Logger { get; }
 
     /// <summary>Returns whether a retry may succeed without an operator's intervention.</summary>
-    public static bool IsTransient(string error) => !RpcErrors.IsAclDenied(error) && error != ChangeFetcher.NotSupported;
+    public static bool IsTransient(string error) => ChangeFetcher.IsTransient(error);
 
     /// <summary>Opens a stream and reads its first events. The caller must run the stream, which closes itself.</summary>
     /// <param name="subject">See <see cref="TopicKey.Subject"/>.</param>
@@ -57,7 +55,7 @@ internal sealed class EventStreams : IDisposable
     {
         ResolvedToken? caller = await _authorizer.ResolveAsync(token, datacenter);
         if (caller?.Error is { } unresolved) return RpcResult<EventStream>.Fail(unresolved);
-        if (Add(new TopicKey(subject, datacenter, token, caller?.PermissionsVersion), start, feed) is not { } stream)
+        if (Join(new TopicKey(subject, datacenter, token, caller?.PermissionsVersion), caller, start, feed) is not { } stream)
             return RpcResult<EventStream>.Fail(Stopping);
         bool isOpen = false;
         try
@@ -75,20 +73,13 @@ internal sealed class EventStreams : IDisposable
     /// <summary>Ends all streams without an error, so that their clients reconnect and resume.</summary>
     public void EndAll()
     {
-        StreamTopic[] topics;
-        lock (_gate) topics = [.. _topics.Values];
-        foreach (StreamTopic topic in topics) topic.End(null);
+        foreach (StreamTopic topic in Queries.ToArray()) topic.End();
     }
 
     public void Dispose()
     {
-        lock (_gate)
-        {
-            _isDisposed = true;
-            _timer.Dispose();
-        }
-
-        EndAll();
+        Shutdown();
+        _timer.Dispose();
     }
 
     /// <summary>Returns null if a topic's token still has the permissions that the topic started with, otherwise the error.</summary>
@@ -97,37 +88,28 @@ internal sealed class EventStreams : IDisposable
         if (await _authorizer.ResolveAsync(key.Token, key.Datacenter) is not { } caller) return null;
         if (caller.Error is { } error) return error;
         // A slow first lookup leaves the version unknown. The servers still authorize every batch, and resync when the view changes.
-        return key.Permissions is null || caller.PermissionsVersion == key.Permissions ? null : PermissionsChanged;
+        return key.Permissions is null || DeliveryAuthorizer.MayDeliver(key.Permissions, caller) ? null : PermissionsChanged;
     }
 
     internal void Close(EventStream stream)
     {
-        lock (_gate)
+        lock (Gate)
         {
             _streams.Remove(stream);
-            if (_streams.Count == 0 && !_isDisposed) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            if (_streams.Count == 0 && !IsShutDown) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             // No stream is left to be woken, so ending the topic under the lock runs no foreign code.
-            if (stream.Topic.Remove(stream)) stream.Topic.End(null);
+            if (stream.Topic.Remove(stream)) stream.Topic.End();
             ReportCounts();
         }
     }
 
-    /// <summary>Unregisters a topic that has ended, so that later streams get a new one.</summary>
-    internal void Forget(StreamTopic topic)
-    {
-        lock (_gate)
-        {
-            if (_topics.GetValueOrDefault(topic.Key) == topic) _topics.Remove(topic.Key);
-        }
-    }
-
     /// <summary>Returns null if the agent is stopping.</summary>
-    private EventStream? Add(TopicKey key, StreamPosition start, IEventFeed feed)
+    private EventStream? Join(TopicKey key, ResolvedToken? caller, StreamPosition start, IEventFeed feed)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (_isDisposed) return null;
-            if (!_topics.TryGetValue(key, out StreamTopic? topic) || topic.IsEnded) _topics[key] = topic = new StreamTopic(this, key, feed);
+            if (IsShutDown) return null;
+            StreamTopic topic = Find(key, caller) ?? Add(new StreamTopic(this, key, feed), caller);
             var stream = new EventStream(this, topic, start);
             topic.Add(stream);
             _streams.Add(stream);
@@ -140,15 +122,14 @@ internal sealed class EventStreams : IDisposable
     private void ReportCounts()
     {
         Metrics.SetGauge("http.stream.open", _streams.Count);
-        Metrics.SetGauge("http.stream.topics", _topics.Count);
+        Metrics.SetGauge("http.stream.topics", Count);
     }
 
     private void Tick()
     {
-        StreamTopic[] topics;
         EventStream[] streams;
-        lock (_gate) (topics, streams) = ([.. _topics.Values], [.. _streams]);
-        foreach (StreamTopic topic in topics) topic.Tick();
+        lock (Gate) streams = [.. _streams];
+        foreach (StreamTopic topic in Queries) topic.Tick();
         foreach (EventStream stream in streams) stream.Tick();
     }
 }

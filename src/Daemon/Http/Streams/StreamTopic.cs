@@ -1,5 +1,8 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Http.Streams;
@@ -11,11 +14,9 @@ internal readonly record struct TopicKey(string Subject, string Datacenter, stri
 
 /// <summary>
 /// Follows one feed for all streams with the same <see cref="TopicKey"/>, and retains each batch until they have sent it. A stream that is
-/// new, or has fallen behind the retained batches, catches up from the feed. Thread safe.
+/// new, or has fallen behind the retained batches, catches up from the feed. The topic's end discards unsent events. Thread safe.
 /// </summary>
-#pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
-internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed feed)
-#pragma warning restore CA1001
+internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed feed) : SharedQuery<TopicKey>(key)
 {
     /// <summary>The limits on the retained batches. The newest batch is retained regardless of its size.</summary>
     internal const int BatchesMax = 256, BytesMax = 1024 * 1024;
@@ -31,10 +32,8 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>The wait time after a failure. It is short, because only a result shows that the feed has recovered.</summary>
     private static readonly TimeSpan s_retryWait = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan s_firstBackoff = TimeSpan.FromMilliseconds(50);
+    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromMilliseconds(50), s_retryWait);
 
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<EventStream> _streams = [];
     private readonly ChangeBuffer<EventBatch> _batches = new(BatchesMax, BytesMax);
 
@@ -47,27 +46,19 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>The position that the loop continues from; none until the loop starts.</summary>
     private StreamPosition _head = StreamPosition.None;
     private volatile int _resyncs;
-    private volatile bool _isEnded;
     private volatile byte[]? _staleEvent;
     private int _isAuthorizing;
     private int _isChecking;
 
-    public TopicKey Key => key;
-
     /// <summary>The number of resyncs from the feed. Each one invalidates the positions of all streams.</summary>
     public int Resyncs => _resyncs;
-
-    public bool IsEnded => _isEnded;
 
     /// <summary>The event that reports the feed as stale; null while the feed is current.</summary>
     public byte[]? StaleEvent => _staleEvent;
 
-    /// <summary>The reason for the end; null if the agent is stopping.</summary>
-    public string? Error { get; private set; }
-
     public void Add(EventStream stream)
     {
-        lock (_gate)
+        lock (Gate)
         {
             _streams.Add(stream);
             _streamsCopy = null;
@@ -77,7 +68,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <returns>Whether that was the last stream.</returns>
     public bool Remove(EventStream stream)
     {
-        lock (_gate)
+        lock (Gate)
         {
             _streams.Remove(stream);
             _streamsCopy = null;
@@ -92,7 +83,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     public bool TryRead(StreamPosition position, int resyncs, out EventBatch? batch)
     {
         batch = null;
-        lock (_gate)
+        lock (Gate)
         {
             if (resyncs != _resyncs || position.View != _head.View || position.Index < _batches.Floor) return false;
             batch = _batches.FindAfter(position.Index);
@@ -103,7 +94,7 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>Reads the events after a position from the feed. The first result also starts the loop that follows the feed.</summary>
     public Task<RpcResult<EventBatch>> CatchUpAsync(StreamPosition position)
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_catchUp is { } latest && latest.From == position && IsCurrent(latest.Result)) return latest.Result;
             _catchUp = (position, Task.Run(() => ReadFeedAsync(position)));
@@ -114,127 +105,93 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
     /// <summary>Releases the events that no stream needs, and checks the token and the feed. Called once per second.</summary>
     public void Tick()
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (_catchUp is { Result.IsCompleted: true }) _catchUp = null;
             DropSentBatches();
         }
 
-        if (Interlocked.Exchange(ref _isAuthorizing, 1) == 0) _ = ReauthorizeAsync();
-        if (Interlocked.Exchange(ref _isChecking, 1) == 0) _ = CheckFeedAsync();
+        if (Interlocked.Exchange(ref _isAuthorizing, 1) == 0) _ = EndOnExceptionAsync(ReauthorizeAsync());
+        if (Interlocked.Exchange(ref _isChecking, 1) == 0) _ = EndOnExceptionAsync(CheckFeedAsync());
     }
 
-    /// <summary>Ends the topic and its streams. Events that have not been sent are discarded.</summary>
-    public void End(string? error)
-    {
-        lock (_gate)
-        {
-            if (_isEnded) return;
-            Error = error;
-            _isEnded = true;
-        }
+    internal override void Shutdown() => End();
 
-        hub.Forget(this);
-        _ = _stop.CancelAsync();
-        WakeStreams();
-    }
+    protected override void OnEnded() => WakeStreams();
 
     private bool IsCurrent(Task<RpcResult<EventBatch>> catchUp) => !catchUp.IsCompleted
         || (catchUp is { IsCompletedSuccessfully: true, Result.Error: null } && catchUp.Result.Value.End.Index >= _head.Index);
 
     private async Task<RpcResult<EventBatch>> ReadFeedAsync(StreamPosition position)
     {
-        RpcResult<EventBatch> result = await feed.CatchUpAsync(position, _stop.Token);
+        RpcResult<EventBatch> result = await feed.CatchUpAsync(position, Stopping);
         if (result.Error is not null) return result;
-        if (await hub.AuthorizeAsync(key) is { } denial) return RpcResult<EventBatch>.Fail(denial);
+        if (await hub.AuthorizeAsync(Key) is { } denial) return RpcResult<EventBatch>.Fail(denial);
         await ConnectionThread.LeaveAsync();
-        lock (_gate)
+        lock (Gate)
         {
             if (_head.Index != 0) return result;
             _head = result.Value.End;
             _batches.Reset(_head.Index);
         }
 
-        _ = FollowAsync();
+        _ = EndOnExceptionAsync(FollowAsync());
         return result;
     }
 
     private async Task ReauthorizeAsync()
     {
-        try
-        {
-            if (await hub.AuthorizeAsync(key) is { } denial) End(denial);
-        }
-        catch (Exception ex)
-        {
-            Fail(ex);
-        }
-
+        if (await hub.AuthorizeAsync(Key) is { } denial) End(denial);
         Volatile.Write(ref _isAuthorizing, 0);
     }
 
     private async Task CheckFeedAsync()
     {
-        try
-        {
-            Staleness? staleness = await feed.CheckAsync();
-            if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
-            if (staleness is { ExceedsLimit: true }) End(TooStale);
-            bool wasStale = _staleEvent is not null;
-            _staleEvent = staleness is { } stale ? EventEncoder.Stale(stale.Contact) : null;
-            if (wasStale != staleness.HasValue) WakeStreams();
-        }
-        catch (Exception ex)
-        {
-            Fail(ex);
-        }
-
+        Staleness? staleness = await feed.CheckAsync();
+        if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+        if (staleness is { ExceedsLimit: true }) End(TooStale);
+        bool wasStale = _staleEvent is not null;
+        _staleEvent = staleness is { } stale ? EventEncoder.Stale(stale.Contact) : null;
+        if (wasStale != staleness.HasValue) WakeStreams();
         Volatile.Write(ref _isChecking, 0);
     }
 
     private async Task FollowAsync()
     {
+        var loop = new QueryLoop(s_backoff, hub.Time, Stopping);
+        long failingSince = 0;
+        while (await loop.NextAsync())
+        {
+            RpcResult<EventBatch> result = await feed.FollowAsync(_head, loop.Failures == 0 ? s_wait : s_retryWait, Stopping);
+            if (result.Error is { } failure && ChangeFetcher.IsTransient(failure))
+            {
+                if (loop.Fail() == 1) failingSince = hub.Time.GetTimestamp();
+                if (hub.Time.GetElapsedTime(failingSince) < RetryTime) continue;
+            }
+
+            loop.ResetBackoff();
+            if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
+            if ((result.Error ?? await hub.AuthorizeAsync(Key)) is { } error) End(error);
+            else Publish(result.Value);
+        }
+    }
+
+    private async Task EndOnExceptionAsync(Task work)
+    {
         try
         {
-            while (!_isEnded)
-            {
-                RpcResult<EventBatch> result = await feed.FollowAsync(_head, s_wait, _stop.Token);
-                if (result.Error is not null) result = await RetryAsync(result);
-                if (!Thread.CurrentThread.IsThreadPoolThread) await ConnectionThread.LeaveAsync();
-                if ((result.Error ?? await hub.AuthorizeAsync(key)) is { } error) End(error);
-                else Publish(result.Value);
-            }
+            await work;
         }
         catch (Exception ex)
         {
-            Fail(ex);
+            if (!IsEnded) BackgroundTask.LogFailure(hub.Logger, ex, "event stream");
+            End("internal error; see the agent's log");
         }
-    }
-
-    private async ValueTask<RpcResult<EventBatch>> RetryAsync(RpcResult<EventBatch> result)
-    {
-        long start = hub.Time.GetTimestamp();
-        var backoff = new Backoff(s_firstBackoff, s_retryWait);
-        while (result.Error is { } error && EventStreams.IsTransient(error) && hub.Time.GetElapsedTime(start) < RetryTime)
-        {
-            await Task.Delay(backoff.Next(), hub.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_isEnded) break;
-            result = await feed.FollowAsync(_head, s_retryWait, _stop.Token);
-        }
-
-        return result;
-    }
-
-    private void Fail(Exception exception)
-    {
-        if (_isEnded) return;
-        BackgroundTask.LogFailure(hub.Logger, exception, "event stream");
-        End("internal error; see the agent's log");
     }
 
     private void Publish(EventBatch batch)
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (batch.IsResync)
             {
@@ -252,14 +209,14 @@ internal sealed class StreamTopic(EventStreams hub, TopicKey key, IEventFeed fee
         }
 
         WakeStreams();
-        lock (_gate) DropSentBatches();
+        lock (Gate) DropSentBatches();
     }
 
     /// <summary>The streams write on this thread. Changes that are committed meanwhile form the next batch, and share one write.</summary>
     private void WakeStreams()
     {
         EventStream[] streams;
-        lock (_gate) streams = _streamsCopy ??= [.. _streams];
+        lock (Gate) streams = _streamsCopy ??= [.. _streams];
         foreach (EventStream stream in streams) stream.Wake();
     }
 
