@@ -1,10 +1,10 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
@@ -47,7 +47,7 @@ internal sealed class KvReplicator(
     private readonly byte[] _prefix = Encoding.UTF8.GetBytes(rule.Prefix);
     private readonly KvDestination _destination = new(rule, server.Store, commands);
     private readonly KvReplicationMark _mark = new(rule, server.Store, commands);
-    private readonly LogPause _localWriteLog = new(server.Time);
+    private readonly LogThrottle _localWriteLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), server.Time);
 
     private volatile KvReplicationStatus _status =
         new() { SourceDatacenter = rule.SourceDatacenter, Prefix = rule.Prefix, DestinationPrefix = rule.DestinationPrefix };
@@ -156,7 +156,7 @@ internal sealed class KvReplicator(
         if (isComplete && key is null) return;
         TimeSpan pause = key is null ? s_recheckInterval : _repairPause > RepairPauseMin ? _repairPause : RepairPauseMin;
         if (pause < _reconcileAfter) _reconcileAfter = pause;
-        if (key is not null && _localWriteLog.TryTake())
+        if (key is not null && _localWriteLog.ShouldLog())
             ReplicationLog.LocalWrite(logger, rule.DestinationPrefix, rule.SourceDatacenter, GoText.Quote(Encoding.UTF8.GetString(key)));
     }
 
