@@ -36,8 +36,8 @@ internal abstract class SharedQueries<TKey, TQuery>
     protected TQuery? Find(in TKey key, ResolvedToken? caller)
     {
         if (!_queries.TryGetValue(key, out TQuery? query)) return null;
-        if (!query.IsEnded && query.MayDeliverTo(caller)) return query;
-        query.End();
+        if (!query.MayDeliverTo(caller)) query.End();
+        if (!query.IsEnded) return query;
         // Another thread may have ended the query, and not removed it yet.
         Remove(query);
         return null;

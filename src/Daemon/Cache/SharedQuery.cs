@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Cache;
 /// One upstream query, shared by all requests with the same key and the same permissions. A subclass follows the upstream until
 /// <see cref="Stopping"/> is cancelled, and holds its results. Thread safe.
 /// </summary>
-/// <param name="key">Includes the token.</param>
+/// <param name="key">Includes the token, if the results depend on it.</param>
 #pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
 internal abstract class SharedQuery<TKey>(TKey key)
 #pragma warning restore CA1001

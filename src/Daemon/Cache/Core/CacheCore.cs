@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cache.Core;
 /// Performs no I/O. Times are arguments relative to an arbitrary origin, and the caller performs the fetches:
 /// 1. Get the entry with <see cref="Open"/>, and return its result if it <see cref="CacheEntry.Satisfies"/> the request.
 /// 2. Otherwise call <see cref="Want"/>, and start the fetch loop if it returns true.
-/// 3. Wait for <see cref="TimeToFetch"/>, recomputing it after each <see cref="Want"/>.
+/// 3. Wait for <see cref="TimeToFetch"/>, or until the next <see cref="Want"/>.
 /// 4. Call <see cref="Begin"/>, fetch, and call <see cref="Succeeded"/> or <see cref="Failed"/>.
 /// 5. Repeat from step 3 if that call returned true, unless the entry has ended.
 /// Not thread safe.

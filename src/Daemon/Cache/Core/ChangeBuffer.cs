@@ -34,7 +34,13 @@ internal sealed class ChangeBuffer<T>(int maxCount, long maxBytes, ulong floor =
     public T? FindAfter(ulong position) => IndexAfter(position) is var first && first < _changes.Count ? _changes[first].Change : null;
 
     /// <summary>Returns all retained changes after a position.</summary>
-    public T[] CopyAfter(ulong position) => [.. _changes.Skip(IndexAfter(position)).Select(static entry => entry.Change)];
+    public T[] CopyAfter(ulong position)
+    {
+        int first = IndexAfter(position);
+        var copy = new T[_changes.Count - first];
+        for (int i = 0; i < copy.Length; i++) copy[i] = _changes[first + i].Change;
+        return copy;
+    }
 
     /// <summary>Removes the changes up to a position that all readers have reached.</summary>
     public void RemoveThrough(ulong position) => RemoveOldest(IndexAfter(position));

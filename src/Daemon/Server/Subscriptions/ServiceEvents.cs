@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
@@ -16,7 +17,8 @@ internal readonly record struct EventTopic(SubscriptionTopic Kind, string Servic
 /// The event source shared by all subscribers of one service. It watches the state store like a single blocking query. On each change it
 /// encodes the differences once, and sends the same bytes to every subscriber. Thread safe.
 /// </summary>
-internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic, ILogger logger) : IDisposable
+internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic, ILogger logger)
+    : SharedQuery<EventTopic>(topic)
 {
     /// <summary>How far a subscriber can lag behind during a burst of changes.</summary>
     internal const int EventsMax = 256, BytesMax = 1024 * 1024;
@@ -24,8 +26,6 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <summary>A watch needs a timeout. When it expires, the state is simply checked again.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
     private readonly WatchSet _watches = new();
     private readonly ChangeBuffer<byte[]> _recent = new(EventsMax, BytesMax);
     private readonly HashSet<EventSubscription> _subscribers = [];
@@ -40,9 +40,6 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     private ulong _version;
     private ulong _index;
     private ulong _lastEvent;
-    private bool _isOver;
-
-    public EventTopic Topic => topic;
 
     /// <summary>The reference count, guarded by the publisher's lock.</summary>
     public int Holders { get; set; }
@@ -52,18 +49,18 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     public EventSubscription Subscribe(ulong index)
     {
         var subscription = new EventSubscription(this);
-        lock (_gate)
+        lock (Gate)
         {
             if (_lineage is null)
             {
                 ClusterState state = store.Current;
                 QueryResult<IReadOnlyList<CheckServiceNode>> found = Find(state);
                 (_lineage, _version, _instances, _index) = (state.Lineage, state.Version, found.Value, found.Index);
-                _ = FollowAsync(_stop.Token);
+                _ = FollowAsync();
             }
 
             _subscribers.Add(subscription);
-            subscription.IsEnded = _isOver;
+            subscription.IsEnded = IsEnded;
             subscription.Next = _recent.End;
             if (index == 0 || index != _lastEvent) subscription.Snapshot = Snapshot();
             subscription.MustReset = index > 0 && subscription.Snapshot is not null;
@@ -75,7 +72,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <inheritdoc cref="EventSubscription.Take"/>
     public byte[]? Take(EventSubscription subscription)
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (subscription.IsEnded) return null;
             if (subscription.MustReset)
@@ -101,7 +98,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <inheritdoc cref="EventSubscription.WaitAsync"/>
     public ValueTask<bool> WaitAsync(EventSubscription subscription)
     {
-        lock (_gate)
+        lock (Gate)
         {
             if (subscription.IsEnded) return new ValueTask<bool>(false);
             if (subscription.Snapshot is not null || subscription.Next != _recent.End) return new ValueTask<bool>(true);
@@ -115,7 +112,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <inheritdoc cref="EventSubscription.End"/>
     public void End(EventSubscription subscription)
     {
-        lock (_gate)
+        lock (Gate)
         {
             subscription.IsEnded = true;
             if (subscription.Place < 0) return;
@@ -132,24 +129,17 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     /// <inheritdoc cref="EventSubscription.Dispose"/>
     public void Leave(EventSubscription subscription)
     {
-        lock (_gate) _subscribers.Remove(subscription);
+        lock (Gate) _subscribers.Remove(subscription);
         publisher.Release(this);
     }
 
-    /// <summary>Stops watching. Called when the last subscriber has left.</summary>
-    public void Dispose()
-    {
-        _stop.Cancel();
-        _stop.Dispose();
-    }
-
-    private async Task FollowAsync(CancellationToken stopping)
+    private async Task FollowAsync()
     {
         try
         {
             do
             {
-                WakeReason reason = await store.Watches.WaitAsync(_watches, _version, WaitMax, stopping);
+                WakeReason reason = await store.Watches.WaitAsync(_watches, _version, WaitMax, Stopping);
                 if (reason == WakeReason.Cancelled) return;
             }
             while (Advance());
@@ -157,10 +147,10 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         catch (Exception ex)
         {
             // The subscribers may have missed an event. Ending their subscriptions makes them resubscribe and get a snapshot.
-            BackgroundTask.LogFailure(logger, ex, $"events of service {topic.Service}");
+            BackgroundTask.LogFailure(logger, ex, $"events of service {Key.Service}");
         }
 
-        publisher.Forget(this);
+        End();
         Wake(hasMore: false);
     }
 
@@ -176,7 +166,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         List<SubscriptionEvent> events = InstanceChanges.Between(_instances, found.Value, index);
         byte[]? message = events.Count == 0 ? null : GrpcFrame.Encode(
             new ProtobufWriter(), events.Count == 1 ? events[0] : SubscriptionEvent.Batch(index, events), EventCodec.Write);
-        lock (_gate)
+        lock (Gate)
         {
             (_version, _instances, _index) = (state.Version, found.Value, message is null ? Math.Max(found.Index, _index) : index);
             _snapshot.SetTarget(null);
@@ -192,11 +182,10 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     private void Wake(bool hasMore)
     {
         EventSubscription[] woken;
-        lock (_gate)
+        lock (Gate)
         {
             if (!hasMore)
             {
-                _isOver = true;
                 foreach (EventSubscription subscription in _subscribers) subscription.IsEnded = true;
             }
 
@@ -211,9 +200,9 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     private QueryResult<IReadOnlyList<CheckServiceNode>> Find(ClusterState state)
     {
         _watches.Clear();
-        return topic.Kind == SubscriptionTopic.ServiceHealthConnect
-            ? state.CheckConnectServiceNodes(topic.Service, _watches)
-            : state.CheckServiceNodes(topic.Service, _watches);
+        return Key.Kind == SubscriptionTopic.ServiceHealthConnect
+            ? state.CheckConnectServiceNodes(Key.Service, _watches)
+            : state.CheckServiceNodes(Key.Service, _watches);
     }
 
     /// <summary>Returns a registration for every instance, followed by the end-of-snapshot marker, as concatenated messages.</summary>
