@@ -70,9 +70,9 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
     {
         await WaitAsync(1);
         KvChangesRequest request = Request("a/", 1);
-        var waiting = new List<Task>(100);
+        var waiting = new List<Task>(1000);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 100; i++) waiting.Add(_feeds.NextAsync(request).AsTask());
+        for (int i = 0; i < waiting.Capacity; i++) waiting.Add(_feeds.NextAsync(request).AsTask());
         Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / waiting.Count, 0, 1024);
     }
 

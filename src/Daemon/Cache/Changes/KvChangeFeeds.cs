@@ -45,9 +45,15 @@ internal sealed class KvChangeFeeds(
     /// <summary>
     /// Returns what <c>KVS.Changes</c> would. Consumers at the same position get the same object. The position is not modified.
     /// </summary>
-    public async ValueTask<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request)
+    public ValueTask<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request) =>
+        request.MinQueryIndex == 0 || request.RequireConsistent || request.LimitsStaleness() ? FetchAsync(request) : WaitAsync(request);
+
+    public void Dispose() => Shutdown();
+
+    protected override void OnRemoved(KvChangeFeed query) => _subscriptions.Record(Count);
+
+    private async ValueTask<RpcResult<KvChangeSet>> WaitAsync(KvChangesRequest request)
     {
-        if (request.MinQueryIndex == 0 || request.RequireConsistent || request.LimitsStaleness()) return await FetchAsync(request);
         KvFeedKey key = KvFeedKey.Of(request, datacenter);
         TimeSpan limit = LocalWait.Of(request);
         long start = timers.Time.GetTimestamp();
@@ -65,21 +71,24 @@ internal sealed class KvChangeFeeds(
             {
                 // The first RPC only catches up. If the consumer still cannot join, it waits on a server.
                 left = limit - timers.Time.GetElapsedTime(start);
-                next = await FetchAsync(Resume(request, after, view, isProbed ? left : TimeSpan.Zero));
-                if (next is { Error: null, Value.Behind: false } && caller?.Error is null) Subscribe(key, next.Value, caller);
+                next = await FetchAndSubscribeAsync(key, Resume(request, after, view, isProbed ? left : TimeSpan.Zero), caller);
                 isProbed = true;
             }
 
-            RpcResult<KvChangeSet> result = next.Value;
+            RpcResult<KvChangeSet> result = next!.Value;
             bool isOver = request.Cancellation.IsCancellationRequested || timers.Time.GetElapsedTime(start) >= limit;
             if (result.Error is not null || !result.Value.IsEmpty || isOver) return result;
             (after, view) = (result.Value.Index, result.Value.View);
         }
     }
 
-    public void Dispose() => Shutdown();
-
-    protected override void OnRemoved(KvChangeFeed query) => _subscriptions.Record(Count);
+    /// <summary>Has the result type of <see cref="KvChangeFeed.NextAsync"/>, so that a waiting consumer needs one awaiter.</summary>
+    private async ValueTask<RpcResult<KvChangeSet>?> FetchAndSubscribeAsync(KvFeedKey key, KvChangesRequest request, ResolvedToken? caller)
+    {
+        RpcResult<KvChangeSet> reply = await FetchAsync(request);
+        if (reply is { Error: null, Value.Behind: false } && caller?.Error is null) Subscribe(key, reply, caller);
+        return reply;
+    }
 
     private static KvChangesRequest Resume(KvChangesRequest request, ulong after, string view, TimeSpan wait)
     {
