@@ -20,8 +20,14 @@ internal sealed class ExpiryGrace(IServerContext server, Func<IEnumerable<Server
         using var timeout = new CancellationTokenSource(s_probeTimeout, server.Time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, leadership);
         IEnumerable<ServerTags> others = findServers().Where(other => other.ShortName != server.NodeName);
-        await Task.WhenAll(others.Select(other => probe(other, deadline.Token).AsTask()));
+        await Task.WhenAll(others.Select(other => ProbeAsync(other, deadline.Token)));
         if (!timeout.IsCancellationRequested) return;
         await Task.Delay(Duration - s_probeTimeout, server.Time, leadership).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>A pooled connection to a hanging server may reach its keepalive timeout during the probe, so an error is retried.</summary>
+    private async Task ProbeAsync(ServerTags other, CancellationToken deadline)
+    {
+        if ((await probe(other, deadline)).Error is not null && !deadline.IsCancellationRequested) await probe(other, deadline);
     }
 }
