@@ -1,0 +1,112 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Tests.Tls;
+
+namespace Consul.Fast.Cluster.Tests.Faults;
+
+/// <summary>
+/// The agents of a fault run, with ACLs, TLS and gossip encryption: three voters, a read replica and two clients in the primary datacenter,
+/// and one server in a secondary datacenter that replicates keys.
+/// </summary>
+internal sealed class Deployment
+{
+    public const string ManagementToken = "11111111-1111-1111-1111-111111111111";
+    public const string ReplicatedPrefix = "replicated/";
+
+    /// <summary>A catalog node without an agent, whose sessions and services no failure detector removes.</summary>
+    public const string ExternalNode = "external";
+
+    public Deployment(VirtualCluster cluster)
+    {
+        Cluster = cluster;
+        Voters = [.. Enumerable.Range(1, 3).Select(i => cluster.Add($"server-{i}", "-server", "-bootstrap-expect=3"))];
+        Replica = cluster.Add("replica", "-server", "-read-replica");
+        Clients = [cluster.Add("client-1"), cluster.Add("client-2")];
+        Secondary = cluster.Add("secondary", "-server", "-bootstrap-expect=1", "-datacenter=dc2");
+        Servers = [.. Voters, Replica];
+        Agents = [.. Servers, .. Clients, Secondary];
+        Configure();
+    }
+
+    public VirtualCluster Cluster { get; }
+
+    public ClusterAgent[] Voters { get; }
+
+    public ClusterAgent Replica { get; }
+
+    /// <summary>The servers of the primary datacenter.</summary>
+    public ClusterAgent[] Servers { get; }
+
+    public ClusterAgent[] Clients { get; }
+
+    public ClusterAgent Secondary { get; }
+
+    public ClusterAgent[] Agents { get; }
+
+    /// <summary>The state level that the operator has chosen.</summary>
+    public int Level { get; set; }
+
+    public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()));
+
+    private void Configure()
+    {
+        using var ca = new TestAuthority();
+        string caFile = WriteFile("ca.pem", ca.Pem), gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        foreach (ClusterAgent agent in Agents)
+        {
+            using X509Certificate2 certificate = Clients.Contains(agent) ? ca.Client() : ca.Server(agent == Secondary ? "dc2" : "dc1");
+            using ECDsa key = certificate.GetECDsaPrivateKey()!;
+            string config = $$"""
+                primary_datacenter     = "dc1"
+                encrypt                = "{{gossipKey}}"
+                ca_file                = "{{caFile}}"
+                cert_file              = "{{WriteFile($"{agent.Name}.pem", certificate.ExportCertificatePem())}}"
+                key_file               = "{{WriteFile($"{agent.Name}-key.pem", key.ExportPkcs8PrivateKeyPem())}}"
+                verify_incoming_rpc    = true
+                verify_outgoing        = true
+                verify_server_hostname = true
+                performance { raft_multiplier = 2 }
+                acl {
+                  enabled        = true
+                  default_policy = "deny"
+                  tokens { agent = "{{ManagementToken}}" }
+                }
+                """;
+            agent.Flags.Add($"-config-file={WriteFile($"{agent.Name}.hcl", config)}");
+            agent.Flags.Add($"-hcl={FormatRole(agent)}");
+        }
+    }
+
+    private string FormatRole(ClusterAgent agent)
+    {
+        string voters = string.Join(", ", Voters.Select(voter => $"\"{voter.Address}\""));
+        if (agent == Secondary)
+        {
+            return $$"""
+                retry_join_wan     = [{{voters}}]
+                retry_interval_wan = "2s"
+                acl {
+                  enable_token_replication = true
+                  tokens { replication = "{{ManagementToken}}" }
+                }
+                kv_replication {
+                  source_datacenter = "dc1"
+                  prefix            = "{{ReplicatedPrefix}}"
+                }
+                """;
+        }
+
+        string join = $"retry_join = [{voters}]\nretry_interval = \"2s\"\n";
+        return Clients.Contains(agent) ? join : join + $$"""
+            acl { tokens { initial_management = "{{ManagementToken}}" } }
+            autopilot { min_quorum = 3 }
+            """;
+    }
+
+    private string WriteFile(string name, string text)
+    {
+        string path = Path.Combine(Cluster.Directory, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Globalization;
+using Xunit.Abstractions;
+
+namespace Consul.Fast.Cluster.Tests.Faults;
+
+/// <summary>Runs every workload under every fault. The README describes the run and its environment variables.</summary>
+public sealed class FaultRunTests(ITestOutputHelper output)
+{
+    private const int DefaultSeed = 1;
+
+    [Fact]
+    public async Task Cluster_keeps_its_guarantees_under_random_faults()
+    {
+        int? minutes = ReadSetting("CONSUL_FAST_FAULT_MINUTES");
+        int seed = ReadSetting("CONSUL_FAST_FAULT_SEED") ?? (minutes is null ? DefaultSeed : Random.Shared.Next(1_000_000_000));
+        var elapsed = Stopwatch.StartNew();
+        do
+        {
+            await VirtualCluster.RunAsync(seed, cluster => RunAsync(cluster, seed));
+            seed++;
+        }
+        while (elapsed.Elapsed.TotalMinutes < minutes);
+    }
+
+    private static int? ReadSetting(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    private async Task RunAsync(VirtualCluster cluster, int seed)
+    {
+        var random = new Random(seed);
+        var deployment = new Deployment(cluster);
+        var history = new RunHistory(cluster.Time);
+        try
+        {
+            await deployment.StartAsync();
+            int number = 0;
+            foreach (Fault[] faults in FaultSchedule.Draw(random))
+            {
+                using var round = new Round(deployment, history, number++, faults, random.Next());
+                await round.RunAsync();
+            }
+        }
+        catch (Exception ex)
+        {
+            throw new InvalidOperationException($"{ex.Message}\n{history.Save(seed, deployment.Agents)}", ex);
+        }
+
+        output.WriteLine($"seed {seed}: {history.Summary}");
+    }
+}

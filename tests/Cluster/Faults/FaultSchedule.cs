@@ -1,0 +1,42 @@
+using Consul.Fast.Cluster.Tests.Faults.Injectors;
+using Consul.Fast.Cluster.Tests.Faults.Workloads;
+
+namespace Consul.Fast.Cluster.Tests.Faults;
+
+/// <summary>Lists all workloads and faults. Every run injects every fault; the seed decides their order and combinations.</summary>
+internal static class FaultSchedule
+{
+    public static Workload[] CreateWorkloads(Round round) =>
+    [
+        new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
+        new ReplicationWorkload(round), round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
+    ];
+
+    /// <summary>Returns the faults of each round.</summary>
+    public static List<Fault[]> Draw(Random random)
+    {
+        // A mixed round takes one fault from each group, so that no two faults control the same thing.
+        List<Fault> network = Shuffle(random, new IsolateLeader(), new SplitRandomly(), new SplitDatacenters(), new DegradeNetwork());
+        List<Fault> process = Shuffle(random, new KillLeader(), new KillAllServers(), new PauseAgent(), new RestartAgent());
+        List<Fault> state = Shuffle(random, new SlowDisks(), new RestoreSnapshot(), new RaiseLevel());
+        int firstRaise = random.Next(2);
+        state.Insert(firstRaise, new RaiseLevel());
+        List<Fault>[] groups = [network, process, state];
+        List<Fault[]> rounds =
+        [
+            .. Enumerable.Range(0, groups.Max(group => group.Count))
+                .Select(i => groups.SelectMany(group => group.Skip(i).Take(1)).ToArray()),
+        ];
+
+        // These faults need a cluster that is otherwise healthy, and has state level 2.
+        Fault[] exclusive = [new IsolateReplica(), new PauseLeader(), new ChurnLeaders(), new RecoverQuorum()];
+        foreach (Fault fault in exclusive) rounds.Insert(random.Next(firstRaise + 1, rounds.Count + 1), [fault]);
+        return rounds;
+    }
+
+    private static List<Fault> Shuffle(Random random, params Fault[] faults)
+    {
+        random.Shuffle(faults);
+        return [.. faults];
+    }
+}
