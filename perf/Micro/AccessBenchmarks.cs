@@ -39,8 +39,8 @@ public class AccessBenchmarks : IDisposable
         var token = new AclToken { AccessorId = PolicyId, SecretId = Secret, Policies = [new AclLink(PolicyId)] };
         LogEntry[] entries =
         [
-            Entry(1, new AclPolicySetRequest([new AclPolicy { Id = PolicyId, Name = "p", Rules = Rules }]), AclCommandCodec.Encode),
-            Entry(2, new AclTokenSetRequest { Tokens = [token] }, AclCommandCodec.Encode),
+            Entry(1, new AclPolicySetRequest([new AclPolicy { Id = PolicyId, Name = "p", Rules = Rules }]), CommandCodec.Encode),
+            Entry(2, new AclTokenSetRequest { Tokens = [token] }, CommandCodec.Encode),
         ];
         store.Apply(entries, new object?[entries.Length]);
         var config = new AgentConfig { Acl = new AclConfig { Enabled = true, DefaultPolicy = "deny" } };

@@ -31,5 +31,5 @@ public class MsgPackBenchmarks
     }
 
     [Benchmark]
-    public int ReadKvsCommand() => CommandCodec.TryDecode(_encoded.AsSpan(1), out KvsRequest? request) ? request.DirEnt.Value!.Length : -1;
+    public int ReadKvsCommand() => CommandCodec.TryDecode(_encoded.AsSpan(1), KvsRequestCodec.Read, out KvsRequest? request) ? request.DirEnt.Value!.Length : -1;
 }

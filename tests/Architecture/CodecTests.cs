@@ -28,7 +28,6 @@ public sealed class CodecTests
         ["src/Storage/Records/FreeMapCodec.cs"] = "maps without fields",
         ["src/Storage/Records/DirEntryCodec.cs"] = "reads keys in place",
         ["src/Storage/Commands/KvsCommand.cs"] = "reads keys in place",
-        ["src/Storage/Commands/SystemRequestCodec.cs"] = "finds the kind of a request among its fields",
         ["src/Storage/ConfigEntries/ConfigEntryRequestCodec.cs"] = "finds the kind of an entry among its fields",
         ["src/Storage/State/ChunkCodec.cs"] = "an envelope around parts of commands",
         ["src/Storage/State/Snapshot/NewerRecords.cs"] = "keeps records that nobody here knows",

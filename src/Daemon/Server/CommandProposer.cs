@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
-using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 
@@ -25,43 +24,21 @@ internal sealed class CommandProposer(
 
     public CommandEnvelopes? Envelopes => envelopes;
 
-    public ValueTask<ProposalResult> ProposeAsync(RegisterRequest request) =>
-        ProposeAsync(request, CommandCodec.Encode, unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request));
-
-    public ValueTask<ProposalResult> ProposeAsync(DeregisterRequest request) => ProposeAsync(request, CommandCodec.Encode);
-
-    public ValueTask<ProposalResult> ProposeAsync(KvsRequest request) =>
-        ProposeAsync(request, CommandCodec.Encode, unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request));
-
-    public ValueTask<ProposalResult> ProposeAsync(SessionRequest request) => ProposeAsync(request, CommandCodec.Encode);
-
-    public ValueTask<ProposalResult> ProposeAsync(TombstoneRequest request) => ProposeAsync(request, CommandCodec.Encode);
-
-    public ValueTask<ProposalResult> ProposeAsync(PreparedQueryRequest request, WriteAttempt attempt = default) =>
-        ProposeAsync(request, CommandCodec.Encode, attempt);
-
-    public ValueTask<ProposalResult> ProposeAsync(TxnRequest request) =>
-        ProposeAsync(request, CommandCodec.Encode, unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request));
-
-    public ValueTask<ProposalResult> ProposeAsync(AutopilotRequest request) => ProposeAsync(request, CommandCodec.Encode);
-
-    public ValueTask<ProposalResult> ProposeAsync(SystemMetadataRequest request) => ProposeAsync(request, CommandCodec.Encode);
-
-    public ValueTask<ProposalResult> ProposeAsync(IReadOnlyList<Coordinate> batch) => ProposeAsync(batch, CommandCodec.Encode);
-
-    /// <summary>Proposes any command, using the given encoder.</summary>
-    public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, WriteAttempt attempt = default) =>
-        ProposeAsync(request, encode, isLikelyUnchanged: false, attempt);
-
     /// <summary>
     /// Returns the result of an earlier attempt of a write, or null. A service needs this only if it would reject the retry because of what
     /// has happened since; proposing a retry also returns the first result.
     /// </summary>
     public ProposalResult? FindResult(IIdentifiedWrite request) => request.WriteId is { } id ? envelopes?.FindResult(id) : null;
 
-    private ValueTask<ProposalResult> ProposeAsync<T>(
-        T request, Action<T, IBufferWriter<byte>> encode, bool isLikelyUnchanged, WriteAttempt attempt = default)
+    public ValueTask<ProposalResult> ProposeAsync<T>(T request, WriteAttempt attempt = default)
+        where T : class, ICommandRequest => ProposeAsync(request, CommandCodec.Encode, attempt);
+
+    /// <param name="encode">Replaces the declared encoder, for example to test the gate with a feature of another level.</param>
+    public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, WriteAttempt attempt = default)
+        where T : class, ICommandRequest
     {
+        RaftCommand<T> declared = RaftCommands.Get<T>();
+        bool isLikelyUnchanged = declared.IsLikelyUnchanged is { } isLikely && unchanged?.State is { } state && isLikely(state, request);
         // The ID moves to the envelope.
         if (request is IIdentifiedWrite { WriteId: { } id } identified)
             (attempt, request) = (attempt with { Id = id }, (T)identified.WithWriteId(null));
@@ -75,7 +52,8 @@ internal sealed class CommandProposer(
         // Only a client's key raises the level; an ID that an agent added never does.
         bool keyNeedsLevel = attempt.Id is { HasKey: true } && envelopes is not { IsAvailable: true };
         if (scratch.Highest.Level == 0 && !keyNeedsLevel) return SubmitAsync(command, write);
-        var needs = new LevelRequest(scratch.Required, scratch.Described, keyNeedsLevel, IsReplicated(request), attempt.IsUnprivileged);
+        bool isReplicated = declared.IsReplicated?.Invoke(request) ?? false;
+        var needs = new LevelRequest(scratch.Required, scratch.Described, keyNeedsLevel, isReplicated, attempt.IsUnprivileged);
         return ProposeGatedAsync(request, encode, command, needs, write);
     }
 
@@ -114,11 +92,6 @@ internal sealed class CommandProposer(
 
     private ValueTask<ProposalResult> AppendAsync(byte[] command, bool isLikelyUnchanged) =>
         isLikelyUnchanged ? unchanged!.ProposeAsync(command) : consensus.ProposeAsync(command);
-
-    /// <summary>Returns whether secondary datacenters replicate what the command stores.</summary>
-    private static bool IsReplicated<T>(T request) =>
-        request is AclTokenSetRequest or AclRoleSetRequest or AclPolicySetRequest or IntentionRequest
-            or ConfigEntryRequest { Op: ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas };
 
     /// <summary>What is known about a command besides its bytes.</summary>
     /// <param name="HistoryToken">Null unless the command is an <see cref="IKeyWrite"/>.</param>

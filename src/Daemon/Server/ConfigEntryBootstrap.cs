@@ -1,6 +1,5 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server.Leader;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging;
 
@@ -49,7 +48,7 @@ internal sealed class ConfigEntryBootstrap(IServerContext server, CommandPropose
 
         // Use check-and-set, so that the entry is only written if it still does not exist.
         var request = new ConfigEntryRequest { Datacenter = server.Datacenter, Op = ConfigEntryRequest.UpsertCas, Entry = entry };
-        ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
+        ProposalResult result = await commands.ProposeAsync(request);
         if (ProposalError.Of(result) is not { } error) return null;
         if (!RpcErrors.IsStateLevel(error)) return $"Failed to apply configuration entry {name}: {error}";
 

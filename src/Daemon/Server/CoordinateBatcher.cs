@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -54,7 +55,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         if (discarded > 0) ServerLog.CoordinatesDiscarded(logger, discarded);
         foreach (Coordinate[] batch in taken.Values.Chunk(BatchSize))
         {
-            ProposalResult result = await commands.ProposeAsync(batch);
+            ProposalResult result = await commands.ProposeAsync(new CoordinateBatch(batch));
             if (ProposalError.Of(result) is not { } error) continue;
             ServerLog.CoordinateBatchFailed(logger, error);
             return;

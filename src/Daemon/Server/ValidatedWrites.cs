@@ -35,8 +35,7 @@ internal static class ValidatedWrites
         where TReply : notnull
     {
         if (attempt.Id is not { MayBeRetry: true }) return RpcResult<TReply>.Ok(reply);
-        ProposalResult result =
-            await commands.ProposeAsync(0, static (_, output) => CommandCodec.EncodeNoOp(output), attempt.Returning(reply));
+        ProposalResult result = await commands.ProposeAsync(new NoOpRequest(), attempt.Returning(reply));
         return ProposalError.Of(result) is { } error ? RpcResult<TReply>.Fail(error) : RpcResult<TReply>.Ok(reply);
     }
 }

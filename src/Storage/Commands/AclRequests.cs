@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Stores a batch of tokens atomically.</summary>
 [ConsulStruct]
-public sealed record AclTokenSetRequest
+public sealed record AclTokenSetRequest : ICommandRequest
 {
     public IReadOnlyList<AclToken>? Tokens { get; init; }
 
@@ -24,40 +24,41 @@ public sealed record AclTokenSetRequest
 
 /// <summary>Deletes tokens by accessor ID.</summary>
 [ConsulStruct]
-public sealed record AclTokenDeleteRequest([property: Field("TokenIDs")] IReadOnlyList<string>? TokenIds);
+public sealed record AclTokenDeleteRequest([property: Field("TokenIDs")] IReadOnlyList<string>? TokenIds) : ICommandRequest;
 
 /// <summary>Creates the bootstrap token, initially or after a bootstrap reset.</summary>
 /// <param name="ResetIndex">The index of the last bootstrap, which only an operator with access to the servers' disks can supply.</param>
 [ConsulStruct]
-public sealed record AclBootstrapRequest(AclToken? Token, ulong ResetIndex);
+public sealed record AclBootstrapRequest(AclToken? Token, ulong ResetIndex) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclPolicySetRequest(IReadOnlyList<AclPolicy>? Policies);
+public sealed record AclPolicySetRequest(IReadOnlyList<AclPolicy>? Policies) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclPolicyDeleteRequest([property: Field("PolicyIDs")] IReadOnlyList<string>? PolicyIds);
+public sealed record AclPolicyDeleteRequest([property: Field("PolicyIDs")] IReadOnlyList<string>? PolicyIds) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclRoleSetRequest(IReadOnlyList<AclRole>? Roles, bool AllowMissingLinks);
+public sealed record AclRoleSetRequest(IReadOnlyList<AclRole>? Roles, bool AllowMissingLinks) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclRoleDeleteRequest([property: Field("RoleIDs")] IReadOnlyList<string>? RoleIds);
+public sealed record AclRoleDeleteRequest([property: Field("RoleIDs")] IReadOnlyList<string>? RoleIds) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclBindingRuleSetRequest(IReadOnlyList<AclBindingRule>? BindingRules);
+public sealed record AclBindingRuleSetRequest(IReadOnlyList<AclBindingRule>? BindingRules) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclBindingRuleDeleteRequest([property: Field("BindingRuleIDs")] IReadOnlyList<string>? BindingRuleIds);
+public sealed record AclBindingRuleDeleteRequest([property: Field("BindingRuleIDs")] IReadOnlyList<string>? BindingRuleIds)
+    : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclAuthMethodSetRequest(IReadOnlyList<AclAuthMethod>? AuthMethods);
+public sealed record AclAuthMethodSetRequest(IReadOnlyList<AclAuthMethod>? AuthMethods) : ICommandRequest;
 
 [ConsulStruct]
-public sealed record AclAuthMethodDeleteRequest(IReadOnlyList<string>? AuthMethodNames);
+public sealed record AclAuthMethodDeleteRequest(IReadOnlyList<string>? AuthMethodNames) : ICommandRequest;
 
 /// <summary>A write request of the legacy ACL system.</summary>
 [ConsulStruct]
-public sealed record LegacyAclRequest : IDatacenterRequest
+public sealed record LegacyAclRequest : IDatacenterRequest, ICommandRequest
 {
     public const string Set = "set";
     public const string ForceSet = "force-set";

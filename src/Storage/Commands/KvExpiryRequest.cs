@@ -1,4 +1,3 @@
-using System.Buffers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
@@ -7,7 +6,7 @@ namespace Consul.Fast.Storage.Commands;
 /// Advances the TTL clock, starts the TTLs of newly written keys, and deletes the keys that are due. Times are in nanoseconds.
 /// </summary>
 [ConsulStruct]
-public sealed record KvExpiryRequest : IKeyWrite, ILeveled
+public sealed record KvExpiryRequest : IKeyWrite, ILeveled, ICommandRequest
 {
     /// <summary>The clock that the leader counted from. If the state has another clock, as after a restore, nothing happens.</summary>
     public long From { get; init; }
@@ -24,9 +23,6 @@ public sealed record KvExpiryRequest : IKeyWrite, ILeveled
     string IKeyWrite.Token => "";
 
     StateFeature? ILeveled.RequiredFeature => KvExpiry.Feature;
-
-    public static void Encode(KvExpiryRequest request, IBufferWriter<byte> output) =>
-        KvExpiryRequestCodec.Write(CommandCodec.Start(CommandType.KvExpiry, output), request);
 }
 
 /// <summary>The result of a <see cref="KvExpiryRequest"/>.</summary>

@@ -1,11 +1,10 @@
-using System.Buffers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
 /// <summary>The <see cref="CommandType.KvHistory"/> command, and the body of KVS.HistoryRuleApply and KVS.Rollback.</summary>
 [ConsulStruct]
-public sealed record KvHistoryRequest : IIdentifiedWrite, IKeyWrite, ILeveled
+public sealed record KvHistoryRequest : IIdentifiedWrite, IKeyWrite, ILeveled, ICommandRequest
 {
     public const string SetRule = "set-rule";
     public const string DeleteRule = "delete-rule";
@@ -43,9 +42,6 @@ public sealed record KvHistoryRequest : IIdentifiedWrite, IKeyWrite, ILeveled
     public WriteId? WriteId { get; init; }
 
     StateFeature? ILeveled.RequiredFeature => KvHistoryRule.Feature;
-
-    public static void EncodeCommand(KvHistoryRequest request, IBufferWriter<byte> output) =>
-        KvHistoryRequestCodec.Write(CommandCodec.Start(CommandType.KvHistory, output), request);
 
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 

@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>An intention write, either as a config entry mutation or as a legacy intention record.</summary>
 [ConsulStruct]
-public sealed record IntentionRequest : IIdentifiedWrite
+public sealed record IntentionRequest : IIdentifiedWrite, ICommandRequest
 {
     public const string Create = "create";
     public const string Update = "update";
@@ -49,7 +49,7 @@ public sealed record ServiceName(string Name)
 
 /// <summary>A change to the Connect CA, proposed by the leader.</summary>
 [ConsulStruct]
-public sealed record CARequest : IDatacenterRequest
+public sealed record CARequest : IDatacenterRequest, ICommandRequest
 {
     public const string SetRoots = "set-roots";
     public const string SetConfig = "set-config";
@@ -79,7 +79,7 @@ public sealed record CARequest : IDatacenterRequest
 
 /// <summary>Written by the leader for each leaf certificate it signs; the entry's Raft index becomes the certificate's index.</summary>
 [ConsulStruct]
-public sealed record CALeafRequest
+public sealed record CALeafRequest : ICommandRequest
 {
     public const string IncrementIndex = "increment-index";
 
@@ -89,3 +89,7 @@ public sealed record CALeafRequest
 
     public string Token { get; init; } = "";
 }
+
+/// <summary>The only part of a <see cref="CALeafRequest"/> that the state machine decodes.</summary>
+[ConsulStruct]
+internal sealed record CALeafOperation(string Op);

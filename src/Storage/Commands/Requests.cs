@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>Catalog.Register: a node, and optionally a service and checks on it.</summary>
 [ConsulStruct]
-public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite
+public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -51,7 +51,7 @@ public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite
 
 /// <summary>Catalog.Deregister: a service, a check, or (with neither) the whole node.</summary>
 [ConsulStruct]
-public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite
+public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -79,7 +79,7 @@ public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite
 
 /// <summary>KVS.Apply.</summary>
 [ConsulStruct]
-public sealed record KvsRequest : IIdentifiedWrite, IKeyWrite
+public sealed record KvsRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -119,7 +119,7 @@ public static class KvsOp
 
 /// <summary>Session.Apply.</summary>
 [ConsulStruct]
-public sealed record SessionRequest : IIdentifiedWrite, IKeyWrite
+public sealed record SessionRequest : IIdentifiedWrite, IKeyWrite, ICommandRequest
 {
     public const string Create = "create";
     public const string Destroy = "destroy";
@@ -142,7 +142,7 @@ public sealed record SessionRequest : IIdentifiedWrite, IKeyWrite
 
 /// <summary>Operator.AutopilotSetConfiguration.</summary>
 [ConsulStruct]
-public sealed record AutopilotRequest : IDatacenterRequest
+public sealed record AutopilotRequest : IDatacenterRequest, ICommandRequest
 {
     public string Datacenter { get; init; } = "";
 
@@ -160,7 +160,7 @@ public sealed record AutopilotRequest : IDatacenterRequest
 
 /// <summary>Reaps tombstones up to an index; proposed by the leader.</summary>
 [ConsulStruct]
-public sealed record TombstoneRequest
+public sealed record TombstoneRequest : ICommandRequest
 {
     public const string Reap = "reap";
 

@@ -4,7 +4,7 @@ namespace Consul.Fast.Storage.Commands;
 
 /// <summary>A change to a datacenter's federation state (its gateways), proposed by the leader of the primary datacenter.</summary>
 [ConsulStruct]
-public sealed record FederationStateRequest : IDatacenterRequest
+public sealed record FederationStateRequest : IDatacenterRequest, ICommandRequest
 {
     public const string Upsert = "upsert";
     public const string Delete = "delete";
@@ -22,7 +22,7 @@ public sealed record FederationStateRequest : IDatacenterRequest
 
 /// <summary>A change to a system metadata entry, proposed by the leader.</summary>
 [ConsulStruct]
-public sealed record SystemMetadataRequest : ILeveled
+public sealed record SystemMetadataRequest : ILeveled, ICommandRequest
 {
     public const string Upsert = "upsert";
     public const string Delete = "delete";
@@ -38,3 +38,6 @@ public sealed record SystemMetadataRequest : ILeveled
     StateFeature? ILeveled.RequiredFeature =>
         Entry?.Key is SystemMetadataEntry.VirtualIps or SystemMetadataEntry.GatewayVirtualIps ? ServiceVirtualIp.Feature : null;
 }
+
+/// <summary>A command that changes nothing and has no body, for an envelope that only retains a reply.</summary>
+public sealed record NoOpRequest : ICommandRequest;

@@ -1,11 +1,10 @@
-using System.Buffers;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
 /// <summary>The virtual IPs of a service: a snapshot record, and the body of the command that replaces the manual IPs.</summary>
 [ConsulStruct("ServiceVirtualIP")]
-public sealed record ServiceVirtualIp : ILeveled
+public sealed record ServiceVirtualIp : ILeveled, ICommandRequest
 {
     public static readonly StateFeature Feature = new(1, "virtual IPs");
 
@@ -23,10 +22,6 @@ public sealed record ServiceVirtualIp : ILeveled
     public ulong ModifyIndex { get; init; }
 
     StateFeature? ILeveled.RequiredFeature => Feature;
-
-    /// <summary>Encodes the command that replaces a service's manual IPs.</summary>
-    public static void EncodeCommand(ServiceVirtualIp request, IBufferWriter<byte> output) =>
-        ServiceVirtualIpCodec.Write(CommandCodec.Start(CommandType.ManualVirtualIps, output), request);
 }
 
 /// <summary>A snapshot record: a released virtual IP, or the highest one that was ever assigned.</summary>

@@ -22,21 +22,12 @@ internal static class QueryCommands
     /// <summary>Queries tied to a session, by session ID and query ID.</summary>
     public static readonly GenericTable<PreparedQuery> BySession = new();
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<PreparedQueryRequest> Command = new(
+        CommandType.PreparedQuery, PreparedQueryRequestCodec.Write, PreparedQueryRequestCodec.Read, Apply)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, PreparedQueryRequestCodec.Read, out PreparedQueryRequest? request)) return false;
-        edit.Operation = request.Op;
-        PreparedQuery query = request.Query ?? new PreparedQuery();
-        string? fault = request.Op switch
-        {
-            PreparedQueryRequest.Create or PreparedQueryRequest.Update => Set(edit, index, query),
-            PreparedQueryRequest.Delete => Delete(edit, index, query.Id),
-            _ => $"Invalid PreparedQuery operation '{request.Op}'",
-        };
-        if (fault is not null) result = new ApplyError(fault);
-        return true;
-    }
+        Metrics = ApplyMetric.PerOperation(
+            "fsm.prepared-query", PreparedQueryRequest.Create, PreparedQueryRequest.Update, PreparedQueryRequest.Delete),
+    };
 
     /// <summary>Restores a query unmodified, without validation.</summary>
     public static void Restore(StateEdit edit, PreparedQuery query)
@@ -51,6 +42,19 @@ internal static class QueryCommands
         foreach (ByteMapEntry<PreparedQuery> row in edit.Rows(BySession).WithPrefix(RowKey.OfUuid(session))) (ending ??= []).Add(row.Value);
         if (ending is null) return;
         foreach (PreparedQuery query in ending) Remove(edit, index, query);
+    }
+
+    private static ApplyError? Apply(StateEdit edit, ulong index, PreparedQueryRequest request)
+    {
+        edit.Operation = request.Op;
+        PreparedQuery query = request.Query ?? new PreparedQuery();
+        string? error = request.Op switch
+        {
+            PreparedQueryRequest.Create or PreparedQueryRequest.Update => Set(edit, index, query),
+            PreparedQueryRequest.Delete => Delete(edit, index, query.Id),
+            _ => $"Invalid PreparedQuery operation '{request.Op}'",
+        };
+        return error is null ? null : new ApplyError(error);
     }
 
     /// <returns>The reason the query cannot be stored, or null.</returns>

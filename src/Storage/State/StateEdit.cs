@@ -52,9 +52,6 @@ internal sealed partial class StateEdit(StateTables tables)
     /// <summary>The current command's operation, for types that have several; used only for metrics.</summary>
     public string Operation { get; set; } = "";
 
-    /// <summary>The current command's config entry kind; used only for metrics.</summary>
-    public string EntryKind { get; set; } = "";
-
     /// <summary>The current command's origin; null if the command has no envelope.</summary>
     public CommandOrigin? Origin { get; set; }
 

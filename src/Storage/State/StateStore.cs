@@ -154,7 +154,7 @@ public sealed class StateStore(
         CommandType type = RaftCommands.TypeOf(command);
         if (type == CommandType.SystemMetadata && AnnounceLevel(SystemMetadataCommands.LevelOf(_edit)) is { } error)
             throw new FatalApplyException(index, type, error);
-        _timings.Record(type, _edit.Operation, _edit.EntryKind, start);
+        _timings.Record(type, _edit.Operation, start);
         return result;
     }
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -15,25 +14,11 @@ internal static class SystemMetadataCommands
 
     private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<SystemMetadataRequest> Command = new(
+        CommandType.SystemMetadata, SystemMetadataRequestCodec.Write, SystemMetadataRequestCodec.Read, Apply)
     {
-        result = null;
-        var reader = new MsgPackReader(body);
-        SystemMetadataRequest request = SystemMetadataRequestCodec.Read(ref reader);
-        if (reader.Failed) return false;
-        edit.Operation = request.Op;
-        if (request.Op is not (SystemMetadataRequest.Upsert or SystemMetadataRequest.Delete))
-        {
-            result = new ApplyError($"invalid system metadata operation type: {request.Op}");
-            return true;
-        }
-
-        if (request.Entry is not { } entry) return false;
-        if (request.Op == SystemMetadataRequest.Delete) Delete(edit, index, entry.Key);
-        else if (entry.Key.Length == 0) result = new ApplyError("missing key on system metadata");
-        else result = Set(edit, index, entry);
-        return true;
-    }
+        Metrics = ApplyMetric.PerOperation("fsm.system_metadata", SystemMetadataRequest.Upsert, SystemMetadataRequest.Delete),
+    };
 
     public static void Restore(StateEdit edit, SystemMetadataEntry entry)
     {
@@ -65,8 +50,15 @@ internal static class SystemMetadataCommands
 
     public static int ParseLevel(string? value) => int.TryParse(value, CultureInfo.InvariantCulture, out int level) ? level : 0;
 
-    private static void Delete(StateEdit edit, ulong index, string name)
+    private static object? Apply(StateEdit edit, ulong index, SystemMetadataRequest request)
     {
-        if (edit.Remove(Table, RowKey.OfName(name))) edit.SetIndex(IndexNames.SystemMetadata, index);
+        edit.Operation = request.Op;
+        if (request.Op is not (SystemMetadataRequest.Upsert or SystemMetadataRequest.Delete))
+            return new ApplyError($"invalid system metadata operation type: {request.Op}");
+        if (request.Entry is not { } entry) return RaftCommand.Malformed;
+        if (request.Op == SystemMetadataRequest.Upsert)
+            return entry.Key.Length == 0 ? new ApplyError("missing key on system metadata") : Set(edit, index, entry);
+        if (edit.Remove(Table, RowKey.OfName(entry.Key))) edit.SetIndex(IndexNames.SystemMetadata, index);
+        return null;
     }
 }

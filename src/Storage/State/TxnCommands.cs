@@ -7,13 +7,13 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies transactions: all operations run in order, all errors are collected, and any error rolls everything back.</summary>
 internal static class TxnCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<TxnRequest> Command = new(
+        CommandType.Txn, TxnRequestCodec.Write, TxnRequestCodec.Read,
+        static (edit, index, request) => Apply(edit, index, request.Ops, isLogged: true))
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, out TxnRequest? request)) return false;
-        result = Apply(edit, index, request.Ops, isLogged: true);
-        return true;
-    }
+        Metrics = [new("fsm.txn")],
+        IsLikelyUnchanged = UnchangedCommands.IsLikely,
+    };
 
     /// <param name="isLogged">Whether the transaction comes from the log, so that its verbs are limited by the state level.</param>
     public static TxnResponse Apply(StateEdit edit, ulong index, IReadOnlyList<TxnOp> ops, bool isLogged)

@@ -76,7 +76,7 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
         const string Route = "/v1/acl/policy/" + AclFixture.PolicyId;
         var stored = new AclPolicy { Id = AclFixture.PolicyId, Name = "p1", Rules = DenyThenWrite + """ key "b" { policy = "write" }""" };
         stored = stored with { Hash = AclHash.Of(stored) };
-        Assert.Null(await fixture.Server.AclContext!.ApplyAsync(new AclPolicySetRequest([stored]), AclCommandCodec.Encode));
+        Assert.Null(await fixture.Server.AclContext!.ApplyAsync(new AclPolicySetRequest([stored])));
         Assert.Equal(403, (await fixture.AskAsync("PUT", "/v1/kv/a", "1", AclFixture.Secret)).Status);
         Assert.Equal(200, (await fixture.AskAsync("PUT", "/v1/kv/b", "1", AclFixture.Secret)).Status);
         Assert.Equal(200, (await fixture.AskAsync("GET", Route)).Status);

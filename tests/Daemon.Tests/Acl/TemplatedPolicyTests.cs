@@ -95,13 +95,13 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
         AclToken templated = empty with { TemplatedPolicies = [AclTemplatedPolicy.Create("builtin/dns", "")] };
         Assert.Equal(AclHash.Of(new AclToken()), AclHash.Of(empty));
         Assert.NotEqual(AclHash.Of(empty), AclHash.Of(templated));
-        Assert.Equal(0, LevelOf(output => AclCommandCodec.Encode(new AclTokenSetRequest { Tokens = [empty] }, output)));
-        Assert.Equal(1, LevelOf(output => AclCommandCodec.Encode(new AclTokenSetRequest { Tokens = [templated] }, output)));
+        Assert.Equal(0, LevelOf(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [empty] }, output)));
+        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [templated] }, output)));
         var role = new AclRole { TemplatedPolicies = templated.TemplatedPolicies };
-        Assert.Equal(1, LevelOf(output => AclCommandCodec.Encode(new AclRoleSetRequest([role], false), output)));
+        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclRoleSetRequest([role], false), output)));
         foreach ((string type, int level) in new[] { ("role", 0), ("policy", 1), ("templated-policy", 1) })
-            Assert.Equal(level, LevelOf(output => AclCommandCodec.Encode(new AclBindingRuleSetRequest([new() { BindType = type }]), output)));
-        Assert.Equal(1, LevelOf(output => AclCommandCodec.Encode(new AclPolicySetRequest([new() { Rules = "mesh = \"deny\"" }]), output)));
+            Assert.Equal(level, LevelOf(output => CommandCodec.Encode(new AclBindingRuleSetRequest([new() { BindType = type }]), output)));
+        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclPolicySetRequest([new() { Rules = "mesh = \"deny\"" }]), output)));
     }
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class NewerCatalogTests
     {
         await using TestServer server = await TestServer.StartAsync();
         var authority = new CAConfiguration { ClusterId = "11111111-0000-0000-0000-000000000001", Provider = "consul" };
-        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = authority }, CommandCodec.Encode);
+        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = authority });
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""");
         Reply before = await server.GetAsync("/v1/discovery-chain/web");
         Assert.DoesNotContain("VirtualIPs", before.Body, StringComparison.Ordinal);

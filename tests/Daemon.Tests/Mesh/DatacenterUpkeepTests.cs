@@ -86,7 +86,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         foreach (string name in new[] { "db", "b" })
         {
             var copy = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = Entry(_primary, name)! };
-            Assert.Null(ProposalError.Of(await _other.Commands.ProposeAsync(copy, CommandCodec.Encode)));
+            Assert.Null(ProposalError.Of(await _other.Commands.ProposeAsync(copy)));
         }
 
         await Until.True(() => _other.Store.Current.HasIntentionEntries(null), "the other datacenter follows");
@@ -140,7 +140,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
             UpdatedAt = GoTime.Of(DateTime.UtcNow),
         };
         ProposalResult result = await server.Commands.ProposeAsync(
-            new IntentionRequest { Op = IntentionRequest.Create, Intention = intention }, CommandCodec.Encode);
+            new IntentionRequest { Op = IntentionRequest.Create, Intention = intention });
         Assert.Null(ProposalError.Of(result));
     }
 

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Tests.Config;
 using Consul.Fast.Daemon.Tests.Server;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -34,7 +33,7 @@ public sealed class SubsetFilterTests
             Subsets = SortedMap<ServiceResolverSubset>.Create([KeyValuePair.Create("v1", new ServiceResolverSubset(Malformed, false))]),
         };
         await server.Commands.ProposeAsync(
-            new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = ConfigEntryRules.Normalize(entry) }, CommandCodec.Encode);
+            new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = ConfigEntryRules.Normalize(entry) });
         Assert.Contains(Malformed, (await server.GetAsync("/v1/config/service-resolver/a")).Body, StringComparison.Ordinal);
         Assert.Equal(200, (await server.DeleteAsync("/v1/config/service-resolver/a")).Status);
     }

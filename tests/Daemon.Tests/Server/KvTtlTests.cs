@@ -106,7 +106,7 @@ public sealed class KvTtlTests : IAsyncLifetime
         await TickAsync(0);
         KvExpiryRequest late = Tick(10 * Second);
         await PutAsync("a?ttl=10s");
-        await _server.Commands.ProposeAsync(late, KvExpiryRequest.Encode);
+        await _server.Commands.ProposeAsync(late);
         Assert.True(Has("a"));
 
         // The late command measured its time before the renewal, so it must not have started the new TTL.
@@ -155,7 +155,7 @@ public sealed class KvTtlTests : IAsyncLifetime
         await TickAsync(9 * Second);
         KvExpiryRequest late = Tick(11 * Second);
         Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", snapshot)).Status);
-        await _server.Commands.ProposeAsync(late, KvExpiryRequest.Encode);
+        await _server.Commands.ProposeAsync(late);
         Assert.Equal((2, 4 * Second), (State.KvTtlCount, State.KvTtlClock));
         await TickAsync(10 * Second);
         Assert.Equal((false, true), (Has("a"), Has("unstarted")));
@@ -311,7 +311,7 @@ public sealed class KvTtlTests : IAsyncLifetime
 
     private KvExpiryRequest Tick(long now) => new() { From = State.KvTtlClock, Now = now, WriteIndex = State.KvTableIndex, Limit = 10 };
 
-    private async Task TickAsync(long now) => Assert.Null((await _server.Commands.ProposeAsync(Tick(now), KvExpiryRequest.Encode)).Error);
+    private async Task TickAsync(long now) => Assert.Null((await _server.Commands.ProposeAsync(Tick(now))).Error);
 
     /// <summary>Creates real timers, and counts those that end a round of the expirer.</summary>
     private sealed class PollTimers : TimeProvider

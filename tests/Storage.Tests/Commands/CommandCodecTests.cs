@@ -31,7 +31,7 @@ public sealed class CommandCodecTests
     {
         var request = new RegisterRequest { NodeMeta = Storage.Records.SortedMap<string>.Empty, Checks = [] };
         byte[] encoded = Encode(w => CommandCodec.Encode(request, w));
-        Assert.True(CommandCodec.TryDecode(encoded.AsSpan(1), out RegisterRequest? decoded));
+        Assert.True(CommandCodec.TryDecode(encoded.AsSpan(1), RegisterRequestCodec.Read, out RegisterRequest? decoded));
         Assert.NotNull(decoded.NodeMeta);
         Assert.Null(decoded.TaggedAddresses);
         Assert.Empty(Assert.IsAssignableFrom<IReadOnlyList<Storage.Records.HealthCheck>>(decoded.Checks));
@@ -51,7 +51,7 @@ public sealed class CommandCodecTests
             writer.WriteArrayHeader(1);
             writer.WriteUInt64(7);
         });
-        Assert.True(CommandCodec.TryDecode(body, out KvsRequest? request));
+        Assert.True(CommandCodec.TryDecode(body, KvsRequestCodec.Read, out KvsRequest? request));
         Assert.Equal("delete", request.Op);
         Assert.Empty(request.DirEnt.Key);
     }
@@ -76,27 +76,27 @@ public sealed class CommandCodecTests
         bool decoded = false;
         switch (type)
         {
-            case CommandType.Register when CommandCodec.TryDecode(body, out RegisterRequest? request):
+            case CommandType.Register when CommandCodec.TryDecode(body, RegisterRequestCodec.Read, out RegisterRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;
-            case CommandType.Deregister when CommandCodec.TryDecode(body, out DeregisterRequest? request):
+            case CommandType.Deregister when CommandCodec.TryDecode(body, DeregisterRequestCodec.Read, out DeregisterRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;
-            case CommandType.Kvs when CommandCodec.TryDecode(body, out KvsRequest? request):
+            case CommandType.Kvs when CommandCodec.TryDecode(body, KvsRequestCodec.Read, out KvsRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;
-            case CommandType.Session when CommandCodec.TryDecode(body, out SessionRequest? request):
+            case CommandType.Session when CommandCodec.TryDecode(body, SessionRequestCodec.Read, out SessionRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;
-            case CommandType.Autopilot when CommandCodec.TryDecode(body, out AutopilotRequest? request):
+            case CommandType.Autopilot when CommandCodec.TryDecode(body, AutopilotRequestCodec.Read, out AutopilotRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;
-            case CommandType.Txn when CommandCodec.TryDecode(body, out TxnRequest? request):
+            case CommandType.Txn when CommandCodec.TryDecode(body, TxnRequestCodec.Read, out TxnRequest? request):
                 CommandCodec.Encode(request, output);
                 decoded = true;
                 break;

@@ -83,13 +83,13 @@ public sealed class DecoderFuzzTests
     private static void Decode(byte[] body)
     {
         long before = GC.GetAllocatedBytesForCurrentThread();
-        CommandCodec.TryDecode(body, out RegisterRequest? _);
-        CommandCodec.TryDecode(body, out DeregisterRequest? _);
-        CommandCodec.TryDecode(body, out KvsRequest? _);
-        CommandCodec.TryDecode(body, out SessionRequest? _);
-        CommandCodec.TryDecode(body, out TombstoneRequest? _);
-        CommandCodec.TryDecode(body, out TxnRequest? _);
-        CommandCodec.TryDecode(body, out AutopilotRequest? _);
+        CommandCodec.TryDecode(body, RegisterRequestCodec.Read, out RegisterRequest? _);
+        CommandCodec.TryDecode(body, DeregisterRequestCodec.Read, out DeregisterRequest? _);
+        CommandCodec.TryDecode(body, KvsRequestCodec.Read, out KvsRequest? _);
+        CommandCodec.TryDecode(body, SessionRequestCodec.Read, out SessionRequest? _);
+        CommandCodec.TryDecode(body, TombstoneRequestCodec.Read, out TombstoneRequest? _);
+        CommandCodec.TryDecode(body, TxnRequestCodec.Read, out TxnRequest? _);
+        CommandCodec.TryDecode(body, AutopilotRequestCodec.Read, out AutopilotRequest? _);
         KvsCommand.TryDecode(body, out _);
         var reader = new MsgPackReader(body);
         MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read);

@@ -72,7 +72,7 @@ public sealed class StateStoreTests : IDisposable
         _bed.Register("n1");
         Coordinate[] batch = [new("n1", "", new CoordinatePoint([1, 2], 1.5, -1, 0.1)), new("n1", "Alpha", new CoordinatePoint([3, 4], 1, 0, 0))];
         var written = new System.Buffers.ArrayBufferWriter<byte>();
-        CommandCodec.Encode(batch, written);
+        CommandCodec.Encode(new CoordinateBatch(batch), written);
         Assert.Equal(CommandBytes.Of(0x86, w => MsgPackCollections.WriteList(w, batch, CoordinateCodec.Write)), written.WrittenSpan.ToArray());
         Assert.Null(_bed.ApplyRaw(written.WrittenSpan.ToArray()));
         Assert.Equal(["", "Alpha"], _bed.State.NodeCoordinates("N1", null).Value.Select(static each => each.Segment));

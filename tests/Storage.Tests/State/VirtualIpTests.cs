@@ -117,7 +117,7 @@ public sealed class VirtualIpTests : IDisposable
         Assert.True(Apply(new ConfigEntryRequest { Op = op, Entry = entry }, CommandCodec.Encode) is true or null);
 
     private ManualVirtualIpsResult Assign(string service, params string[] addresses) => Assert.IsType<ManualVirtualIpsResult>(
-        Apply(new ServiceVirtualIp { Service = PeeredServiceName.Local(service), ManualIps = addresses }, ServiceVirtualIp.EncodeCommand));
+        Apply(new ServiceVirtualIp { Service = PeeredServiceName.Local(service), ManualIps = addresses }, CommandCodec.Encode));
 
     private object? Apply<T>(T request, Action<T, IBufferWriter<byte>> encode)
     {

@@ -179,7 +179,7 @@ public sealed class WriteResultTests : IDisposable
             };
             var command = new ArrayBufferWriter<byte>();
             CommandEnvelope.WriteHeader(origin, command);
-            CommandCodec.EncodeNoOp(command);
+            CommandCodec.Encode(new NoOpRequest(), command);
             other.Index = _bed.Index;
             foreach (StateTestBed bed in (StateTestBed[])[_bed, other]) bed.ApplyRaw(command.WrittenSpan.ToArray());
         }

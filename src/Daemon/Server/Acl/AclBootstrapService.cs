@@ -38,7 +38,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
         string accessor = acl.NewTokenId();
         string secret = request.BootstrapSecret.Length > 0 ? request.BootstrapSecret : acl.NewTokenId();
         AclToken token = ManagementToken(accessor, secret, "Bootstrap Token (Global Management)", acl.Now);
-        if (await acl.ApplyAsync(new AclBootstrapRequest(token, given), AclCommandCodec.Encode) is { } error)
+        if (await acl.ApplyAsync(new AclBootstrapRequest(token, given)) is { } error)
             return RpcResult<AclToken>.Fail(error);
         AclLog.Bootstrapped(logger);
         return acl.State.AclTokenByAccessor(token.AccessorId, null).Value ?? token;
@@ -78,7 +78,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
             Op = LegacyAclRequest.BootstrapNow,
             Acl = new LegacyAcl { Id = acl.NewTokenId(), Name = "Bootstrap Token", Type = AclToken.Management },
         };
-        ProposalResult result = await acl.Commands.ProposeAsync(command, AclCommandCodec.Encode);
+        ProposalResult result = await acl.Commands.ProposeAsync(command);
         if (ProposalError.Of(result) is { } error) return RpcResult<LegacyAcl>.Fail(error);
         AclLog.Bootstrapped(logger);
         return result.Value as LegacyAcl ?? new LegacyAcl();

@@ -1,8 +1,7 @@
-using System.Buffers;
-using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 
@@ -47,11 +46,8 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
     public static bool IsReserved(string id) => id.StartsWith(ReservedPrefix, StringComparison.Ordinal);
 
     /// <summary>Applies a command through Raft. Returns the error, or null on success.</summary>
-    public async ValueTask<string?> ApplyAsync<T>(T request, Action<T, IBufferWriter<byte>> encode, WriteAttempt attempt = default)
-    {
-        ProposalResult result = await Commands.ProposeAsync(request, encode, attempt);
-        return ProposalError.Of(result);
-    }
+    public async ValueTask<string?> ApplyAsync<T>(T request, WriteAttempt attempt = default)
+        where T : class, ICommandRequest => ProposalError.Of(await Commands.ProposeAsync(request, attempt));
 
     /// <summary>Forwards a write that turns out to concern a global token. The request must name the primary datacenter.</summary>
     public ValueTask<RpcResult<TReply>> ForwardAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)

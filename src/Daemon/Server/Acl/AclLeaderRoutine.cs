@@ -58,7 +58,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
             Rules = AclPolicy.GlobalManagementRules,
         };
         policy = policy with { Hash = AclHash.Of(policy) };
-        if (await acl.ApplyAsync(new AclPolicySetRequest([policy]), AclCommandCodec.Encode) is { } error) return error;
+        if (await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error) return error;
         AclLog.PolicyCreated(logger);
         return null;
     }
@@ -71,13 +71,13 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
         AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, description, acl.Now);
         // Store the master token as the bootstrap token, so that ACLs cannot be bootstrapped afterwards.
         if (acl.State.AclBootstrapIndex == 0
-            && await acl.ApplyAsync(new AclBootstrapRequest(token, ResetIndex: 0), AclCommandCodec.Encode) is null)
+            && await acl.ApplyAsync(new AclBootstrapRequest(token, ResetIndex: 0)) is null)
         {
             AclLog.MasterBootstrapped(logger);
             return null;
         }
 
-        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }, AclCommandCodec.Encode) is { } error) return error;
+        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }) is { } error) return error;
         AclLog.MasterCreated(logger);
         return null;
     }
@@ -93,7 +93,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
             CreateTime = acl.Now,
         };
         token = token with { Hash = AclHash.Of(token) };
-        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }, AclCommandCodec.Encode) is { } error) return error;
+        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }) is { } error) return error;
         AclLog.AnonymousCreated(logger);
         return null;
     }
@@ -104,7 +104,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     private async ValueTask<string?> RemoveHiddenAsync()
     {
         if (acl.State.AclTokenBySecret(AclAuthorization.Hidden, null).Value is not { } token) return null;
-        return await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId]), AclCommandCodec.Encode) is { } error
+        return await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId])) is { } error
             ? "failed to remove token with a redacted secret: " + error : null;
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
@@ -49,21 +48,22 @@ internal class AclObjects<T>(
         acl.Commands.RunOnceAsync(request, delete).MeasuredAsync(_deleted, Stopwatch.GetTimestamp());
 
     /// <summary>Stores a validated object, and returns it as stored.</summary>
-    public async ValueTask<RpcResult<T>> StoreAsync<TCommand>(
-        string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode, WriteAttempt attempt) =>
-        await acl.ApplyAsync(command, encode, attempt) is { } error
+    public async ValueTask<RpcResult<T>> StoreAsync<TCommand>(string id, TCommand command, WriteAttempt attempt)
+        where TCommand : class, ICommandRequest =>
+        await acl.ApplyAsync(command, attempt) is { } error
             ? RpcResult<T>.Fail($"Failed to apply {kind} upsert request: {error}") : Find(id) ?? new T();
 
     /// <summary>Deletes an object.</summary>
     /// <param name="describe">Returns the reply for the deleted object, which is null if it did not exist.</param>
     public async ValueTask<RpcResult<TReply>> DeleteAsync<TCommand, TReply>(
-        string id, TCommand command, Action<TCommand, IBufferWriter<byte>> encode, WriteAttempt attempt, Func<T?, TReply> describe)
+        string id, TCommand command, WriteAttempt attempt, Func<T?, TReply> describe)
+        where TCommand : class, ICommandRequest
         where TReply : notnull
     {
         if (CheckId(id) is { } malformed) return RpcResult<TReply>.Fail(malformed);
         if (Find(id) is not { } stored) return await acl.Commands.SkipAsync(attempt, describe(null));
         TReply reply = describe(stored);
-        return await acl.ApplyAsync(command, encode, attempt.Returning(reply)) is { } error
+        return await acl.ApplyAsync(command, attempt.Returning(reply)) is { } error
             ? RpcResult<TReply>.Fail($"Failed to apply {kind} delete request: {error}") : RpcResult<TReply>.Ok(reply);
     }
 

@@ -41,7 +41,7 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
         foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };
         policy = policy with { Hash = AclHash.Of(policy), CreateIndex = 0, ModifyIndex = 0 };
-        return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), AclCommandCodec.Encode, attempt);
+        return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), attempt);
     }
 
     /// <summary>Returns an error if the write would change what the built-in policy grants.</summary>
@@ -75,7 +75,7 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
         if (id == AclPolicy.GlobalReadOnlyId && _policies.Find(id) is not null)
             return RpcResult<string>.Fail($"Delete operation not permitted on the {ReadOnlyPolicy.Name} policy");
         return await _policies.DeleteAsync(
-            id, new AclPolicyDeleteRequest([id]), AclCommandCodec.Encode, attempt, static policy => policy?.Name ?? "");
+            id, new AclPolicyDeleteRequest([id]), attempt, static policy => policy?.Name ?? "");
     }
 
     private ValueTask<RpcResult<IReadOnlyList<PolicyStub>>> ListAsync(PolicyListRequest request) =>

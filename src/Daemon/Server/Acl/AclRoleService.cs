@@ -32,7 +32,7 @@ internal sealed class AclRoleService(AclContext acl)
         if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, role.Policies) is { } error) return RpcResult<AclRole>.Fail(error);
         if (Link(acl.State, ref role) is { } noLink) return RpcResult<AclRole>.Fail(noLink);
         role = role with { Hash = AclHash.Of(role), CreateIndex = 0, ModifyIndex = 0 };
-        return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), AclCommandCodec.Encode, attempt);
+        return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), attempt);
     }
 
     private static string? Link(ClusterState state, ref AclRole role)
@@ -54,7 +54,7 @@ internal sealed class AclRoleService(AclContext acl)
     }
 
     private ValueTask<RpcResult<string>> DeleteAsync(string id, WriteAttempt attempt) =>
-        _roles.DeleteAsync(id, new AclRoleDeleteRequest([id]), AclCommandCodec.Encode, attempt, static role => role?.Name ?? "");
+        _roles.DeleteAsync(id, new AclRoleDeleteRequest([id]), attempt, static role => role?.Name ?? "");
 
     private ValueTask<RpcResult<IReadOnlyList<AclRole>>> ListAsync(RoleListRequest request) =>
         acl.Queries.RunAsync(request, request.Policy, static (ClusterState state, string policy, WatchSet? watches) =>

@@ -91,7 +91,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
             return await acl.ForwardAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Place.Primary });
         if (token is null) return await acl.Commands.SkipAsync(attempt, "");
         var command = new AclTokenDeleteRequest([request.TokenId]);
-        return await acl.ApplyAsync(command, AclCommandCodec.Encode, attempt.Returning(token.AccessorId)) is { } error
+        return await acl.ApplyAsync(command, attempt.Returning(token.AccessorId)) is { } error
             ? RpcResult<string>.Fail("Failed to apply token delete request: " + error) : token.AccessorId;
     }
 

@@ -58,7 +58,7 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
         string locality = local ? "local" : "global";
         AclLog.DeletingExpired(logger, expired.Count, locality);
         var command = new AclTokenDeleteRequest([.. expired.Select(static token => token.AccessorId)]);
-        if (await acl.ApplyAsync(command, AclCommandCodec.Encode) is { } error && !leading.IsCancellationRequested)
+        if (await acl.ApplyAsync(command) is { } error && !leading.IsCancellationRequested)
             AclLog.ReapFailed(logger, locality, error);
     }
 }

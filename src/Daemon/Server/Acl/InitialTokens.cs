@@ -62,7 +62,7 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
         {
             AclPolicy? stored = acl.State.AclPolicyByName(DnsPolicyName, null).Value;
             AclPolicy policy = stored ?? CreateDnsPolicy();
-            if (stored is null && await acl.ApplyAsync(new AclPolicySetRequest([policy]), AclCommandCodec.Encode) is { } error)
+            if (stored is null && await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error)
                 return error;
             foreach ((string node, string secret) in config.InitialDnsTokens)
                 tokens.Add(CreateToken(secret, DescribeDnsToken(node)) with { Policies = [new AclLink(policy.Id)] });
@@ -71,7 +71,7 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
         tokens.RemoveAll(token => AclContext.IsTokenId(acl.State, token.SecretId));
         foreach (AclToken[] batch in tokens.Select(static token => token with { Hash = AclHash.Of(token) }).Chunk(BatchSize))
         {
-            if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = batch }, AclCommandCodec.Encode) is { } error) return error;
+            if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = batch }) is { } error) return error;
         }
 
         if (tokens.Count > 0) AclLog.InitialTokensCreated(logger, tokens.Count);

@@ -29,7 +29,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
         if (request.Op == LegacyAclRequest.Set && request.Acl.Id.Length == 0)
             request = request with { Acl = request.Acl with { Id = acl.NewTokenId() } };
         if (Check(acl.State, request.Op, request.Acl) is { } fault) return RpcResult<string>.Fail(fault);
-        ProposalResult result = await acl.Commands.ProposeAsync(request, AclCommandCodec.Encode);
+        ProposalResult result = await acl.Commands.ProposeAsync(request);
         return ProposalError.Of(result) is { } error
             ? RpcResult<string>.Fail("raft apply failed: " + error) : result.Value as string ?? "";
     }

@@ -20,7 +20,7 @@ internal static class ReadOnlyPolicy
             Rules = AclPolicy.GlobalManagementRules.Replace("write", "read", StringComparison.Ordinal),
         };
         policy = policy with { Hash = AclHash.Of(policy) };
-        return await acl.ApplyAsync(new AclPolicySetRequest([policy]), AclCommandCodec.Encode) is { } error
+        return await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error
             ? $"failed to create {Name} policy: {error}" : null;
     }
 

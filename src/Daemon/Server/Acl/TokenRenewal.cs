@@ -41,8 +41,7 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
     /// </summary>
     /// <returns>An error message, or null on success.</returns>
     public ValueTask<string?> RenewAsync() => acl.ApplyAsync(
-        new AclTokenSetRequest { Tokens = [.. acl.State.AclTokensWithoutAccessor(null).Take(BatchMax).Select(Renew)], Cas = true },
-        AclCommandCodec.Encode);
+        new AclTokenSetRequest { Tokens = [.. acl.State.AclTokensWithoutAccessor(null).Take(BatchMax).Select(Renew)], Cas = true });
 
     private AclToken Renew(AclToken old)
     {

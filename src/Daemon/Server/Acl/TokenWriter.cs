@@ -61,7 +61,7 @@ internal sealed class TokenWriter(AclContext acl)
     private async ValueTask<RpcResult<AclToken>> StoreAsync(AclToken token, WriteAttempt attempt, bool isLogin)
     {
         var command = new AclTokenSetRequest { Tokens = [token], AllowMissingLinks = isLogin, ProhibitUnprivileged = isLogin };
-        if (await acl.ApplyAsync(command, AclCommandCodec.Encode, attempt) is { } error)
+        if (await acl.ApplyAsync(command, attempt) is { } error)
             return RpcResult<AclToken>.Fail("Failed to apply token write request: " + error);
         return acl.State.AclTokenByAccessor(token.AccessorId, null).Value is { } stored
             ? stored : RpcResult<AclToken>.Fail("Failed to retrieve the token after insertion");

@@ -54,7 +54,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             RpcResult<string> signed = await active.Provider.SignAsync(request, id);
             if (signed.Error is { } unsigned) return RpcResult<IssuedCert>.Fail(unsigned);
             var note = new CALeafRequest { Op = CALeafRequest.IncrementIndex, Datacenter = context.Server.Datacenter };
-            RpcResult<object?> noted = await context.ApplyAsync(note, CommandCodec.Encode);
+            RpcResult<object?> noted = await context.ApplyAsync(note);
             return noted.Error is { } unnoted
                 ? RpcResult<IssuedCert>.Fail(unnoted) : Describe(signed.Value, active.Root, id, (ulong)noted.Value!);
         }

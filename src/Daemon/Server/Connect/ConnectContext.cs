@@ -1,4 +1,3 @@
-using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Storage.Commands;
@@ -21,11 +20,10 @@ internal sealed record ConnectContext(IServerContext Server, CommandProposer Com
     public DateTimeOffset Now => Server.Time.GetUtcNow();
 
     /// <summary>Applies a CA operation through Raft and returns the FSM's result.</summary>
-    public ValueTask<RpcResult<object?>> ApplyAsync(CARequest request) => ApplyAsync(request, CommandCodec.Encode);
-
-    public async ValueTask<RpcResult<object?>> ApplyAsync<T>(T request, Action<T, IBufferWriter<byte>> encode)
+    public async ValueTask<RpcResult<object?>> ApplyAsync<T>(T request)
+        where T : class, ICommandRequest
     {
-        ProposalResult result = await Commands.ProposeAsync(request, encode);
+        ProposalResult result = await Commands.ProposeAsync(request);
         return ProposalError.Of(result) is { } error ? RpcResult<object?>.Fail(error) : RpcResult<object?>.Ok(result.Value);
     }
 }

@@ -46,5 +46,5 @@ internal sealed class FederationReplicator(IServerContext server, CommandPropose
     }
 
     private async ValueTask<string?> ApplyAsync(string op, FederationState state) => ProposalError.Of(await commands.ProposeAsync(
-        new FederationStateRequest { Datacenter = server.Datacenter, Op = op, State = state }, CommandCodec.Encode));
+        new FederationStateRequest { Datacenter = server.Datacenter, Op = op, State = state }));
 }

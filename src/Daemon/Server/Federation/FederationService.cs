@@ -38,7 +38,7 @@ internal sealed class FederationService(IServerContext server, BlockingQuery que
             return RpcResult<bool>.Fail($"Invalid federation state operation: {request.Op}");
         bool isUndated = request.Op == FederationStateRequest.Upsert && state.UpdatedAt is null or { IsZero: true };
         if (isUndated) request = request with { State = state with { UpdatedAt = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) } };
-        ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
+        ProposalResult result = await commands.ProposeAsync(request);
         return ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : result.Value is true;
     }
 

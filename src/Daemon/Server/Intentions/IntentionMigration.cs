@@ -68,7 +68,7 @@ internal sealed class IntentionMigration(
             // Skip entries written by an earlier leader that did not finish the migration.
             if (State.ConfigEntry(ConfigEntryKinds.ServiceIntentions, entry.Name, watches: null).Value is not null) continue;
             var request = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry };
-            ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
+            ProposalResult result = await commands.ProposeAsync(request);
             if (ProposalError.Of(result) is { } error) return (false, error);
         }
 
@@ -101,5 +101,5 @@ internal sealed class IntentionMigration(
 
     /// <summary>Deletes the legacy intentions, which completes the migration.</summary>
     private async ValueTask<string?> FinishAsync() =>
-        ProposalError.Of(await commands.ProposeAsync(new IntentionRequest { Op = IntentionRequest.DeleteAll }, CommandCodec.Encode));
+        ProposalError.Of(await commands.ProposeAsync(new IntentionRequest { Op = IntentionRequest.DeleteAll }));
 }

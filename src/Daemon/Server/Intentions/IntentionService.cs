@@ -42,7 +42,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (change.Error is { } refusal) return RpcResult<string>.Fail(refusal);
         if (change.Mutation is null) return await commands.SkipAsync(attempt, "");
         ProposalResult result = await commands.ProposeAsync(
-            request with { Intention = null, Mutation = change.Mutation }, CommandCodec.Encode, attempt.Returning(change.Id));
+            request with { Intention = null, Mutation = change.Mutation }, attempt.Returning(change.Id));
         if (result.Value is ApplyError invalid && request.Intention is { } asked && IntentionList.HasNewerConditions(asked))
             return RpcResult<string>.Fail(ConfigEntryMethods.InvalidPrefix + invalid.Message);
         return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(error) : change.Id;

@@ -81,7 +81,7 @@ internal sealed partial class KeyExpirer(
     /// <returns>How long to wait before the next command.</returns>
     private async ValueTask<TimeSpan> ProposeAsync(KvExpiryRequest request)
     {
-        ProposalResult result = await commands.ProposeAsync(request, KvExpiryRequest.Encode);
+        ProposalResult result = await commands.ProposeAsync(request);
         if (ProposalError.Of(result) is { } error)
         {
             LogFailed(logger, error);

@@ -33,7 +33,7 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
             var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(time.GetUtcNow().UtcDateTime) };
             while (!leadership.IsCancellationRequested && store.Current.HasExpiredKvVersions(command.Now))
             {
-                if (ProposalError.Of(await commands.ProposeAsync(command, KvHistoryRequest.EncodeCommand)) is not { } error) continue;
+                if (ProposalError.Of(await commands.ProposeAsync(command)) is not { } error) continue;
                 LogFailed(logger, error);
                 break;
             }

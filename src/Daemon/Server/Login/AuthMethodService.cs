@@ -53,13 +53,13 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
 
         if (Check(method) is { } fault) return RpcResult<AclAuthMethod>.Fail(fault);
         if ((await methods.CreateAsync(method)).Error is { } unusable) return RpcResult<AclAuthMethod>.Fail(Invalid + unusable);
-        return await _stored.StoreAsync(method.Name, new AclAuthMethodSetRequest([method]), AclCommandCodec.Encode, attempt);
+        return await _stored.StoreAsync(method.Name, new AclAuthMethodSetRequest([method]), attempt);
     }
 
     private async ValueTask<RpcResult<bool>> DeleteAsync(string name, WriteAttempt attempt)
     {
         RpcResult<bool> deleted = await _stored.DeleteAsync(
-            name, new AclAuthMethodDeleteRequest([name]), AclCommandCodec.Encode, attempt, static method => method is not null);
+            name, new AclAuthMethodDeleteRequest([name]), attempt, static method => method is not null);
         if (deleted.Error is null) methods.Forget(name);
         return deleted;
     }

@@ -32,10 +32,10 @@ internal sealed class BindingRuleService(AclContext acl)
     private async ValueTask<RpcResult<AclBindingRule>> SetAsync(AclBindingRule rule, WriteAttempt attempt) =>
         Complete(ref rule) is { } fault
             ? RpcResult<AclBindingRule>.Fail(fault)
-            : await _stored.StoreAsync(rule.Id, new AclBindingRuleSetRequest([rule]), AclCommandCodec.Encode, attempt);
+            : await _stored.StoreAsync(rule.Id, new AclBindingRuleSetRequest([rule]), attempt);
 
     private ValueTask<RpcResult<bool>> DeleteAsync(string id, WriteAttempt attempt) =>
-        _stored.DeleteAsync(id, new AclBindingRuleDeleteRequest([id]), AclCommandCodec.Encode, attempt, static rule => rule is not null);
+        _stored.DeleteAsync(id, new AclBindingRuleDeleteRequest([id]), attempt, static rule => rule is not null);
 
     /// <summary>Validates the rule and fills in missing fields. Returns an error message, or null if it can be stored.</summary>
     private string? Complete(ref AclBindingRule rule)

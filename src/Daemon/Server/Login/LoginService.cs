@@ -74,7 +74,7 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
         if (!acl.Place.IsPrimary && !token.Local)
             return await acl.ForwardAsync(LoginCalls.Logout, request with { Datacenter = acl.Place.Primary });
         var command = new AclTokenDeleteRequest([token.AccessorId]);
-        return await acl.ApplyAsync(command, AclCommandCodec.Encode, attempt.Returning(true)) is { } error
+        return await acl.ApplyAsync(command, attempt.Returning(true)) is { } error
             ? RpcResult<bool>.Fail("Failed to apply token delete request: " + error) : true;
     }
 

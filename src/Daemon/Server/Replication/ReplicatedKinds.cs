@@ -46,10 +46,10 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclPolicy> items) =>
-        acl.ApplyAsync(new AclPolicySetRequest(items), AclCommandCodec.Encode);
+        acl.ApplyAsync(new AclPolicySetRequest(items));
 
     public override ValueTask<string?> DeleteAsync(AclContext acl, IReadOnlyList<string> ids) =>
-        acl.ApplyAsync(new AclPolicyDeleteRequest(ids), AclCommandCodec.Encode);
+        acl.ApplyAsync(new AclPolicyDeleteRequest(ids));
 }
 
 /// <summary>Replicates roles. The list contains complete roles, so no separate fetch is needed.</summary>
@@ -85,10 +85,10 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclRole> items) =>
-        acl.ApplyAsync(new AclRoleSetRequest(items, AllowMissingLinks: true), AclCommandCodec.Encode);
+        acl.ApplyAsync(new AclRoleSetRequest(items, AllowMissingLinks: true));
 
     public override ValueTask<string?> DeleteAsync(AclContext acl, IReadOnlyList<string> ids) =>
-        acl.ApplyAsync(new AclRoleDeleteRequest(ids), AclCommandCodec.Encode);
+        acl.ApplyAsync(new AclRoleDeleteRequest(ids));
 }
 
 /// <summary>Replicates global tokens.</summary>
@@ -130,10 +130,10 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
         + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Of(item.TemplatedPolicies);
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclToken> items) => acl.ApplyAsync(
-        new AclTokenSetRequest { Tokens = items, AllowMissingLinks = true, FromReplication = true }, AclCommandCodec.Encode);
+        new AclTokenSetRequest { Tokens = items, AllowMissingLinks = true, FromReplication = true });
 
     public override ValueTask<string?> DeleteAsync(AclContext acl, IReadOnlyList<string> ids) =>
-        acl.ApplyAsync(new AclTokenDeleteRequest(ids), AclCommandCodec.Encode);
+        acl.ApplyAsync(new AclTokenDeleteRequest(ids));
 }
 
 /// <summary>Estimates the size of links and identities in the Raft log, in bytes.</summary>

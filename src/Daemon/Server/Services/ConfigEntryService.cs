@@ -8,7 +8,6 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.State;
@@ -74,7 +73,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
-        ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode, attempt);
+        ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt);
         if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Doubtful(logger, inactive);
         return Outcome(entry, result);
     }
@@ -90,7 +89,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             return await commands.SkipAsync(attempt, false);
         string op = isConditional ? request.Op : ConfigEntryRequest.Delete;
         if (!isConditional) attempt = attempt.Returning(false);
-        return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode, attempt));
+        return Outcome(entry, await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt));
     }
 
     private ValueTask<RpcResult<IConfigEntry?>> GetAsync(ConfigEntryQuery request) =>

@@ -90,7 +90,7 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
     }
 
     private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request, WriteAttempt attempt = default) => commands.ProposeAsync(
-        request with { Now = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) }, KvHistoryRequest.EncodeCommand, attempt);
+        request with { Now = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) }, attempt);
 
     private static QueryOutcome<KvRollbackResult> Preview(ClusterState state, KvHistoryRequest request)
     {

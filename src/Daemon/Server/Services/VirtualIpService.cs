@@ -28,7 +28,7 @@ internal sealed class VirtualIpService(BlockingQuery queries, CommandProposer co
     {
         if (await virtualIps.EnableAsync() is { } disabled) return RpcResult<ManualVirtualIpsResult>.Fail(disabled);
         var command = new ServiceVirtualIp { Service = PeeredServiceName.Local(request.Service), ManualIps = request.ManualVips };
-        ProposalResult result = await commands.ProposeAsync(command, ServiceVirtualIp.EncodeCommand);
+        ProposalResult result = await commands.ProposeAsync(command);
         return ProposalError.Of(result) is { } error
             ? RpcResult<ManualVirtualIpsResult>.Fail(error)
             : RpcResult<ManualVirtualIpsResult>.Ok((ManualVirtualIpsResult)result.Value!);

@@ -12,54 +12,50 @@ internal static class AclCommands
     /// <summary>Default options for storing a token: no CAS, missing links not allowed, not replicated.</summary>
     public static readonly AclTokenSetRequest Plain = new();
 
-    public static bool TryApply(StateEdit edit, ulong index, CommandType type, ReadOnlySpan<byte> body, out object? result)
-    {
-        var reader = new MsgPackReader(body);
-        StateEdit.Savepoint before = edit.Save();
-        string? fault = Apply(edit, index, type, ref reader);
-        result = fault is null ? null : new ApplyError(fault);
-        if (fault is not null) edit.Rollback(before);
-        return !reader.Failed;
-    }
-
-    /// <returns>The reason the command is rejected, or null.</returns>
-    private static string? Apply(StateEdit edit, ulong index, CommandType type, ref MsgPackReader reader)
-    {
-        switch (type)
-        {
-            case CommandType.AclTokenSet:
-                AclTokenSetRequest tokens = AclTokenSetRequestCodec.Read(ref reader);
-                return Each(tokens.Tokens, token => AclTokenWriter.Set(edit, index, token, tokens));
-            case CommandType.AclTokenDelete:
-                return Each(AclTokenDeleteRequestCodec.Read(ref reader).TokenIds, id => AclTokenWriter.DeleteByAccessor(edit, index, id));
-            case CommandType.AclBootstrap:
-                AclBootstrapRequest first = AclBootstrapRequestCodec.Read(ref reader);
-                return Bootstrap(edit, index, first.ResetIndex, first.Token ?? new AclToken(), isLegacy: false);
-            case CommandType.AclPolicySet:
-                return Each(AclPolicySetRequestCodec.Read(ref reader).Policies, policy => AclPolicyWriter.Set(edit, index, policy));
-            case CommandType.AclPolicyDelete:
-                return Each(AclPolicyDeleteRequestCodec.Read(ref reader).PolicyIds, id => AclPolicyWriter.Delete(edit, index, id));
-            case CommandType.AclRoleSet:
-                AclRoleSetRequest roles = AclRoleSetRequestCodec.Read(ref reader);
-                return Each(roles.Roles, role => AclPolicyWriter.Set(edit, index, role, roles.AllowMissingLinks));
-            case CommandType.AclRoleDelete:
-                return Each(AclRoleDeleteRequestCodec.Read(ref reader).RoleIds, id => AclPolicyWriter.DeleteRole(edit, index, id));
-            case CommandType.AclBindingRuleSet:
-                return Each(AclBindingRuleSetRequestCodec.Read(ref reader).BindingRules, rule => AclLoginWriter.Set(edit, index, rule));
-            case CommandType.AclBindingRuleDelete:
-                foreach (string id in AclBindingRuleDeleteRequestCodec.Read(ref reader).BindingRuleIds ?? [])
-                    AclLoginWriter.DeleteRule(edit, index, id);
-                return null;
-            case CommandType.AclAuthMethodSet:
-                return Each(AclAuthMethodSetRequestCodec.Read(ref reader).AuthMethods, method => AclLoginWriter.Set(edit, index, method));
-            case CommandType.AclAuthMethodDelete:
-                foreach (string name in AclAuthMethodDeleteRequestCodec.Read(ref reader).AuthMethodNames ?? [])
-                    AclLoginWriter.DeleteMethod(edit, index, name);
-                return null;
-            default:
-                throw new ArgumentOutOfRangeException(nameof(type), type, "not an ACL command");
-        }
-    }
+    public static readonly IReadOnlyList<RaftCommand> All =
+    [
+        Declare(
+            CommandType.AclTokenSet, new("fsm.acl.token", "upsert"), AclTokenSetRequestCodec.Write, AclTokenSetRequestCodec.Read,
+            static (edit, index, request) => Each(request.Tokens, token => AclTokenWriter.Set(edit, index, token, request)),
+            isReplicated: true),
+        Declare(
+            CommandType.AclTokenDelete, new("fsm.acl.token", "delete"), AclTokenDeleteRequestCodec.Write, AclTokenDeleteRequestCodec.Read,
+            static (edit, index, request) => Each(request.TokenIds, id => AclTokenWriter.DeleteByAccessor(edit, index, id))),
+        Declare(
+            CommandType.AclBootstrap, new("fsm.acl.token", "bootstrap"), AclBootstrapRequestCodec.Write, AclBootstrapRequestCodec.Read,
+            static (edit, index, request) => Bootstrap(edit, index, request.ResetIndex, request.Token ?? new AclToken(), isLegacy: false)),
+        Declare(
+            CommandType.AclPolicySet, new("fsm.acl.policy", "upsert"), AclPolicySetRequestCodec.Write, AclPolicySetRequestCodec.Read,
+            static (edit, index, request) => Each(request.Policies, policy => AclPolicyWriter.Set(edit, index, policy)),
+            isReplicated: true),
+        Declare(
+            CommandType.AclPolicyDelete, new("fsm.acl.policy", "delete"),
+            AclPolicyDeleteRequestCodec.Write, AclPolicyDeleteRequestCodec.Read,
+            static (edit, index, request) => Each(request.PolicyIds, id => AclPolicyWriter.Delete(edit, index, id))),
+        Declare(
+            CommandType.AclRoleSet, new("fsm.acl.role", "upsert"), AclRoleSetRequestCodec.Write, AclRoleSetRequestCodec.Read,
+            static (edit, index, request) => Each(request.Roles, role => AclPolicyWriter.Set(edit, index, role, request.AllowMissingLinks)),
+            isReplicated: true),
+        Declare(
+            CommandType.AclRoleDelete, new("fsm.acl.role", "delete"), AclRoleDeleteRequestCodec.Write, AclRoleDeleteRequestCodec.Read,
+            static (edit, index, request) => Each(request.RoleIds, id => AclPolicyWriter.DeleteRole(edit, index, id))),
+        Declare(
+            CommandType.AclBindingRuleSet, new("fsm.acl.bindingrule", "upsert"),
+            AclBindingRuleSetRequestCodec.Write, AclBindingRuleSetRequestCodec.Read,
+            static (edit, index, request) => Each(request.BindingRules, rule => AclLoginWriter.Set(edit, index, rule))),
+        Declare(
+            CommandType.AclBindingRuleDelete, new("fsm.acl.bindingrule", "delete"),
+            AclBindingRuleDeleteRequestCodec.Write, AclBindingRuleDeleteRequestCodec.Read,
+            static (edit, index, request) => DeleteEach(request.BindingRuleIds, id => AclLoginWriter.DeleteRule(edit, index, id))),
+        Declare(
+            CommandType.AclAuthMethodSet, new("fsm.acl.authmethod", "upsert"),
+            AclAuthMethodSetRequestCodec.Write, AclAuthMethodSetRequestCodec.Read,
+            static (edit, index, request) => Each(request.AuthMethods, method => AclLoginWriter.Set(edit, index, method))),
+        Declare(
+            CommandType.AclAuthMethodDelete, new("fsm.acl.authmethod", "delete"),
+            AclAuthMethodDeleteRequestCodec.Write, AclAuthMethodDeleteRequestCodec.Read,
+            static (edit, index, request) => DeleteEach(request.AuthMethodNames, name => AclLoginWriter.DeleteMethod(edit, index, name))),
+    ];
 
     /// <summary>Returns the object that an applied command has stored, or null unless the command sets exactly one ACL object.</summary>
     public static object? FindStored(StateEdit edit, ReadOnlySpan<byte> command)
@@ -97,6 +93,30 @@ internal static class AclCommands
 
     /// <summary>Returns the index of the last ACL bootstrap, or null if there has been none.</summary>
     public static ulong? BootstrapIndex(StateEdit edit) => edit.Index.Get(RowKey.OfName(IndexNames.TokenBootstrap))?.Value;
+
+    /// <param name="apply">Returns the reason the command is rejected, or null. A rejected command is rolled back.</param>
+    private static RaftCommand<T> Declare<T>(
+        CommandType type, ApplyMetric metric, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read,
+        Func<StateEdit, ulong, T, string?> apply, bool isReplicated = false)
+        where T : class, ICommandRequest
+    {
+        return new(type, write, read, ApplyAtomically) { Metrics = [metric], IsReplicated = _ => isReplicated };
+
+        ApplyError? ApplyAtomically(StateEdit edit, ulong index, T request)
+        {
+            StateEdit.Savepoint before = edit.Save();
+            if (apply(edit, index, request) is not { } error) return null;
+            edit.Rollback(before);
+            return new ApplyError(error);
+        }
+    }
+
+    /// <returns>Always null, because these deletions cannot fail.</returns>
+    private static string? DeleteEach(IReadOnlyList<string>? ids, Action<string> delete)
+    {
+        foreach (string id in ids ?? []) delete(id);
+        return null;
+    }
 
     private static string? Each<T>(IReadOnlyList<T>? items, Func<T, string?> apply)
     {

@@ -11,20 +11,26 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal static class LegacyAclCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<LegacyAclRequest> Command = new(
+        CommandType.AclLegacy, LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, Apply)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, LegacyAclRequestCodec.Read, out LegacyAclRequest? request)) return false;
-        edit.Operation = request.Op;
-        StateEdit.Savepoint before = edit.Save();
-        result = Apply(edit, index, request.Op, request.Acl);
-        if (result is ApplyError { }) edit.Rollback(before);
-        else if (request.Op == LegacyAclRequest.BootstrapNow) result = FirstToken(edit, request.Acl.Id);
-        return true;
-    }
+        Metrics = ApplyMetric.PerOperation(
+            "fsm.acl", LegacyAclRequest.BootstrapInit, LegacyAclRequest.BootstrapNow, LegacyAclRequest.Set, LegacyAclRequest.ForceSet,
+            LegacyAclRequest.Delete),
+    };
 
     /// <summary>Restores a legacy-format token from an old snapshot.</summary>
     public static string? Restore(StateEdit edit, LegacyAcl acl) => AclTokenWriter.Insert(edit, ToToken(acl));
+
+    private static object? Apply(StateEdit edit, ulong index, LegacyAclRequest request)
+    {
+        edit.Operation = request.Op;
+        StateEdit.Savepoint before = edit.Save();
+        object? result = Apply(edit, index, request.Op, request.Acl);
+        if (result is ApplyError) edit.Rollback(before);
+        else if (request.Op == LegacyAclRequest.BootstrapNow) result = FirstToken(edit, request.Acl.Id);
+        return result;
+    }
 
     private static object? Apply(StateEdit edit, ulong index, string op, LegacyAcl acl) => op switch
     {

@@ -8,16 +8,18 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies Register and Deregister commands.</summary>
 internal static class CatalogCommands
 {
-    public static bool TryRegister(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<RegisterRequest> RegisterCommand = new(
+        CommandType.Register, RegisterRequestCodec.Write, RegisterRequestCodec.Read, Apply)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, out RegisterRequest? request)) return false;
-        StateEdit.Savepoint savepoint = edit.Save();
-        if (Register(edit, index, request, keepIndexes: false) is not { } error) return true;
-        edit.Rollback(savepoint);
-        result = new ApplyError(error);
-        return true;
-    }
+        Metrics = [new("fsm.register")],
+        IsLikelyUnchanged = UnchangedCommands.IsLikely,
+    };
+
+    public static readonly RaftCommand<DeregisterRequest> DeregisterCommand = new(
+        CommandType.Deregister, DeregisterRequestCodec.Write, DeregisterRequestCodec.Read, Apply)
+    {
+        Metrics = [new("fsm.deregister")],
+    };
 
     /// <summary>Registers the node, then the service, then the checks.</summary>
     /// <returns>The first error, or null. The caller must roll back any writes made before the error.</returns>
@@ -45,14 +47,20 @@ internal static class CatalogCommands
         return null;
     }
 
-    public static bool TryDeregister(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    private static ApplyError? Apply(StateEdit edit, ulong index, RegisterRequest request)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, out DeregisterRequest? request)) return false;
+        StateEdit.Savepoint savepoint = edit.Save();
+        if (Register(edit, index, request, keepIndexes: false) is not { } error) return null;
+        edit.Rollback(savepoint);
+        return new ApplyError(error);
+    }
+
+    private static object? Apply(StateEdit edit, ulong index, DeregisterRequest request)
+    {
         if (request.ServiceId.Length > 0) ServiceWriter.Delete(edit, index, request.Node, request.ServiceId);
         else if (request.CheckId.Length > 0) CheckWriter.Delete(edit, index, request.Node, request.CheckId);
         else NodeWriter.Delete(edit, index, request.Node);
-        return true;
+        return null;
     }
 
     private static string? Register(StateEdit edit, ulong index, string node, HealthCheck check, bool keepIndexes)

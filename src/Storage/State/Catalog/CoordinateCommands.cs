@@ -1,4 +1,4 @@
-using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -8,20 +8,23 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies batches of network coordinate updates.</summary>
 internal static class CoordinateCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<CoordinateBatch> Command = new(
+        CommandType.CoordinateBatch, CoordinateBatch.Write, CoordinateBatch.Read, Apply)
     {
-        result = null;
-        var reader = new MsgPackReader(body);
-        Coordinate[]? batch = MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read);
-        if (reader.Failed) return false;
-        foreach (Coordinate coordinate in batch ?? [])
+        Metrics = [new("fsm.coordinate.batch-update")],
+        IsSkippable = true,
+    };
+
+    private static object? Apply(StateEdit edit, ulong index, CoordinateBatch batch)
+    {
+        foreach (Coordinate coordinate in batch.Coordinates)
         {
             // Invalid coordinates and unknown nodes are expected: agents report independently, and nodes may be removed meanwhile.
             if (coordinate.Point.IsValid && NodeWriter.Exists(edit, coordinate.Node)) Store(edit, coordinate);
         }
 
         edit.SetIndex(IndexNames.Coordinates, index);
-        return true;
+        return null;
     }
 
     public static void Store(StateEdit edit, Coordinate coordinate)

@@ -17,31 +17,8 @@ internal static class KvHistoryCommands
     /// <summary>The number of records that one command prunes by age, so that it does not delay other writes.</summary>
     private const int PruneBatchMax = 2048;
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
-    {
-        result = null;
-        if (!CommandCodec.TryDecode(body, KvHistoryRequestCodec.Read, out KvHistoryRequest? request)) return false;
-        switch (request.Op)
-        {
-            case KvHistoryRequest.SetRule when request.Rule is { } limits:
-                result = SetRule(edit, index, request.Key, limits, request.Now);
-                break;
-            case KvHistoryRequest.DeleteRule:
-                result = ApplyResults.Of(DeleteRule(edit, index, request.Key));
-                break;
-            case KvHistoryRequest.Prune:
-                Prune(edit, request.Now);
-                break;
-            case KvHistoryRequest.Rollback:
-                result = RollBack(edit, index, request);
-                break;
-            default:
-                result = Reject($"unknown operation {GoText.Quote(request.Op)}");
-                break;
-        }
-
-        return true;
-    }
+    public static readonly RaftCommand<KvHistoryRequest> Command =
+        new(CommandType.KvHistory, KvHistoryRequestCodec.Write, KvHistoryRequestCodec.Read, Apply);
 
     public static void Restore(StateEdit edit, KvHistoryRule rule) =>
         edit.Set(KvHistoryTables.Rules, Encoding.UTF8.GetBytes(rule.Prefix), rule);
@@ -57,6 +34,24 @@ internal static class KvHistoryCommands
             // Merging two gaps only rejects more indexes.
             if (gaps.Length > GapsMax) gaps = [gaps[1] with { SnapshotIndex = gaps[0].SnapshotIndex }, .. gaps.AsSpan(2)];
             edit.Set(KvHistoryTables.Rules, row.Key, row.Value with { Gaps = gaps });
+        }
+    }
+
+    private static object? Apply(StateEdit edit, ulong index, KvHistoryRequest request)
+    {
+        switch (request.Op)
+        {
+            case KvHistoryRequest.SetRule when request.Rule is { } limits:
+                return SetRule(edit, index, request.Key, limits, request.Now);
+            case KvHistoryRequest.DeleteRule:
+                return ApplyResults.Of(DeleteRule(edit, index, request.Key));
+            case KvHistoryRequest.Prune:
+                Prune(edit, request.Now);
+                return null;
+            case KvHistoryRequest.Rollback:
+                return RollBack(edit, index, request);
+            default:
+                return Reject($"unknown operation {GoText.Quote(request.Op)}");
         }
     }
 

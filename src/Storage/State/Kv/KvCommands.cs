@@ -7,16 +7,16 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies KVS commands, decoding them in place from the log entry.</summary>
 internal static class KvCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<KvsRequest> Command = new(CommandType.Kvs, KvsRequestCodec.Write, Apply)
     {
-        result = null;
-        if (!KvsCommand.TryDecode(body, out KvsCommand command)) return false;
-        result = Apply(edit, index, command);
-        return true;
-    }
+        Metrics = ApplyMetric.PerOperation(
+            "fsm.kvs", KvsOp.Set, KvsOp.Delete, KvsOp.DeleteCas, KvsOp.DeleteTree, KvsOp.Cas, KvsOp.Lock, KvsOp.Unlock),
+        IsLikelyUnchanged = UnchangedCommands.IsLikely,
+    };
 
-    private static object? Apply(StateEdit edit, ulong index, in KvsCommand command)
+    private static object? Apply(StateEdit edit, ulong index, ReadOnlySpan<byte> body)
     {
+        if (!KvsCommand.TryDecode(body, out KvsCommand command)) return RaftCommand.Malformed;
         switch (command.Op)
         {
             case var op when op.SequenceEqual("set"u8):

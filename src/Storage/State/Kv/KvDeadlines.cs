@@ -25,6 +25,9 @@ internal static class KvDeadlines
     /// <summary>The TTL clock, in a row with an empty key. The row exists only while a key has a deadline.</summary>
     public static readonly GenericTable<long> Clock = new();
 
+    public static readonly RaftCommand<KvExpiryRequest> Command =
+        new(CommandType.KvExpiry, KvExpiryRequestCodec.Write, KvExpiryRequestCodec.Read, Apply);
+
     /// <summary>Queues a key that was written with a TTL.</summary>
     public static void Add(StateEdit edit, byte[] key) => edit.Set(Queue, QueueKey(Unstarted, key), key);
 
@@ -34,16 +37,6 @@ internal static class KvDeadlines
         ByteMapEdit<long> deadlines = edit.Rows(ByKey);
         edit.Rows(Queue).Remove(QueueKey(deadlines.Get(key), key));
         if (deadlines.Remove(key) && deadlines.Count == 0) edit.Rows(Clock).Remove([]);
-    }
-
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
-    {
-        result = null;
-        if (!CommandCodec.TryDecode(body, KvExpiryRequestCodec.Read, out KvExpiryRequest? request)) return false;
-        if (edit.Get(Clock, []) != request.From) return true;
-        result = new KvExpiryResult(StartTtls(edit, request), Expire(edit, index, request));
-        if (edit.Rows(ByKey).Count > 0) edit.Rows(Clock).Set([], request.Now);
-        return true;
     }
 
     /// <summary>Restores a record from a snapshot, in which the keys come first.</summary>
@@ -60,6 +53,14 @@ internal static class KvDeadlines
 
     /// <summary>Returns the rows of <see cref="Queue"/> that have a deadline.</summary>
     public static ByteMapRange<byte[]> FindStarted(ByteMapNode? queue) => new(queue, [], QueueKey(Unstarted + 1, []));
+
+    private static KvExpiryResult? Apply(StateEdit edit, ulong index, KvExpiryRequest request)
+    {
+        if (edit.Get(Clock, []) != request.From) return null;
+        var result = new KvExpiryResult(StartTtls(edit, request), Expire(edit, index, request));
+        if (edit.Rows(ByKey).Count > 0) edit.Rows(Clock).Set([], request.Now);
+        return result;
+    }
 
     private static int StartTtls(StateEdit edit, KvExpiryRequest request)
     {

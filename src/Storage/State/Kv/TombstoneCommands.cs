@@ -7,17 +7,16 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Reaps tombstones. Advances no index, because any blocking query that could notice has long since timed out.</summary>
 internal static class TombstoneCommands
 {
-    public static bool TryApply(StateEdit edit, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<TombstoneRequest> Command = new(
+        CommandType.Tombstone, TombstoneRequestCodec.Write, TombstoneRequestCodec.Read, Apply)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, out TombstoneRequest? request)) return false;
-        edit.Operation = request.Op;
-        if (request.Op != TombstoneRequest.Reap)
-        {
-            result = new ApplyError($"Invalid Tombstone operation '{request.Op}'");
-            return true;
-        }
+        Metrics = ApplyMetric.PerOperation("fsm.tombstone", TombstoneRequest.Reap),
+    };
 
+    private static ApplyError? Apply(StateEdit edit, ulong index, TombstoneRequest request)
+    {
+        edit.Operation = request.Op;
+        if (request.Op != TombstoneRequest.Reap) return new ApplyError($"Invalid Tombstone operation '{request.Op}'");
         var reaped = new List<byte[]>();
         foreach (ByteMapEntry<ulong> tombstone in edit.Tombstones.WithPrefix(default))
         {
@@ -25,6 +24,6 @@ internal static class TombstoneCommands
         }
 
         foreach (byte[] key in reaped) edit.Tombstones.Remove(key);
-        return true;
+        return null;
     }
 }

@@ -1,5 +1,4 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.State;
@@ -7,12 +6,16 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies the command that the leader writes for each leaf certificate it signs. Only advances the Raft index.</summary>
 internal static class CertificateCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<CALeafRequest> Command = new(CommandType.ConnectCaLeaf, CALeafRequestCodec.Write, Apply)
     {
-        var reader = new MsgPackReader(body);
-        string op = SystemRequestCodec.ReadOp(ref reader);
-        edit.Operation = op;
-        result = op == CALeafRequest.IncrementIndex ? index : new ApplyError($"Invalid CA operation '{op}'");
-        return !reader.Failed;
+        Metrics = ApplyMetric.PerOperation("fsm.ca.leaf", CALeafRequest.IncrementIndex),
+        IsSkippable = true,
+    };
+
+    private static object Apply(StateEdit edit, ulong index, ReadOnlySpan<byte> body)
+    {
+        if (!CommandCodec.TryDecode(body, CALeafOperationCodec.Read, out CALeafOperation? request)) return RaftCommand.Malformed;
+        edit.Operation = request.Op;
+        return request.Op == CALeafRequest.IncrementIndex ? index : new ApplyError($"Invalid CA operation '{request.Op}'");
     }
 }

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Storage.State;
@@ -7,25 +7,22 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies config entry commands.</summary>
 internal static class ConfigEntryCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<ConfigEntryRequest> Command = new(
+        CommandType.ConfigEntry, ConfigEntryRequestCodec.Write, ConfigEntryRequestCodec.Read, Apply)
     {
-        result = null;
-        var reader = new MsgPackReader(body);
-        if (ConfigEntryRequestCodec.Read(ref reader) is not { } request) return false;
-        edit.Operation = request.Op switch
-        {
-            ConfigEntryRequest.UpsertCas => ConfigEntryRequest.Upsert,
-            ConfigEntryRequest.DeleteCas => ConfigEntryRequest.Delete,
-            _ => request.Op,
-        };
-        edit.EntryKind = request.Entry.EntryKind;
-        result = Apply(edit, index, request);
-        return true;
-    }
+        Metrics =
+        [
+            .. from kind in ConfigEntryKinds.All
+               from op in new[] { ConfigEntryRequest.Upsert, ConfigEntryRequest.Delete }
+               select new ApplyMetric($"fsm.config_entry.{kind}", op, FormatOperation(kind, op)),
+        ],
+        IsReplicated = static request => request.Op is ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas,
+    };
 
     private static object? Apply(StateEdit edit, ulong index, ConfigEntryRequest request)
     {
         IConfigEntry entry = request.Entry;
+        edit.Operation = FormatOperation(entry.EntryKind, request.Op);
         IConfigEntry? stored = ConfigEntryWriter.Find(edit, entry.EntryKind, entry.Name);
         switch (request.Op)
         {
@@ -43,4 +40,12 @@ internal static class ConfigEntryCommands
                 return new ApplyError($"invalid config entry operation type: {request.Op}");
         }
     }
+
+    /// <summary>Returns the key of a command's metric. A conditional write shares the metric of the unconditional one.</summary>
+    private static string FormatOperation(string kind, string op) => kind + " " + op switch
+    {
+        ConfigEntryRequest.UpsertCas => ConfigEntryRequest.Upsert,
+        ConfigEntryRequest.DeleteCas => ConfigEntryRequest.Delete,
+        _ => op,
+    };
 }

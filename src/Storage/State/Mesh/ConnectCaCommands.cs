@@ -1,5 +1,4 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -18,29 +17,13 @@ internal static class ConnectCaCommands
     /// <summary>One record, under the empty key.</summary>
     public static readonly GenericTable<CAConfiguration> Configuration = new();
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<CARequest> Command = new(
+        CommandType.ConnectCa, CARequestCodec.Write, CARequestCodec.Read, Apply)
     {
-        result = null;
-        var reader = new MsgPackReader(body);
-        CARequest request = CARequestCodec.Read(ref reader);
-        if (reader.Failed || !HasWhatItNeeds(request)) return false;
-        edit.Operation = request.Op;
-        result = request.Op switch
-        {
-            CARequest.SetConfig when request.Configuration!.ModifyIndex == 0 => SetConfiguration(edit, index, request.Configuration),
-            CARequest.SetConfig => SwapConfiguration(edit, index, request.Configuration!),
-            CARequest.SetRoots => SetRoots(edit, index, request),
-            // The roots update is not rolled back if the configuration is rejected.
-            CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set && set is true
-                ? SwapConfiguration(edit, index, request.Configuration!)
-                : set,
-            CARequest.SetProviderState => SetProviderState(edit, index, request.ProviderState!),
-            CARequest.DeleteProviderState => DeleteProviderState(edit, index, request.ProviderState!.Id),
-            CARequest.IncrementSerial => IncrementSerial(edit),
-            _ => new ApplyError($"Invalid CA operation '{request.Op}'"),
-        };
-        return true;
-    }
+        Metrics = ApplyMetric.PerOperation(
+            "fsm.ca", CARequest.SetConfig, CARequest.SetRoots, CARequest.SetRootsAndConfig, CARequest.SetProviderState,
+            CARequest.DeleteProviderState, CARequest.IncrementSerial),
+    };
 
     public static void Restore(StateEdit edit, CARoot root)
     {
@@ -58,6 +41,26 @@ internal static class ConnectCaCommands
     public static void Restore(StateEdit edit, CAConfiguration configuration)
     {
         if (configuration.Provider.Length > 0) edit.Set(Configuration, [], configuration);
+    }
+
+    private static object? Apply(StateEdit edit, ulong index, CARequest request)
+    {
+        if (!HasWhatItNeeds(request)) return RaftCommand.Malformed;
+        edit.Operation = request.Op;
+        return request.Op switch
+        {
+            CARequest.SetConfig when request.Configuration!.ModifyIndex == 0 => SetConfiguration(edit, index, request.Configuration),
+            CARequest.SetConfig => SwapConfiguration(edit, index, request.Configuration!),
+            CARequest.SetRoots => SetRoots(edit, index, request),
+            // The roots update is not rolled back if the configuration is rejected.
+            CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set && set is true
+                ? SwapConfiguration(edit, index, request.Configuration!)
+                : set,
+            CARequest.SetProviderState => SetProviderState(edit, index, request.ProviderState!),
+            CARequest.DeleteProviderState => DeleteProviderState(edit, index, request.ProviderState!.Id),
+            CARequest.IncrementSerial => IncrementSerial(edit),
+            _ => new ApplyError($"Invalid CA operation '{request.Op}'"),
+        };
     }
 
     private static bool HasWhatItNeeds(CARequest request) => request.Op switch

@@ -1,5 +1,4 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -12,23 +11,8 @@ internal static class FederationCommands
     /// <summary>By datacenter.</summary>
     public static readonly GenericTable<FederationState> Table = new();
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
-    {
-        result = null;
-        var reader = new MsgPackReader(body);
-        FederationStateRequest request = FederationStateRequestCodec.Read(ref reader);
-        if (reader.Failed) return false;
-        if (request.Op is not (FederationStateRequest.Upsert or FederationStateRequest.Delete))
-        {
-            result = new ApplyError($"invalid federation state operation type: {request.Op}");
-            return true;
-        }
-
-        if (request.State is not { } state) return false;
-        if (request.Op == FederationStateRequest.Upsert) result = Set(edit, index, state);
-        else Delete(edit, index, state.Datacenter);
-        return true;
-    }
+    public static readonly RaftCommand<FederationStateRequest> Command =
+        new(CommandType.FederationState, FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, Apply);
 
     /// <summary>Restores a federation state, which snapshots store in the form of a request.</summary>
     public static void Restore(StateEdit edit, FederationStateRequest record)
@@ -36,6 +20,16 @@ internal static class FederationCommands
         if (record.State is not { } state) return;
         edit.Set(Table, RowKey.OfName(state.Datacenter), state);
         edit.RaiseIndex(IndexNames.FederationStates, state.ModifyIndex);
+    }
+
+    private static object? Apply(StateEdit edit, ulong index, FederationStateRequest request)
+    {
+        if (request.Op is not (FederationStateRequest.Upsert or FederationStateRequest.Delete))
+            return new ApplyError($"invalid federation state operation type: {request.Op}");
+        if (request.State is not { } state) return RaftCommand.Malformed;
+        if (request.Op == FederationStateRequest.Upsert) return Set(edit, index, state);
+        if (edit.Remove(Table, RowKey.OfName(state.Datacenter))) edit.SetIndex(IndexNames.FederationStates, index);
+        return null;
     }
 
     private static object Set(StateEdit edit, ulong index, FederationState state)
@@ -51,10 +45,5 @@ internal static class FederationCommands
         });
         edit.SetIndex(IndexNames.FederationStates, index);
         return ApplyResults.Of(true);
-    }
-
-    private static void Delete(StateEdit edit, ulong index, string datacenter)
-    {
-        if (edit.Remove(Table, RowKey.OfName(datacenter))) edit.SetIndex(IndexNames.FederationStates, index);
     }
 }

@@ -1,6 +1,5 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
@@ -19,33 +18,37 @@ internal static class IntentionCommands
     private const string NotMigrated =
         "state: IntentionMutation() is not allowed when intentions are not stored in config entries";
 
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<IntentionRequest> Command = new(
+        CommandType.Intention, IntentionRequestCodec.Write, IntentionRequestCodec.Read, Apply)
     {
-        result = null;
-        var reader = new MsgPackReader(body);
-        IntentionRequest request = IntentionRequestCodec.Read(ref reader);
-        if (reader.Failed) return false;
+        Metrics = ApplyMetric.PerOperation(
+            "fsm.intention", IntentionRequest.Create, IntentionRequest.Update, IntentionRequest.Delete, IntentionRequest.DeleteAll,
+            IntentionRequest.Upsert),
+        IsReplicated = static _ => true,
+    };
+
+    private static object? Apply(StateEdit edit, ulong index, IntentionRequest request)
+    {
         edit.Operation = request.Op;
         bool needsValue = request.Op is IntentionRequest.Create or IntentionRequest.Update or IntentionRequest.Upsert;
-        string? fault;
+        string? error;
         if (request.Mutation is not { } mutation)
         {
             bool needsIntention = request.Op is IntentionRequest.Create or IntentionRequest.Update or IntentionRequest.Delete;
-            if (request.Intention is null && needsIntention) return false;
-            fault = Change(edit, index, request);
+            if (request.Intention is null && needsIntention) return RaftCommand.Malformed;
+            error = Change(edit, index, request);
         }
         else if (!IsMigrated(edit))
         {
-            fault = NotMigrated;
+            error = NotMigrated;
         }
         else
         {
-            if (mutation.Value is null && needsValue) return false;
-            fault = Mutate(edit, index, request.Op, mutation);
+            if (mutation.Value is null && needsValue) return RaftCommand.Malformed;
+            error = Mutate(edit, index, request.Op, mutation);
         }
 
-        if (fault is not null) result = new ApplyError(fault);
-        return true;
+        return error is null ? null : new ApplyError(error);
     }
 
     private static string? Change(StateEdit edit, ulong index, IntentionRequest request)

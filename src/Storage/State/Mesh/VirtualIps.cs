@@ -12,6 +12,11 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal static class VirtualIps
 {
+    /// <summary>Replaces a service's manual IPs.</summary>
+    public static readonly RaftCommand<ServiceVirtualIp> Command = new(
+        CommandType.ManualVirtualIps, ServiceVirtualIpCodec.Write, ServiceVirtualIpCodec.Read,
+        static (edit, index, request) => VirtualIpPool.SetManual(edit, index, request.Service.ServiceName.Name, request.ManualIps ?? []));
+
     private static readonly string[] s_serviceKinds =
     [
         ConfigEntryKinds.ServiceDefaults, ConfigEntryKinds.ServiceResolver, ConfigEntryKinds.ServiceRouter,
@@ -28,14 +33,6 @@ internal static class VirtualIps
         foreach (string name in names.Where(IsService).OrderBy(static name => name.ToLowerInvariant(), StringComparer.Ordinal))
             VirtualIpPool.Assign(edit, index, name);
         Retag(edit, index, edit.ServicesByName.WithPrefix([]));
-    }
-
-    public static bool TryApplyManual(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
-    {
-        result = null;
-        if (!CommandCodec.TryDecode(body, ServiceVirtualIpCodec.Read, out ServiceVirtualIp? request)) return false;
-        result = VirtualIpPool.SetManual(edit, index, request.Service.ServiceName.Name, request.ManualIps ?? []);
-        return true;
     }
 
     /// <summary>Returns an instance with its virtual IPs as tagged addresses, and assigns those that are missing.</summary>

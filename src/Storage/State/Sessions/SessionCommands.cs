@@ -7,18 +7,21 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies session create and destroy commands.</summary>
 internal static class SessionCommands
 {
-    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    public static readonly RaftCommand<SessionRequest> Command = new(
+        CommandType.Session, SessionRequestCodec.Write, SessionRequestCodec.Read, Apply)
     {
-        result = null;
-        if (!CommandCodec.TryDecode(body, out SessionRequest? request)) return false;
+        Metrics = ApplyMetric.PerOperation("fsm.session", SessionRequest.Create, SessionRequest.Destroy),
+    };
+
+    private static object? Apply(StateEdit edit, ulong index, SessionRequest request)
+    {
         edit.Operation = request.Op;
-        result = request.Op switch
+        return request.Op switch
         {
             SessionRequest.Create => Create(edit, index, request.Session),
             SessionRequest.Destroy => Destroy(edit, index, request.Session.Id),
             _ => new ApplyError($"Invalid Session operation '{request.Op}'"),
         };
-        return true;
     }
 
     private static object Create(StateEdit edit, ulong index, Session session) =>

@@ -88,8 +88,8 @@ public sealed class HistoryApiTests : IAsyncLifetime
         await PutAsync("/v1/kv/app/a?ttl=10s", "1");
         ulong at = LastIndex;
         const long Ttl = 10 * GoDuration.Second;
-        await _server.Commands.ProposeAsync(new KvExpiryRequest { WriteIndex = at, Limit = 1 }, KvExpiryRequest.Encode);
-        await _server.Commands.ProposeAsync(new KvExpiryRequest { Now = Ttl, Limit = 1 }, KvExpiryRequest.Encode);
+        await _server.Commands.ProposeAsync(new KvExpiryRequest { WriteIndex = at, Limit = 1 });
+        await _server.Commands.ProposeAsync(new KvExpiryRequest { Now = Ttl, Limit = 1 });
         Assert.True((await _server.GetAsync("/v1/kv-history/app/a")).Json[0].GetProperty("Deleted").GetBoolean());
 
         _time.Advance(TimeSpan.FromHours(1));

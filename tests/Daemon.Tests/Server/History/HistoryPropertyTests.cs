@@ -156,7 +156,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(_time.GetUtcNow().UtcDateTime) };
         HistoryModel pruned = _model.Prune(_time.GetUtcNow());
         Assert.Equal(pruned.Retained.Count < _model.Retained.Count, _server.Store.Current.HasExpiredKvVersions(command.Now));
-        Assert.Null((await _server.Commands.ProposeAsync(command, KvHistoryRequest.EncodeCommand)).Error);
+        Assert.Null((await _server.Commands.ProposeAsync(command)).Error);
         _model = pruned;
     }
 

@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -102,7 +101,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
         .ReplicateAsync(new PrimaryReader(_server, _server.OtherDatacenters, static () => "", NullLogger.Instance), default);
 
     private async Task StoreAsync(IConfigEntry entry) => Assert.Null(ProposalError.Of(
-        await _server.Commands.ProposeAsync(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }, CommandCodec.Encode)));
+        await _server.Commands.ProposeAsync(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry })));
 
     private IEnumerable<string> Names() => _server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value
         .Select(static entry => $"{entry.EntryKind}/{entry.Name}").Order(StringComparer.Ordinal);

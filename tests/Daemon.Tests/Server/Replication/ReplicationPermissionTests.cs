@@ -110,7 +110,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
     public async Task Federation_states_are_not_deleted()
     {
         var upsert = new FederationStateRequest { Op = FederationStateRequest.Upsert, State = new FederationState { Datacenter = "dc3" } };
-        Assert.Null(ProposalError.Of(await _fixture.Primary.Commands.ProposeAsync(upsert, CommandCodec.Encode)));
+        Assert.Null(ProposalError.Of(await _fixture.Primary.Commands.ProposeAsync(upsert)));
         var states = new FederationReplicator(Secondary, Secondary.Commands, static () => true);
         Assert.Null(await _fixture.ReplicateAsync(states));
         await _fixture.SetRulesAsync("");
@@ -131,7 +131,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
             Action = SourceIntention.Deny,
         };
         var create = new IntentionRequest { Op = IntentionRequest.Create, Intention = legacy };
-        Assert.Null(ProposalError.Of(await Secondary.Commands.ProposeAsync(create, CommandCodec.Encode)));
+        Assert.Null(ProposalError.Of(await Secondary.Commands.ProposeAsync(create)));
         await _fixture.SetRulesAsync("");
         var log = new LogLines();
         var migration = new IntentionMigration(

@@ -76,7 +76,7 @@ public sealed class ReplicationRestoreTests : IAsyncLifetime
         Assert.Null(Assert.Single(State.FederationStates(watches: null).Value).MeshGateways);
 
         static async Task UpsertAsync(TestServer server, FederationState state) => Assert.Null(ProposalError.Of(
-            await server.Commands.ProposeAsync(new FederationStateRequest { Op = FederationStateRequest.Upsert, State = state }, CommandCodec.Encode)));
+            await server.Commands.ProposeAsync(new FederationStateRequest { Op = FederationStateRequest.Upsert, State = state })));
     }
 
     /// <summary>Like Consul 1.10, this primary does not record the restore, so the blocking query stays parked.</summary>
