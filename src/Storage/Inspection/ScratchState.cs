@@ -37,8 +37,7 @@ public sealed class ScratchState
     public IReadOnlyList<KeyValuePair<string, int>> Count()
     {
         var counter = new Counter(Tables);
-        SnapshotTables.VisitCatalog(counter);
-        SnapshotTables.VisitOthers(counter);
+        foreach (ISnapshotTable table in StateSchema.AllTables) table.Accept(counter);
         if (Chunks.Count > 0) counter.Counts.Add(new("unfinished large writes", Chunks.Count));
         return counter.Counts;
     }

@@ -31,8 +31,7 @@ public sealed class StateComparison
         ArgumentNullException.ThrowIfNull(second);
         var comparison = new StateComparison(ignoreIndexes, limit);
         var tables = new TableComparer(comparison, first.Tables, second.Tables);
-        SnapshotTables.VisitCatalog(tables);
-        SnapshotTables.VisitOthers(tables);
+        foreach (ISnapshotTable table in StateSchema.AllTables) table.Accept(tables);
         if (!Encode(first.Chunks, ChunkCodec.Write).SequenceEqual(Encode(second.Chunks, ChunkCodec.Write)))
             comparison.Add(new StateDifference("unfinished large writes", DifferenceKind.Changed, []));
         return comparison;
@@ -56,7 +55,7 @@ public sealed class StateComparison
         public void Visit<T>(SnapshotTable<T> table)
         {
             // Tombstones and table indexes only record when something was written.
-            if (result._ignoreIndexes && table.Type is CommandType.Index or CommandType.Tombstone) return;
+            if (result._ignoreIndexes && table.Record.Type is CommandType.Index or CommandType.Tombstone) return;
             ByteMapRange<T> left = table.Rows(first).All();
             ByteMapRange<T> right = table.Rows(second).All();
             bool hasLeft = left.MoveNext(), hasRight = right.MoveNext();
@@ -84,7 +83,7 @@ public sealed class StateComparison
         {
             // The restore marker records only when something was written.
             if (result._ignoreIndexes && row.Value is SystemMetadataEntry { Key: SystemMetadataEntry.LastRestore }) return;
-            string name = table.Name(row.Key, row.Value);
+            string name = table.GetName(row);
             result.Add(new StateDifference(name.Length == 0 ? table.Noun.One : $"{table.Noun.One} {GoText.Quote(name)}", kind, fields));
         }
     }

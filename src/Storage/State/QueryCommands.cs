@@ -11,16 +11,18 @@ namespace Consul.Fast.Storage.State;
 internal static class QueryCommands
 {
     /// <summary>Queries by ID.</summary>
-    public static readonly GenericTable<PreparedQuery> Table = new();
+    public static readonly SavedTable<PreparedQuery> Table = new(
+        CommandType.PreparedQuery, ("prepared query", "prepared queries"), PreparedQueryCodec.Write, PreparedQueryCodec.Read, Restore,
+        static (_, query) => query.Id);
 
     /// <summary>Named queries, by name.</summary>
-    public static readonly GenericTable<PreparedQuery> ByName = new();
+    public static readonly DerivedTable<PreparedQuery> ByName = new();
 
     /// <summary>Templates by name prefix, which may be empty.</summary>
-    public static readonly GenericTable<PreparedQuery> Templates = new();
+    public static readonly DerivedTable<PreparedQuery> Templates = new();
 
     /// <summary>Queries tied to a session, by session ID and query ID.</summary>
-    public static readonly GenericTable<PreparedQuery> BySession = new();
+    public static readonly DerivedTable<PreparedQuery> BySession = new();
 
     public static readonly RaftCommand<PreparedQueryRequest> Command = new(
         CommandType.PreparedQuery, PreparedQueryRequestCodec.Write, PreparedQueryRequestCodec.Read, Apply)

@@ -22,6 +22,9 @@ public class RaftCommand
 
     /// <summary>The series that record the apply time.</summary>
     internal IReadOnlyList<ApplyMetric> Metrics { get; init; } = [];
+
+    /// <summary>Whether the entry carries the flag that lets servers skip an unknown type.</summary>
+    internal bool IsSkippable { get; init; }
 }
 
 /// <summary>Declares a command that this server can also propose.</summary>
@@ -48,9 +51,6 @@ public sealed class RaftCommand<T> : RaftCommand
 
     /// <summary>Selects the requests to try with <see cref="UnchangedCommands"/>; null if every request is logged.</summary>
     public Func<ClusterState, T, bool>? IsLikelyUnchanged { get; internal init; }
-
-    /// <summary>Whether the entry carries the flag that lets servers skip an unknown type.</summary>
-    internal bool IsSkippable { get; init; }
 
     public void Encode(T request, IBufferWriter<byte> output) =>
         _write(CommandCodec.Start(Type, output, IsSkippable ? CommandCodec.IgnoreUnknown : default), request);

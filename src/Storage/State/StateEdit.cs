@@ -61,7 +61,7 @@ internal sealed partial class StateEdit(StateTables tables)
     /// <summary>The nodes, instances and checks that changed since the last <see cref="NextBatch"/>, in commit order.</summary>
     public List<CatalogChange> CatalogChanges { get; } = [];
 
-    /// <summary>The Raft index of the current command.</summary>
+    /// <summary>The Raft index of the current command; during a restore, the last index of the snapshot.</summary>
     public ulong CommandIndex { get; set; }
 
     /// <summary>What changed since the last <see cref="NextBatch"/>.</summary>

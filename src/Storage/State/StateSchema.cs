@@ -22,4 +22,29 @@ internal static class StateSchema
         // The state store opens envelopes, so one that arrives here is malformed or nested.
         new(CommandType.Envelope, static (_, _, _) => RaftCommand.Malformed),
     ];
+
+    /// <summary>Nodes, services and checks. Snapshots begin with these tables, interleaved by node.</summary>
+    public static readonly IReadOnlyList<ISnapshotTable> CatalogTables =
+        [CatalogCommands.Nodes, CatalogCommands.Services, CatalogCommands.Checks];
+
+    /// <summary>All other saved tables. The order is part of the snapshot format: restoring a table may read the earlier ones.</summary>
+    public static readonly IReadOnlyList<ISnapshotTable> OtherTables =
+    [
+        CoordinateCommands.Table, SessionCommands.Table,
+        AclTables.Tokens, AclTables.Policies, AclTables.Roles, AclTables.BindingRules, AclTables.AuthMethods,
+        KvCommands.Table, KvDeadlines.ByKey, KvDeadlines.Clock, TombstoneCommands.Table,
+        QueryCommands.Table, AutopilotCommands.Table,
+        LegacyIntentions.Table, ConnectCaCommands.Roots, ConnectCaCommands.ProviderStates, ConnectCaCommands.Configuration,
+        ConfigEntryWriter.Table, FederationCommands.Table, VirtualIpPool.Assigned, VirtualIpPool.Free,
+        WriteResults.KeyedTable, WriteResults.AutomaticTable, WriteResults.RetriedTable,
+        KvHistoryTables.Rules, KvHistoryTables.ByIndex,
+        SystemMetadataCommands.Table, IndexTable.Table,
+    ];
+
+    /// <summary>The records of all saved tables, and the records that only older servers wrote.</summary>
+    public static readonly IReadOnlyDictionary<CommandType, ISnapshotRecord> Records = AllTables
+        .Select(static table => table.Record).Distinct().Concat([LegacyAclCommands.Record, IndexTable.LegacyBootstrap])
+        .ToDictionary(static record => record.Type);
+
+    public static IEnumerable<ISnapshotTable> AllTables => CatalogTables.Concat(OtherTables);
 }

@@ -24,19 +24,19 @@ namespace Consul.Fast.Storage.State;
 /// <param name="Autopilot">The autopilot configuration, or null if there is none.</param>
 internal sealed record StateTables(
     ByteMap<DirEntry> Kv,
-    ByteMap<byte[]> KvBySession,
+    [property: Derived] ByteMap<byte[]> KvBySession,
     ByteMap<ulong> Tombstones,
     ByteMap<Node> Nodes,
-    ByteMap<byte[]> NodesById,
+    [property: Derived] ByteMap<byte[]> NodesById,
     ByteMap<NodeService> Services,
-    ByteMap<NodeService> ServicesByName,
-    ByteMap<NodeService> ServicesByConnect,
+    [property: Derived] ByteMap<NodeService> ServicesByName,
+    [property: Derived] ByteMap<NodeService> ServicesByConnect,
     ByteMap<HealthCheck> Checks,
-    ByteMap<HealthCheck> ChecksByInstance,
-    ByteMap<HealthCheck> ChecksByService,
+    [property: Derived] ByteMap<HealthCheck> ChecksByInstance,
+    [property: Derived] ByteMap<HealthCheck> ChecksByService,
     ByteMap<Session> Sessions,
-    ByteMap<Session> SessionsByNode,
-    ByteMap<Session> SessionsByCheck,
+    [property: Derived] ByteMap<Session> SessionsByNode,
+    [property: Derived] ByteMap<Session> SessionsByCheck,
     ByteMap<Coordinate> Coordinates,
     ByteMap<IndexRow> Index,
     RareTables Rare,
@@ -62,3 +62,7 @@ internal sealed record StateTables(
         RareTables.Empty,
         Autopilot: null);
 }
+
+/// <summary>Marks a table that snapshots omit, because restoring the saved tables rebuilds it.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class DerivedAttribute : Attribute;

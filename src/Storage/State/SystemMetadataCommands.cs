@@ -10,7 +10,9 @@ namespace Consul.Fast.Storage.State;
 internal static class SystemMetadataCommands
 {
     /// <summary>By key.</summary>
-    public static readonly GenericTable<SystemMetadataEntry> Table = new();
+    public static readonly SavedTable<SystemMetadataEntry> Table = new(
+        CommandType.SystemMetadata, ("system metadata", "system metadata"), SystemMetadataEntryCodec.Write, SystemMetadataEntryCodec.Read,
+        Restore, static (_, entry) => entry.Key);
 
     private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
 

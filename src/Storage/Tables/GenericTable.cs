@@ -1,9 +1,10 @@
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// A rarely written table. It is declared in one line next to the commands that write it and needs no other registration.
+/// A rarely written table, declared next to the commands that write it: either a <see cref="State.SavedTable{TRow}"/> or a
+/// <see cref="DerivedTable{TRow}"/>.
 /// </summary>
-internal sealed class GenericTable<TRow>
+internal abstract class GenericTable<TRow>
 {
     /// <summary>The table's process-wide ordinal.</summary>
     public int Place { get; } = RareTablePlaces.Next();
@@ -11,6 +12,9 @@ internal sealed class GenericTable<TRow>
     /// <summary>Returns a row's watch key: the row key prefixed with the table's ordinal.</summary>
     public byte[] TopicOf(ReadOnlySpan<byte> key) => [(byte)Place, .. key];
 }
+
+/// <summary>A table that snapshots omit, because restoring the saved tables rebuilds it.</summary>
+internal sealed class DerivedTable<TRow> : GenericTable<TRow>;
 
 /// <summary>Assigns ordinals to tables in order of first use.</summary>
 internal static class RareTablePlaces

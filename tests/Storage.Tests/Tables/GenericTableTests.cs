@@ -5,8 +5,8 @@ namespace Consul.Fast.Storage.Tests.Tables;
 
 public sealed class GenericTableTests
 {
-    private static readonly GenericTable<string> First = new();
-    private static readonly GenericTable<string> Second = new();
+    private static readonly DerivedTable<string> First = new();
+    private static readonly DerivedTable<string> Second = new();
 
     private readonly StateEdit _edit = new(StateTables.Empty);
 

@@ -11,6 +11,11 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal static class LegacyAclCommands
 {
+    /// <summary>A legacy-format token in an old snapshot.</summary>
+    public static readonly SnapshotRecord<LegacyAcl> Record = new(
+        CommandType.AclLegacy, "legacy tokens", LegacyAclCodec.Write, LegacyAclCodec.Read,
+        static (edit, acl) => AclTokenWriter.Insert(edit, ToToken(acl)));
+
     public static readonly RaftCommand<LegacyAclRequest> Command = new(
         CommandType.AclLegacy, LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, Apply)
     {
@@ -18,9 +23,6 @@ internal static class LegacyAclCommands
             "fsm.acl", LegacyAclRequest.BootstrapInit, LegacyAclRequest.BootstrapNow, LegacyAclRequest.Set, LegacyAclRequest.ForceSet,
             LegacyAclRequest.Delete),
     };
-
-    /// <summary>Restores a legacy-format token from an old snapshot.</summary>
-    public static string? Restore(StateEdit edit, LegacyAcl acl) => AclTokenWriter.Insert(edit, ToToken(acl));
 
     private static object? Apply(StateEdit edit, ulong index, LegacyAclRequest request)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
@@ -8,6 +9,23 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies Register and Deregister commands.</summary>
 internal static class CatalogCommands
 {
+    private static readonly SnapshotRecord<RegisterRequest> s_record = new(
+        CommandType.Register, "registrations", RegisterRequestCodec.Write, RegisterRequestCodec.Read,
+        static (edit, record) => Register(edit, edit.CommandIndex, record, keepIndexes: true));
+
+    public static readonly SnapshotTable<Node> Nodes = new(
+        s_record, ("node", "nodes"), static tables => tables.Nodes, static (writer, _, node) => NodeCodec.Write(writer, node),
+        static (_, node) => node.Name);
+
+    public static readonly SnapshotTable<NodeService> Services = new(
+        s_record, ("service", "services"), static tables => tables.Services,
+        static (writer, _, service) => NodeServiceCodec.Write(writer, service),
+        static (key, service) => $"{service.Id} on {Encoding.UTF8.GetString(key, 0, Array.IndexOf(key, (byte)0))}");
+
+    public static readonly SnapshotTable<HealthCheck> Checks = new(
+        s_record, ("check", "checks"), static tables => tables.Checks, static (writer, _, check) => HealthCheckCodec.Write(writer, check),
+        static (_, check) => $"{check.CheckId} on {check.Node}");
+
     public static readonly RaftCommand<RegisterRequest> RegisterCommand = new(
         CommandType.Register, RegisterRequestCodec.Write, RegisterRequestCodec.Read, Apply)
     {

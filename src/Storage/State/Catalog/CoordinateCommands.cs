@@ -8,6 +8,12 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies batches of network coordinate updates.</summary>
 internal static class CoordinateCommands
 {
+    public static readonly SnapshotTable<Coordinate> Table = new(
+        new SnapshotRecord<CoordinateBatch>(
+            CommandType.CoordinateBatch, "coordinates", CoordinateBatch.Write, CoordinateBatch.Read, Restore),
+        ("coordinate", "coordinates"), static tables => tables.Coordinates,
+        static (writer, _, coordinate) => CoordinateBatch.Write(writer, new([coordinate])), static (_, coordinate) => coordinate.Node);
+
     public static readonly RaftCommand<CoordinateBatch> Command = new(
         CommandType.CoordinateBatch, CoordinateBatch.Write, CoordinateBatch.Read, Apply)
     {
@@ -27,7 +33,18 @@ internal static class CoordinateCommands
         return null;
     }
 
-    public static void Store(StateEdit edit, Coordinate coordinate)
+    private static void Restore(StateEdit edit, CoordinateBatch batch)
+    {
+        foreach (Coordinate coordinate in batch.Coordinates)
+        {
+            // Old servers did not validate coordinates.
+            if (coordinate.Point.IsValid) Store(edit, coordinate);
+        }
+
+        edit.RaiseIndex(IndexNames.Coordinates, edit.CommandIndex);
+    }
+
+    private static void Store(StateEdit edit, Coordinate coordinate)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(coordinate.Node);

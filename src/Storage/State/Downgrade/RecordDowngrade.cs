@@ -32,39 +32,21 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     /// <returns>The record to restore, valid until the next call; empty to leave the record out.</returns>
     public ReadOnlySpan<byte> Apply(CommandType type, ReadOnlySpan<byte> record) => _newer.Skips(type, record) ? default : type switch
     {
-        CommandType.Kvs or CommandType.Tombstone => UnknownFields.Find(record, s_emptyKvEntry).Any
-            ? Convert(record, "keys", DirEntryCodec.Read, DirEntryCodec.Write) : record,
-        CommandType.KvExpiry => Convert(record, "key expiry records", KvDeadlineCodec.Read, KvDeadlineCodec.Write),
+        CommandType.Kvs or CommandType.Tombstone when !UnknownFields.Find(record, s_emptyKvEntry).Any => record,
+        CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
+        // These records need more than the removal of fields.
         CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
         CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
         CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),
         CommandType.ConfigEntry => ConvertConfigEntry(record),
-        CommandType.CoordinateBatch => Convert(
-            record, "coordinates", static (ref MsgPackReader reader) => MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read) ?? [],
-            static (writer, batch) => MsgPackCollections.WriteList(writer, batch, CoordinateCodec.Write)),
-        CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
-        CommandType.KvHistoryRule => Convert(record, "KV history rules", KvHistoryRuleCodec.Read, KvHistoryRuleCodec.Write),
-        CommandType.KvVersion => Convert(record, "key versions", KvHistoryRecordCodec.Read, KvHistoryRecordCodec.Write),
         CommandType.SystemMetadata => ConvertMetadata(record),
         CommandType.WriteResult => ConvertWriteResult(record),
-        CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),
         CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write, Restrict),
         CommandType.AclPolicySet => ConvertPolicy(record),
         CommandType.AclRoleSet => Convert(record, "roles", AclRoleCodec.Read, AclRoleCodec.Write, Restrict),
-        CommandType.AclBindingRuleSet => Convert(record, "binding rules", AclBindingRuleCodec.Read, AclBindingRuleCodec.Write),
-        CommandType.AclAuthMethodSet => Convert(record, "auth methods", AclAuthMethodCodec.Read, AclAuthMethodCodec.Write),
-        CommandType.Autopilot =>
-            Convert(record, "autopilot configuration", AutopilotConfigurationCodec.Read, AutopilotConfigurationCodec.Write),
-        CommandType.ConnectCa => Convert(record, "CA roots", CARootCodec.Read, CARootCodec.Write),
-        CommandType.ConnectCaProviderState =>
-            Convert(record, "CA provider states", CAConsulProviderStateCodec.Read, CAConsulProviderStateCodec.Write),
-        CommandType.ConnectCaConfig => Convert(record, "CA configuration", CAConfigurationCodec.Read, CAConfigurationCodec.Write),
-        CommandType.FederationState =>
-            Convert(record, "federation states", FederationStateRequestCodec.Read, FederationStateRequestCodec.Write),
         CommandType.ServiceVirtualIp =>
             Convert(record, "virtual IPs", ServiceVirtualIpCodec.Read, ServiceVirtualIpCodec.Write, (row, _) => SkipImported(row)),
-        CommandType.FreeVirtualIp => Convert(record, "free virtual IPs", FreeVirtualIpCodec.Read, FreeVirtualIpCodec.Write),
-        CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
+        _ when StateSchema.Records.TryGetValue(type, out ISnapshotRecord? declared) => declared.Downgrade(this, record),
         _ => _newer.TrySkip(type, record) is null ? default : record,
     };
 
@@ -76,14 +58,13 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
 
     /// <param name="kind">The kind of record, in the plural.</param>
     /// <param name="restrict">Rewrites a record that may lose fields, or returns null to leave the record out.</param>
-    private ReadOnlySpan<byte> Convert<T>(
-        ReadOnlySpan<byte> record, string kind, MsgPackCollections.ItemReader<T> read, MsgPackCollections.ItemWriter<T> write,
+    public ReadOnlySpan<byte> Convert<T>(
+        ReadOnlySpan<byte> record, string kind, MsgPackCollections.ItemReader<T?> read, MsgPackCollections.ItemWriter<T> write,
         Func<T, UnknownFields, T?>? restrict = null)
-        where T : class
+        where T : notnull
     {
         var reader = new MsgPackReader(record);
-        T value = read(ref reader);
-        if (reader.Failed) return record;
+        if (read(ref reader) is not { } value || reader.Failed) return record;
         var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
         if (unknown.Any) _report.AddFields(kind, unknown.AllNames);
         if ((restrict is null ? value : restrict(value, unknown)) is not { } kept) return default;

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 
@@ -14,13 +16,18 @@ internal static class KvHistoryTables
     public const int RenewalLevel = 3;
 
     /// <summary>By prefix.</summary>
-    public static readonly GenericTable<KvHistoryRule> Rules = new();
+    public static readonly SavedTable<KvHistoryRule> Rules = new(
+        CommandType.KvHistoryRule, ("KV history rule", "KV history rules"), KvHistoryRuleCodec.Write, KvHistoryRuleCodec.Read,
+        KvHistoryCommands.Restore, static (_, rule) => rule.Prefix);
 
     /// <summary>By the rule's create index, the record's index and its key, which is the order of pruning.</summary>
-    public static readonly GenericTable<KvHistoryRecord> ByIndex = new();
+    public static readonly SavedTable<KvHistoryRecord> ByIndex = new(
+        CommandType.KvVersion, ("key version", "key versions"), KvHistoryRecordCodec.Write, KvHistoryRecordCodec.Read,
+        KvHistoryWriter.Restore, static (_, record) => $"{Encoding.UTF8.GetString(record.Key)} before index {record.Index}",
+        isSecret: true);
 
-    /// <summary>Each key's records, oldest first; never empty. Snapshots omit this table.</summary>
-    public static readonly GenericTable<KvHistoryRecord[]> ByKey = new();
+    /// <summary>Each key's records, oldest first; never empty.</summary>
+    public static readonly DerivedTable<KvHistoryRecord[]> ByKey = new();
 
     /// <summary>Returns the prefix of a rule's rows in <see cref="ByIndex"/>.</summary>
     public static byte[] CreateScope(KvHistoryRule rule)

@@ -7,6 +7,10 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies KVS commands, decoding them in place from the log entry.</summary>
 internal static class KvCommands
 {
+    public static readonly SnapshotTable<DirEntry> Table = new(
+        new SnapshotRecord<DirEntry>(CommandType.Kvs, "keys", DirEntryCodec.Write, DirEntryCodec.Read, KvWriter.Restore),
+        ("key", "keys"), static tables => tables.Kv, static (writer, _, entry) => DirEntryCodec.Write(writer, entry), IsSecret: true);
+
     public static readonly RaftCommand<KvsRequest> Command = new(CommandType.Kvs, KvsRequestCodec.Write, Apply)
     {
         Metrics = ApplyMetric.PerOperation(

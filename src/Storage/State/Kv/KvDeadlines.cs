@@ -16,14 +16,21 @@ internal static class KvDeadlines
     /// <summary>The deadline of a key whose TTL has not been started.</summary>
     private const long Unstarted = 0;
 
+    private static readonly SnapshotRecord<KvDeadline> s_record =
+        new(CommandType.KvExpiry, "key expiry records", KvDeadlineCodec.Write, KvDeadlineCodec.Read, Restore);
+
     /// <summary>Every key with a TTL, ordered by its deadline.</summary>
-    public static readonly GenericTable<byte[]> Queue = new();
+    public static readonly DerivedTable<byte[]> Queue = new();
 
     /// <summary>The deadlines of the keys whose TTL has been started.</summary>
-    public static readonly GenericTable<long> ByKey = new();
+    public static readonly SavedTable<long> ByKey = new(
+        s_record, ("key deadline", "key deadlines"),
+        static (writer, key, deadline) => KvDeadlineCodec.Write(writer, new KvDeadline { Key = key, Nanoseconds = deadline }));
 
     /// <summary>The TTL clock, in a row with an empty key. The row exists only while a key has a deadline.</summary>
-    public static readonly GenericTable<long> Clock = new();
+    public static readonly SavedTable<long> Clock = new(
+        s_record, ("TTL clock", "TTL clocks"),
+        static (writer, _, clock) => KvDeadlineCodec.Write(writer, new KvDeadline { Nanoseconds = clock }));
 
     public static readonly RaftCommand<KvExpiryRequest> Command =
         new(CommandType.KvExpiry, KvExpiryRequestCodec.Write, KvExpiryRequestCodec.Read, Apply);

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
@@ -7,11 +8,22 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Reaps tombstones. Advances no index, because any blocking query that could notice has long since timed out.</summary>
 internal static class TombstoneCommands
 {
+    public static readonly SnapshotTable<ulong> Table = new(
+        new SnapshotRecord<DirEntry>(CommandType.Tombstone, "keys", DirEntryCodec.Write, DirEntryCodec.Read, Restore),
+        ("tombstone", "tombstones"), static tables => tables.Tombstones,
+        static (writer, key, index) => DirEntryCodec.Write(writer, new DirEntry { Key = key, ModifyIndex = index }));
+
     public static readonly RaftCommand<TombstoneRequest> Command = new(
         CommandType.Tombstone, TombstoneRequestCodec.Write, TombstoneRequestCodec.Read, Apply)
     {
         Metrics = ApplyMetric.PerOperation("fsm.tombstone", TombstoneRequest.Reap),
     };
+
+    private static void Restore(StateEdit edit, DirEntry tombstone)
+    {
+        edit.Tombstones.Set(tombstone.Key, tombstone.ModifyIndex);
+        edit.RaiseIndex(IndexNames.Tombstones, tombstone.ModifyIndex);
+    }
 
     private static ApplyError? Apply(StateEdit edit, ulong index, TombstoneRequest request)
     {

@@ -1,3 +1,4 @@
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
@@ -8,11 +9,17 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Writes and deletes config entries and updates the derived gateway links. A rejected write changes nothing.</summary>
 internal static class ConfigEntryWriter
 {
-    /// <summary>Entries by kind and name.</summary>
-    public static readonly GenericTable<IConfigEntry> Table = new();
+    /// <summary>Entries by kind and name. Snapshots store each in the form of a request, with only the entry set.</summary>
+    public static readonly SavedTable<IConfigEntry> Table = new(
+        new SnapshotRecord<ConfigEntryRequest>(
+            CommandType.ConfigEntry, "config entries", ConfigEntryRequestCodec.Write, ConfigEntryRequestCodec.Read,
+            static (edit, record) => Restore(edit, record.Entry)),
+        ("config entry", "config entries"),
+        static (writer, _, entry) => ConfigEntryRequestCodec.Write(writer, new ConfigEntryRequest { Entry = entry }),
+        static (_, entry) => $"{entry.EntryKind}/{entry.Name}");
 
     /// <summary>Maps legacy intention IDs to the keys of the entries that contain them.</summary>
-    public static readonly GenericTable<byte[]> ByIntentionId = new();
+    public static readonly DerivedTable<byte[]> ByIntentionId = new();
 
     public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, KeyOf(kind, name));
 

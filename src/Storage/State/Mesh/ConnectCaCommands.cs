@@ -9,13 +9,20 @@ namespace Consul.Fast.Storage.State;
 internal static class ConnectCaCommands
 {
     /// <summary>Roots by ID.</summary>
-    public static readonly GenericTable<CARoot> Roots = new();
+    public static readonly SavedTable<CARoot> Roots = new(
+        CommandType.ConnectCa, ("CA root", "CA roots"), CARootCodec.Write, CARootCodec.Read, Restore, static (_, root) => root.Id,
+        isSecret: true);
 
     /// <summary>Provider states by ID.</summary>
-    public static readonly GenericTable<CAConsulProviderState> ProviderStates = new();
+    public static readonly SavedTable<CAConsulProviderState> ProviderStates = new(
+        CommandType.ConnectCaProviderState, ("CA provider state", "CA provider states"), CAConsulProviderStateCodec.Write,
+        CAConsulProviderStateCodec.Read, Restore, static (_, state) => state.Id, isSecret: true);
 
     /// <summary>One record, under the empty key.</summary>
-    public static readonly GenericTable<CAConfiguration> Configuration = new();
+    public static readonly SavedTable<CAConfiguration> Configuration = new(
+        new SnapshotRecord<CAConfiguration>(
+            CommandType.ConnectCaConfig, "CA configuration", CAConfigurationCodec.Write, CAConfigurationCodec.Read, Restore),
+        ("CA configuration", "CA configurations"), static (writer, _, row) => CAConfigurationCodec.Write(writer, row), isSecret: true);
 
     public static readonly RaftCommand<CARequest> Command = new(
         CommandType.ConnectCa, CARequestCodec.Write, CARequestCodec.Read, Apply)

@@ -9,7 +9,12 @@ namespace Consul.Fast.Storage.State;
 internal static class FederationCommands
 {
     /// <summary>By datacenter.</summary>
-    public static readonly GenericTable<FederationState> Table = new();
+    public static readonly SavedTable<FederationState> Table = new(
+        new SnapshotRecord<FederationStateRequest>(
+            CommandType.FederationState, "federation states", FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, Restore),
+        ("federation state", "federation states"),
+        static (writer, _, state) => FederationStateRequestCodec.Write(writer, new() { Op = FederationStateRequest.Upsert, State = state }),
+        static (_, state) => state.Datacenter);
 
     public static readonly RaftCommand<FederationStateRequest> Command =
         new(CommandType.FederationState, FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, Apply);

@@ -12,10 +12,10 @@ namespace Consul.Fast.Storage.State;
 internal static class GatewayServices
 {
     /// <summary>By gateway, service, port.</summary>
-    public static readonly GenericTable<GatewayService> Table = new();
+    public static readonly DerivedTable<GatewayService> Table = new();
 
     /// <summary>The same rows by service, gateway, port.</summary>
-    public static readonly GenericTable<GatewayService> ByService = new();
+    public static readonly DerivedTable<GatewayService> ByService = new();
 
     /// <summary>The service name of the Consul servers, which wildcards never link to.</summary>
     public const string Consul = "consul";

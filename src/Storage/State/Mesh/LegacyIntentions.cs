@@ -11,7 +11,8 @@ namespace Consul.Fast.Storage.State;
 internal static class LegacyIntentions
 {
     /// <summary>Intentions by ID.</summary>
-    public static readonly GenericTable<Intention> Table = new();
+    public static readonly SavedTable<Intention> Table = new(
+        CommandType.Intention, ("intention", "intentions"), IntentionCodec.Write, IntentionCodec.Read, Restore, static (_, row) => row.Id);
 
     /// <returns>The reason the request is rejected, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, IntentionRequest request) => request switch

@@ -10,7 +10,7 @@ namespace Consul.Fast.Storage.State;
 internal static class MeshTopology
 {
     /// <summary>Pairs by downstream, then upstream.</summary>
-    public static readonly GenericTable<ServicePair> Table = new();
+    public static readonly DerivedTable<ServicePair> Table = new();
 
     private const string PreparedQuery = "prepared_query";
 

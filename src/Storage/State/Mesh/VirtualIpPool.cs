@@ -9,10 +9,14 @@ namespace Consul.Fast.Storage.State;
 internal static class VirtualIpPool
 {
     /// <summary>By service name and peer. Rows with a peer come only from restored snapshots, and keep their address reserved.</summary>
-    public static readonly GenericTable<ServiceVirtualIp> Assigned = new();
+    public static readonly SavedTable<ServiceVirtualIp> Assigned = new(
+        CommandType.ServiceVirtualIp, ("virtual IP", "virtual IPs"), ServiceVirtualIpCodec.Write, ServiceVirtualIpCodec.Read, Restore,
+        static (_, row) => row.Service.ServiceName.Name);
 
     /// <summary>The counter under <see cref="CounterKey"/>, and the released addresses by offset.</summary>
-    public static readonly GenericTable<FreeVirtualIp> Free = new();
+    public static readonly SavedTable<FreeVirtualIp> Free = new(
+        CommandType.FreeVirtualIp, ("free virtual IP", "free virtual IPs"), FreeVirtualIpCodec.Write, FreeVirtualIpCodec.Read, Restore,
+        static (key, row) => row.IsCounter ? "counter" : Convert.ToHexStringLower(key));
 
     private const uint FirstAddress = 0xf000_0000;
 

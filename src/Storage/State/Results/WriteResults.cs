@@ -13,17 +13,20 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed class WriteResults
 {
+    private static readonly SnapshotRecord<WriteResult> s_record =
+        new(CommandType.WriteResult, "write results", WriteResultCodec.Write, WriteResultCodec.Read, Restore);
+
     /// <summary>The results of writes with an idempotency key, by sequence number.</summary>
-    internal static readonly GenericTable<WriteResult> KeyedTable = new();
+    internal static readonly SavedTable<WriteResult> KeyedTable = DeclareTable("idempotency key", "idempotency keys");
 
     /// <summary>The results of writes with an ID that an agent generated, by sequence number.</summary>
-    internal static readonly GenericTable<WriteResult> AutomaticTable = new();
+    internal static readonly SavedTable<WriteResult> AutomaticTable = DeclareTable("write result", "write results");
 
     /// <summary>
     /// The results of writes that an agent retried, by sequence number. They are retained as long as keys, because an earlier attempt may
     /// still be on its way, for example in the socket of a paused server.
     /// </summary>
-    internal static readonly GenericTable<WriteResult> RetriedTable = new();
+    internal static readonly SavedTable<WriteResult> RetriedTable = DeclareTable("result of a retry", "results of retries");
 
     internal static readonly WriteResultLimits KeyedLimits = new(100_000, 32 << 20, TimeSpan.FromHours(24));
     internal static readonly WriteResultLimits AutomaticLimits = new(500_000, 32 << 20, TimeSpan.FromMinutes(1));
@@ -121,6 +124,10 @@ public sealed class WriteResults
         _metrics.SetGauge("write_results.keyed", _keyed.Count);
         _metrics.SetGauge("write_results.automatic", automatic);
     }
+
+    private static SavedTable<WriteResult> DeclareTable(string one, string many) => new(
+        s_record, (one, many), static (writer, _, row) => WriteResultCodec.Write(writer, row),
+        static (key, _) => Convert.ToHexStringLower(key), isSecret: true);
 
     private WriteResult? Find(WriteId id)
     {

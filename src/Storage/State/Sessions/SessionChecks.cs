@@ -7,8 +7,8 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Updates the checks that follow a session by its name. A check sees only the sessions of its own node.</summary>
 internal static class SessionChecks
 {
-    /// <summary>The IDs of these checks, by node and check ID. Derived from the checks, and not stored in snapshots.</summary>
-    private static readonly GenericTable<string> s_table = new();
+    /// <summary>The IDs of these checks, by node and check ID.</summary>
+    private static readonly DerivedTable<string> s_table = new();
 
     public static void Add(StateEdit edit, HealthCheck check)
     {

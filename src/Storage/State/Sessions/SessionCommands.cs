@@ -7,6 +7,11 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Applies session create and destroy commands.</summary>
 internal static class SessionCommands
 {
+    public static readonly SnapshotTable<Session> Table = new(
+        new SnapshotRecord<Session>(CommandType.Session, "sessions", SessionCodec.Write, SessionCodec.Read, SessionWriter.Restore),
+        ("session", "sessions"), static tables => tables.Sessions, static (writer, _, session) => SessionCodec.Write(writer, session),
+        static (_, session) => session.Id);
+
     public static readonly RaftCommand<SessionRequest> Command = new(
         CommandType.Session, SessionRequestCodec.Write, SessionRequestCodec.Read, Apply)
     {

@@ -18,7 +18,8 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
     {
         WriteHeader(tables);
         foreach (ByteMapEntry<Node> node in tables.Nodes.All()) WriteNode(tables, node.Value);
-        SnapshotTables.VisitOthers(new TableWriter(this, tables));
+        var writer = new TableWriter(this, tables);
+        foreach (ISnapshotTable table in StateSchema.OtherTables) table.Accept(writer);
         Record(CommandType.ChunkingState, chunks, ChunkCodec.Write);
         Flush();
     }
@@ -31,10 +32,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
             if (IsTableRow(row.Value.Name)) lastIndex = Math.Max(lastIndex, row.Value.Value);
         }
 
-        var writer = new MsgPackWriter(_buffer);
-        writer.WriteMapHeader(1);
-        writer.WriteKey("LastIndex"u8);
-        writer.WriteUInt64(lastIndex);
+        SnapshotHeaderCodec.Write(new MsgPackWriter(_buffer), new SnapshotHeader(lastIndex));
     }
 
     private static bool IsTableRow(string name) =>
@@ -98,7 +96,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
         {
             foreach (ByteMapEntry<T> row in table.Rows(tables).All())
             {
-                MsgPackWriter writer = output.Begin(table.Type);
+                MsgPackWriter writer = output.Begin(table.Record.Type);
                 table.Write(writer, row.Key, row.Value);
                 output.End();
             }
