@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
@@ -115,10 +116,12 @@ internal sealed partial class StateEdit(StateTables tables)
         Autopilot = version.Autopilot;
     }
 
-    public Savepoint Save() => new(Freeze(), Changes.Count, KvChanges.Count, CatalogChanges.Count, LockDelays.Count);
+    public Savepoint Save() => new(Freeze(), _batch, Changes.Count, KvChanges.Count, CatalogChanges.Count, LockDelays.Count);
 
     public void Rollback(Savepoint savepoint)
     {
+        // A rollback beyond the batch would undo commands that were already published.
+        Invariant.Check(savepoint.Batch == _batch, $"state store rolled back from batch {_batch} to batch {savepoint.Batch}");
         Reset(savepoint.Tables);
         Changes.Truncate(savepoint.ChangeCount);
         CollectionsMarshal.SetCount(KvChanges, savepoint.KvChangeCount);
@@ -149,5 +152,5 @@ internal sealed partial class StateEdit(StateTables tables)
 
     /// <summary>The state that a failed command rolls back to.</summary>
     public readonly record struct Savepoint(
-        StateTables Tables, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int LockDelayCount);
+        StateTables Tables, ulong Batch, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int LockDelayCount);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Consul.Fast.Net;
 using ByteMapInner = Consul.Fast.Storage.Tables.ByteMapNode<Consul.Fast.Storage.Tables.ByteMapNode>;
 
 namespace Consul.Fast.Storage.Tables;
@@ -23,6 +24,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     public ByteMap<TValue> Freeze()
     {
         if (ReferenceEquals(_frozen.Root, _root) && _frozen.Count == _count) return _frozen;
+        Invariant.Check(_root is null ? _count == 0 : _count > 0, $"state table has a count that contradicts its rows");
         _frozen = new ByteMap<TValue>(_root, _count);
         _owner = ByteMapOwner.Next();
         return _frozen;
@@ -215,8 +217,15 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         if (parent.Items[left].Count + right.Count > ByteMapNode.Capacity) return;
         parent.Items[left] = parent.Items[left] is ByteMapInner inner
             ? Merge(inner, (ByteMapInner)right)
-            : Merge((ByteMapNode<TValue>)parent.Items[left], (ByteMapNode<TValue>)right);
+            : MergeLeaves((ByteMapNode<TValue>)parent.Items[left], (ByteMapNode<TValue>)right);
         parent.RemoveRun(left + 1, 1);
+    }
+
+    private ByteMapNode<TValue> MergeLeaves(ByteMapNode<TValue> left, ByteMapNode<TValue> right)
+    {
+        // Searches miss keys that are out of order, which happens if a caller modifies a key array that it has stored.
+        Invariant.Check(left.Keys[left.Count - 1].AsSpan().SequenceCompareTo(right.Keys[0]) < 0, $"state table has keys out of order");
+        return Merge(left, right);
     }
 
     private ByteMapNode<TItem> Merge<TItem>(ByteMapNode<TItem> left, ByteMapNode<TItem> right)
