@@ -14,7 +14,6 @@ public sealed partial class ClusterState
     private readonly CatalogLists _lists;
     private readonly CatalogDump _dump;
     private readonly ChainMemory _chains;
-    private string? _kvTableIndexText;
 
     /// <param name="lastIndex">The index of the last applied command; ignored without a previous state.</param>
     /// <param name="logs">The change logs of a new lineage; ignored with a previous state.</param>
@@ -25,7 +24,6 @@ public sealed partial class ClusterState
         Logs = previous?.Logs ?? logs ?? new ChangeLogs(0, 0);
         KvTableIndex = Math.Max(IndexOf(IndexNames.Kvs), IndexOf(IndexNames.Tombstones));
         LastIndex = previous is null ? Math.Max(Math.Max(KvTableIndex, DumpIndex), LastRestoreIndex(watches: null)) : lastIndex;
-        if (previous is not null && previous.KvTableIndex == KvTableIndex) _kvTableIndexText = previous._kvTableIndexText;
         _lists = previous is not null && ReferenceEquals(previous.Tables.ServicesByName, tables.ServicesByName)
             ? previous._lists
             : new CatalogLists(tables.ServicesByName);
@@ -41,9 +39,6 @@ public sealed partial class ClusterState
 
     /// <summary>max(kvs, tombstones): the index reported for a missing key.</summary>
     public ulong KvTableIndex { get; }
-
-    /// <summary><see cref="KvTableIndex"/> as a cached header value.</summary>
-    public string KvTableIndexText => _kvTableIndexText ??= KvTableIndex.ToString();
 
     internal StateTables Tables { get; }
 

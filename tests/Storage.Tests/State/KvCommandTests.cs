@@ -21,7 +21,7 @@ public sealed class KvCommandTests : IDisposable
         Assert.Equal("2", Encoding.UTF8.GetString(entry.Value!));
         Assert.Equal("2", entry.ModifyIndexText);
         Assert.Equal(2ul, _bed.State.IndexOf("kvs"));
-        Assert.Equal("2", _bed.State.KvTableIndexText);
+        Assert.Equal(2ul, _bed.State.KvTableIndex);
     }
 
     [Fact]

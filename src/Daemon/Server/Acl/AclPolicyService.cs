@@ -74,8 +74,7 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
             return RpcResult<string>.Fail("Delete operation not permitted on the builtin global-management policy");
         if (id == AclPolicy.GlobalReadOnlyId && _policies.Find(id) is not null)
             return RpcResult<string>.Fail($"Delete operation not permitted on the {ReadOnlyPolicy.Name} policy");
-        return await _policies.DeleteAsync(
-            id, new AclPolicyDeleteRequest([id]), attempt, static policy => policy?.Name ?? "");
+        return await _policies.DeleteAsync(id, new AclPolicyDeleteRequest([id]), attempt, static policy => policy?.Name ?? "");
     }
 
     private ValueTask<RpcResult<IReadOnlyList<PolicyStub>>> ListAsync(PolicyListRequest request) =>
