@@ -46,7 +46,7 @@ public sealed class CodecTests
         ["src/Daemon/Json/RecordJson.cs"] = "an entry of the key-value store, whose key is bytes",
         ["src/Daemon/Json/KvChangeJson.cs"] = "changes to keys, which are bytes in records and text in JSON",
         ["src/Daemon/Agent/Persistence/PersistedJson.cs"] = "files of the agent",
-        ["src/Daemon/Audit/AuditEvent.cs"] = "lines of the audit log",
+        ["src/Daemon/Rpc/AuditEvent.cs"] = "lines of the audit log",
         ["src/Daemon/AutoJoin/Providers/AwsProvider.cs"] = "requests to the ECS API",
         ["src/Daemon/AutoJoin/Providers/GceProvider.cs"] = "the claims of a JWT for Google",
         ["src/Daemon/Checks/DockerCheck.cs"] = "a request of Docker's",
