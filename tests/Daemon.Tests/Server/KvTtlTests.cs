@@ -227,9 +227,10 @@ public sealed class KvTtlTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Only_a_server_that_hangs_causes_a_grace_period(bool hangs)
+    [InlineData(false, 0)]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    public async Task Only_a_server_that_hangs_causes_a_grace_period(bool hangs, int brokenConnections)
     {
         var clock = new FakeTimeProvider();
         await using TestServer server = await TestServer.StartAsync(time: clock);
@@ -245,6 +246,7 @@ public sealed class KvTtlTests : IAsyncLifetime
 
         async ValueTask<RpcResult<RaftStats>> ProbeAsync(ServerTags _, CancellationToken cancellation)
         {
+            if (brokenConnections-- > 0) return RpcResult<RaftStats>.Fail("EOF");
             if (hangs) await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return RpcResult<RaftStats>.Fail("no reply");
         }
