@@ -92,7 +92,7 @@ internal sealed class FederationStateSync(
             State = state with { UpdatedAt = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) },
         };
         string? error = server.Acl.IsPrimary
-            ? ProposalError.Of(await commands.ProposeAsync(request, CommandCodec.Encode))
+            ? ProposalError.Of(await commands.ProposeAsync(request))
             : await SendToPrimaryAsync(request);
         if (error is null) FederationLog.Told(logger, state.MeshGateways?.Count ?? 0);
         return error;
@@ -116,7 +116,7 @@ internal sealed class FederationStateSync(
                     Op = FederationStateRequest.Delete,
                     State = new FederationState { Datacenter = state.Datacenter },
                 };
-                ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
+                ProposalResult result = await commands.ProposeAsync(request);
                 if (ProposalError.Of(result) is { } error) FederationLog.NotForgotten(logger, state.Datacenter, error);
             }
         }

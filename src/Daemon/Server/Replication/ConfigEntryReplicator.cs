@@ -104,7 +104,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
             {
                 if (leading.IsCancellationRequested) return null;
                 ProposalResult result =
-                    await commands.ProposeAsync(change with { Datacenter = server.Datacenter }, CommandCodec.Encode);
+                    await commands.ProposeAsync(change with { Datacenter = server.Datacenter });
                 if (result.Error is { } lost)
                 {
                     if (!RpcErrors.IsStateLevel(lost)) return lost;
