@@ -13,11 +13,11 @@ var settings = new Dictionary<string, string>(StringComparer.Ordinal);
 foreach (string argument in args.Skip(1))
 {
     string[] parts = argument.Split('=', 2);
-    if (parts.Length < 2 || parts[0] is not ("-sizes" or "-slow" or "-lifeguard" or "-runs" or "-seconds")) return Refuse(argument);
+    if (parts.Length < 2 || parts[0] is not ("-sizes" or "-slow" or "-lifeguard" or "-runs" or "-seconds")) return Reject(argument);
     settings[parts[0]] = parts[1];
 }
 
-if (args.Length == 0 || args[0].StartsWith('-')) return Refuse("no file");
+if (args.Length == 0 || args[0].StartsWith('-')) return Reject("no file");
 string path = args[0];
 if (!File.Exists(path)) await File.WriteAllLinesAsync(path, [MeasurementPlan.CsvHeader]);
 foreach (MeasurementPlan plan in Plans())
@@ -29,7 +29,7 @@ foreach (MeasurementPlan plan in Plans())
 
 return 0;
 
-static int Refuse(string argument)
+static int Reject(string argument)
 {
     Console.Error.WriteLine($"{argument}\n\n{Usage}");
     return 1;

@@ -30,7 +30,7 @@ internal static class ClientsRun
     private static async Task RestAsync(LoadOptions options)
     {
         await Task.Delay(s_settle);
-        ServerUse? before = options.Use();
+        ProcessUsage? before = options.Use();
         await Task.Delay(options.Duration);
         if (options.Use()?.Cpu - before?.Cpu is { } cpu) Console.WriteLine($"{100 * cpu / options.Duration:F1} % of a core at rest");
     }

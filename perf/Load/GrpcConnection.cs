@@ -76,7 +76,7 @@ internal abstract class GrpcConnection : IDisposable
                 int start = 0;
                 while (_end - start >= FrameHead && Length(start) <= _end - start)
                 {
-                    if (Take(_buffer.AsSpan(start, Length(start))) is { Length: > 0 } answer) await _socket.SendAsync(answer);
+                    if (Take(_buffer.AsSpan(start, Length(start))) is { Length: > 0 } response) await _socket.SendAsync(response);
                     start += Length(start);
                 }
 
@@ -102,12 +102,12 @@ internal abstract class GrpcConnection : IDisposable
         if (type == PingFrame && flags == 0) return Frame(PingFrame, LastFlag, 0, frame[FrameHead..].ToArray());
         if (type == HeadersFrame && (flags & LastFlag) != 0) throw new IOException("The server ended the call.");
         if (type != DataFrame) return [];
-        byte[] answer = Receive(frame[FrameHead..]) is { Length: > 0 } requests ? Frame(DataFrame, 0, 1, requests) : [];
+        byte[] response = Receive(frame[FrameHead..]) is { Length: > 0 } requests ? Frame(DataFrame, 0, 1, requests) : [];
         _unread += frame.Length - FrameHead;
-        if (_unread < _buffer.Length / 2) return answer;
+        if (_unread < _buffer.Length / 2) return response;
         byte[] more = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(more, _unread);
         _unread = 0;
-        return [.. answer, .. Frame(WindowUpdateFrame, 0, 0, more), .. Frame(WindowUpdateFrame, 0, 1, more)];
+        return [.. response, .. Frame(WindowUpdateFrame, 0, 0, more), .. Frame(WindowUpdateFrame, 0, 1, more)];
     }
 }

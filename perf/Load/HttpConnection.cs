@@ -14,10 +14,10 @@ internal static class HttpConnection
     }
 
     /// <exception cref="InvalidOperationException">The agent returned an error status.</exception>
-    public static async Task<BenchAnswer> AskAsync(this BenchConnection connection, byte[] request)
+    public static async Task<BenchResponse> QueryAsync(this BenchConnection connection, byte[] request)
     {
         await connection.SendAsync(request, default);
-        BenchAnswer answer = await connection.ReceiveAsync(default);
-        return answer.IsGood ? answer : throw new InvalidOperationException($"The agent answered {answer.Status}.");
+        BenchResponse response = await connection.ReceiveAsync(default);
+        return response.IsGood ? response : throw new InvalidOperationException($"The agent answered {response.Status}.");
     }
 }

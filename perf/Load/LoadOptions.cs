@@ -81,7 +81,7 @@ internal sealed record LoadOptions
     public long[] ProcessIds { get; private set; } = [];
 
     /// <summary>Returns the current resource usage of the <c>-pid</c> processes, or null if none were given.</summary>
-    public ServerUse? Use() => ProcessIds.Length == 0 ? null : ServerUse.Of(ProcessIds);
+    public ProcessUsage? Use() => ProcessIds.Length == 0 ? null : ProcessUsage.Measure(ProcessIds);
 
     /// <summary>
     /// Returns the resident bytes of the <c>-pid</c> processes, excluding file-backed pages, which vary with the code being run.

@@ -15,7 +15,7 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
     private static readonly double[] s_percentiles = [50, 90, 99, 99.9, 100];
 
     /// <summary>Size of each reply body in bytes for throughput runs, otherwise 0.</summary>
-    public long AnswerBytes { get; init; }
+    public long ResponseBytes { get; init; }
 
     /// <summary>Server resident memory per connection, or null if not measured.</summary>
     public double? ConnectionBytes { get; init; }
@@ -33,7 +33,7 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
         double rate = requests / Elapsed.TotalSeconds;
         text.Append(CultureInfo.InvariantCulture, $"{Work}: {requests} requests in {Elapsed.TotalSeconds:F2} s, ");
         text.Append(CultureInfo.InvariantCulture, $"{rate:F0}/s, {Failures} failed");
-        if (AnswerBytes > 0) text.Append(CultureInfo.InvariantCulture, $", {AnswerBytes} bytes each, {rate * AnswerBytes / Gigabyte:F2} GB/s");
+        if (ResponseBytes > 0) text.Append(CultureInfo.InvariantCulture, $", {ResponseBytes} bytes each, {rate * ResponseBytes / Gigabyte:F2} GB/s");
         foreach (double percentile in s_percentiles)
         {
             text.Append(CultureInfo.InvariantCulture, $"\np{percentile,-5} {Microseconds(percentile),10:F0} µs");
@@ -44,7 +44,8 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
         if (ServerCpu is { } cpu) text.Append(CultureInfo.InvariantCulture, $"\nserver {cpu.TotalMicroseconds / requests,10:F1} µs CPU per request");
         if (WakingCpu is { } waking) text.Append(CultureInfo.InvariantCulture, $"\nserver {waking.TotalMicroseconds / requests,10:F1} µs of them to wake");
         if (ConnectionBytes is { } bytes) text.Append(CultureInfo.InvariantCulture, $"\nserver {bytes,10:F0} bytes per connection");
-        if (TokenBytes is { } kept) text.Append(CultureInfo.InvariantCulture, $"\nserver {kept,10:F0} bytes per token with its policy");
+        if (TokenBytes is { } retained)
+            text.Append(CultureInfo.InvariantCulture, $"\nserver {retained,10:F0} bytes per token with its policy");
         return text.ToString();
     }
 

@@ -72,7 +72,7 @@ internal sealed class RpcRun : IAsyncDisposable
         KeyRequest[] list = [Key(BulkPrefix)];
         long bytes = (await _pool.CallAsync(Server(0), s_bulk, list[0])).Value;
         LoadReport report = await RunAsync((number, meter, recorder) => LoopAsync(number, s_bulk, list, meter, recorder));
-        return report with { AnswerBytes = bytes };
+        return report with { ResponseBytes = bytes };
     }
 
     private async Task<LoadReport> IdleAsync()

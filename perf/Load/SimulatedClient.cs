@@ -20,7 +20,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     private const int Instances = 10;
     private static readonly TimeSpan s_renewal = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Decodes only the reply's index, to leave the CPU to the server.</summary>
     private static readonly RpcMethodCall<ServiceSpecificRequest, RpcResult<bool>> s_health =
@@ -28,12 +28,12 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
 
     private readonly string _node = $"client-{number}";
     private RpcServerAddress _server = Server(number, options.Host, options.Port);
-    private TaskCompletionSource<long> _told = new();
+    private TaskCompletionSource<long> _notified = new();
     private string _session = "";
     private int _version;
 
     /// <summary>Returns the timestamp at which the next change to the commonly watched service arrives.</summary>
-    public Task<long> NextChange() => (_told = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    public Task<long> NextChange() => (_notified = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Each registration changes the service and its check.</summary>
     public Task RegisterAsync()
@@ -59,7 +59,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
 
     /// <summary>Runs the blocking queries and renews the session until the run is stopped.</summary>
     public Task LiveAsync() => Task.WhenAll(
-        WatchAsync(s_health, new() { ServiceName = Service(0) }, () => _told.TrySetResult(Stopwatch.GetTimestamp())),
+        WatchAsync(s_health, new() { ServiceName = Service(0) }, () => _notified.TrySetResult(Stopwatch.GetTimestamp())),
         WatchAsync(s_health, new() { ServiceName = Service((number / Instances) + 1) }),
         WatchAsync(s_health, new() { ServiceName = Service((number / Instances) + 2) }),
         WatchAsync(KvsMethods.Get.Call, new() { Key = Encoding.ASCII.GetBytes($"nodes/{_node}") }),
@@ -109,7 +109,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
             RpcResponse<TReply> response = await pool.CallAsync(_server, method, request, stop);
             if (response.IsSuccess) return response.Value;
             stop.ThrowIfCancellationRequested();
-            if (Stopwatch.GetElapsedTime(failed ??= Stopwatch.GetTimestamp()) > s_patience)
+            if (Stopwatch.GetElapsedTime(failed ??= Stopwatch.GetTimestamp()) > s_timeout)
                 throw new InvalidOperationException($"{_node}: {response.Error}");
             if (options.NextHost.Length > 0) _server = Server(number, options.NextHost, options.Port);
             await Task.Delay(s_pause * (1 + Random.Shared.NextDouble()), stop);

@@ -46,7 +46,7 @@ internal sealed class SimulatedProxy : GrpcConnection
     {
         if (_partial.Length > 0) data = (byte[])[.. _partial, .. data];
         byte[] requests = [];
-        while (GrpcFrame.Look(data, int.MaxValue, out uint length) == GrpcFrameStatus.Message)
+        while (GrpcFrame.Peek(data, int.MaxValue, out uint length) == GrpcFrameStatus.Message)
         {
             requests = [.. requests, .. Respond(data.Slice(GrpcFrame.HeaderBytes, (int)length))];
             data = data[(GrpcFrame.HeaderBytes + (int)length)..];
@@ -127,7 +127,7 @@ internal sealed class SimulatedProxy : GrpcConnection
         _writer.WriteText(2, type);
         foreach (string name in subscribe ?? []) _writer.WriteItem(3, name);
         _writer.WriteText(6, nonce);
-        return GrpcFrame.Of(_writer.Written);
+        return GrpcFrame.Wrap(_writer.Written);
     }
 
     private sealed record Expectation(byte[] Address, TaskCompletionSource<long> Arrived);

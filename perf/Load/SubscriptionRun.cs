@@ -48,6 +48,6 @@ internal static class SubscriptionRun
             "Service":{"Service":"load","ID":"load","Port":80,"Meta":{"version":"{{{version}}}"}},
             "Check":{"CheckID":"load","Name":"load","Status":"passing","ServiceID":"load"}}
             """;
-        await writer.AskAsync(Requests.Put("/v1/catalog/register", instance));
+        await writer.QueryAsync(Requests.Put("/v1/catalog/register", instance));
     }
 }

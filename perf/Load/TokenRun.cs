@@ -17,7 +17,7 @@ internal static class TokenRun
         var meter = new Meter(options);
         var recorder = new Recorder();
         using BenchConnection connection = await HttpConnection.OpenAsync(options);
-        await connection.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
+        await connection.QueryAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
         for (int round = 0; round < options.Rounds; round++)
         {
             string name = $"load-{round}";
@@ -32,7 +32,7 @@ internal static class TokenRun
             foreach (byte[] request in requests)
             {
                 long begin = Stopwatch.GetTimestamp();
-                await connection.AskAsync(request);
+                await connection.QueryAsync(request);
                 recorder.Add(begin, succeeded: true);
             }
         }

@@ -14,8 +14,8 @@ internal static class WatchRun
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)
     {
         using BenchConnection writer = await HttpConnection.OpenAsync(options);
-        await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
-        ulong index = (await writer.AskAsync(Requests.Get($"/v1/kv/{Requests.Key}"))).Index;
+        await writer.QueryAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
+        ulong index = (await writer.QueryAsync(Requests.Get($"/v1/kv/{Requests.Key}"))).Index;
         long? before = options.PrivateMemory();
         long? asleep = null;
         var watchers = new BenchConnection[options.Connections];
@@ -31,7 +31,7 @@ internal static class WatchRun
             asleep ??= options.PrivateMemory();
             waking -= options.Use()?.Cpu;
             long begin = Stopwatch.GetTimestamp();
-            await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}?flags={round + 1}", options.ValueBytes));
+            await writer.QueryAsync(Requests.Put($"/v1/kv/{Requests.Key}?flags={round + 1}", options.ValueBytes));
             ulong reached = index;
             foreach (BenchConnection watcher in watchers)
             {

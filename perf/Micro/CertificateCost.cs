@@ -19,8 +19,8 @@ internal static class CertificateCost
         var id = new SpiffeService(signing.Host, "dc1", "web");
         DateTimeOffset now = DateTimeOffset.UtcNow;
         using SigningKey key = SigningKey.Create();
-        string root = MeshAuthority.CreateRoot(key.Export(), "pri-x.consul.ca.11111111.consul", signing, 1, now);
-        var authority = MeshAuthority.Read(root, key.Export());
+        string root = MeshCa.CreateRoot(key.Export(), "pri-x.consul.ca.11111111.consul", signing, 1, now);
+        var ca = MeshCa.Read(root, key.Export());
         string request = SigningRequest.Create(id, key);
         Sign(Warmup);
         TimeSpan start = Process.GetCurrentProcess().TotalProcessorTime;
@@ -31,7 +31,7 @@ internal static class CertificateCost
         void Sign(int count)
         {
             for (int i = 0; i < count; i++)
-                authority.SignLeaf(SigningRequest.Read(request), id, (ulong)i + 2, TimeSpan.FromHours(72), now);
+                ca.SignLeaf(SigningRequest.Read(request), id, (ulong)i + 2, TimeSpan.FromHours(72), now);
         }
     }
 }

@@ -45,7 +45,7 @@ internal static class EntryCost
     {
         (ulong count, long logged, long json) = (0, 0, 0);
         var results = new object?[1];
-        foreach (IConfigEntry entry in Enumerable.Range(0, services).SelectMany(static i => EntriesOf($"service-{i}")))
+        foreach (IConfigEntry entry in Enumerable.Range(0, services).SelectMany(static i => GetEntries($"service-{i}")))
         {
             var output = new ArrayBufferWriter<byte>();
             CommandCodec.Encode(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }, output);
@@ -60,7 +60,7 @@ internal static class EntryCost
         return (count, logged, json);
     }
 
-    private static IConfigEntry[] EntriesOf(string name) =>
+    private static IConfigEntry[] GetEntries(string name) =>
     [
         new ServiceConfigEntry { Kind = "service-defaults", Name = name, Protocol = "http" },
         new ServiceResolverConfigEntry

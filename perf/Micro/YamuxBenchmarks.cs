@@ -19,16 +19,16 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
     private YamuxSession _client = null!;
     private YamuxSession _server = null!;
     private YamuxStream _stream = null!;
-    private byte[] _answer = [];
+    private byte[] _response = [];
 
     /// <summary>A small reply, and a reply that spans several frames.</summary>
     [Params(40, 50_000)]
-    public int AnswerBytes { get; set; }
+    public int ResponseBytes { get; set; }
 
     [GlobalSetup]
     public void Setup()
     {
-        _answer = new byte[AnswerBytes];
+        _response = new byte[ResponseBytes];
         _timers = new TimerWheel();
         (InlineConnection left, InlineConnection right) = InlineConnection.CreatePair();
         _client = Start(left, YamuxRole.Client);
@@ -71,7 +71,7 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
         return bytes;
     }
 
-    void IYamuxAcceptor.OnStream(YamuxStream stream) => _ = AnswerAsync(stream);
+    void IYamuxAcceptor.OnStream(YamuxStream stream) => _ = RespondAsync(stream);
 
     private YamuxSession Start(InlineConnection end, YamuxRole role)
     {
@@ -88,7 +88,7 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
         ValueTask<FlushResult> written = stream.Output.WriteAsync(_request);
         if (!written.IsCompletedSuccessfully || written.Result.IsCompleted) throw new InvalidOperationException("The request waits.");
         int received = 0;
-        while (received < AnswerBytes)
+        while (received < ResponseBytes)
         {
             if (!stream.Input.TryRead(out ReadResult result)) throw new InvalidOperationException("The answer is late.");
             received += (int)result.Buffer.Length;
@@ -98,7 +98,7 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
         return received;
     }
 
-    private async Task AnswerAsync(YamuxStream stream)
+    private async Task RespondAsync(YamuxStream stream)
     {
         for (int wanted = RequestBytes; ;)
         {
@@ -107,7 +107,7 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
             stream.Input.AdvanceTo(result.Buffer.End);
             if (wanted == 0)
             {
-                await stream.Output.WriteAsync(_answer).ConfigureAwait(false);
+                await stream.Output.WriteAsync(_response).ConfigureAwait(false);
                 wanted = RequestBytes;
             }
 

@@ -55,7 +55,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     public void Apply()
     {
         LogEntry[] batch = [.. Enumerable.Range(0, Batch).Select(_ => Entry(0))];
-        int key = batch[0].Data.Span.IndexOf(KeyOf(0));
+        int key = batch[0].Data.Span.IndexOf(GetKey(0));
         int value = batch[0].Data.Span.IndexOf("Value"u8) + "Value"u8.Length + LongestValueHeader;
         TimeSpan longest = TimeSpan.Zero;
         TimeSpan best = Best(() =>
@@ -81,7 +81,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
 
     public void Read()
     {
-        byte[][] names = [.. Enumerable.Range(0, Reads).Select(_ => KeyOf(_random.Next(keys)))];
+        byte[][] names = [.. Enumerable.Range(0, Reads).Select(_ => GetKey(_random.Next(keys)))];
         ulong sum = 0;
         long allocated = GC.GetAllocatedBytesForCurrentThread();
         TimeSpan one = Best(ReadRounds * rounds, () =>
@@ -153,7 +153,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     }
 
     /// <summary>Returns a key of the form <c>app/42/…</c>, with 1,000 keys per prefix.</summary>
-    private static byte[] KeyOf(int number)
+    private static byte[] GetKey(int number)
     {
         byte[] key = [.. "app/000000/0000"u8];
         WriteKey(number, key);
@@ -203,7 +203,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         byte[] value = new byte[valueBytes];
         _random.NextBytes(value);
         var output = new ArrayBufferWriter<byte>(256);
-        var entry = new DirEntry { Key = KeyOf(number), Value = value };
+        var entry = new DirEntry { Key = GetKey(number), Value = value };
         CommandCodec.Encode(new KvsRequest { Datacenter = "dc1", Op = KvsOp.Set, DirEnt = entry }, output);
         return new LogEntry(++_index, 1, EntryType.Command, output.WrittenSpan.ToArray());
     }

@@ -29,7 +29,7 @@ public static class Chunking
 
     /// <summary>Returns an error if a command of this length is too large to propose, otherwise null.</summary>
     /// <param name="isSplit">Whether the command is chunked.</param>
-    public static string? FindFault(int length, bool isSplit)
+    public static string? FindError(int length, bool isSplit)
     {
         int max = isSplit ? CommandMax : EntryMax;
         return length <= max ? null : $"command too large ({length} bytes), max size: {max} bytes";

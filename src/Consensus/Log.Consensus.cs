@@ -72,8 +72,8 @@ internal static partial class Log
     [LoggerMessage(3022, LogLevel.Warning, "Election timeout reached, restarting election")]
     public static partial void ElectionTimeout(ILogger logger);
 
-    [LoggerMessage(3023, LogLevel.Information, "election won: tally={Tally}")]
-    public static partial void ElectionWon(ILogger logger, ulong tally);
+    [LoggerMessage(3023, LogLevel.Information, "election won: tally={Count}")]
+    public static partial void ElectionWon(ILogger logger, ulong count);
 
     [LoggerMessage(3024, LogLevel.Warning, "failed to contact quorum of nodes, stepping down")]
     public static partial void QuorumLost(ILogger logger);
@@ -88,7 +88,7 @@ internal static partial class Log
     public static partial void PeerRemoved(ILogger logger, string peer, ulong lastIndex);
 
     [LoggerMessage(3028, LogLevel.Warning, "local state is not in the leader's log, waiting for the leader's snapshot: leader={Leader}")]
-    public static partial void Estranged(ILogger logger, string leader);
+    public static partial void Diverged(ILogger logger, string leader);
 
     [LoggerMessage(3018, LogLevel.Information, "recovered from peers.json: index={Index} servers={Servers}")]
     public static partial void PeersRecovered(ILogger logger, ulong index, string servers);
@@ -109,7 +109,7 @@ internal static partial class Log
     public static partial void TimeoutNowFailed(ILogger logger, string peer, string error);
 
     [LoggerMessage(3105, LogLevel.Error, "raft transport failed: peer={Peer}")]
-    public static partial void TransportFault(ILogger logger, string peer, Exception exception);
+    public static partial void TransportFailed(ILogger logger, string peer, Exception exception);
 
     [LoggerMessage(3106, LogLevel.Error, "failed to decode incoming command: remote={Remote} error={Error}")]
     public static partial void UndecodableRequest(ILogger logger, EndPoint remote, string error);

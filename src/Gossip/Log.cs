@@ -55,7 +55,7 @@ internal static partial class Log
     public static partial void Started(ILogger logger, string name, IPEndPoint bind, IPEndPoint advertise);
 
     [LoggerMessage(6517, LogLevel.Error, "memberlist: Failed push/pull merge: {Reason} from={From}")]
-    public static partial void MergeRefused(ILogger logger, string reason, IPEndPoint? from);
+    public static partial void MergeRejected(ILogger logger, string reason, IPEndPoint? from);
 
     [LoggerMessage(6520, LogLevel.Error, "memberlist: failed to receive: {Reason} from={From}")]
     public static partial void ReceiveFailed(ILogger logger, string reason, EndPoint from);

@@ -6,7 +6,7 @@ namespace Consul.Fast.Net;
 public static class FileErrorText
 {
     /// <summary>Returns the reason for a failed file operation, or the exception's message if the error did not come from the OS.</summary>
-    public static string Of(Exception failure)
+    public static string Describe(Exception failure)
     {
         ArgumentNullException.ThrowIfNull(failure);
         return failure switch
@@ -16,12 +16,12 @@ public static class FileErrorText
             PathTooLongException => "file name too long",
             EndOfStreamException => "unexpected EOF",
             // Only exceptions raised by the OS carry an errno in HResult.
-            IOException { HResult: > 0 and < 4096 } => OfNumber(failure.HResult) ?? failure.Message,
+            IOException { HResult: > 0 and < 4096 } => FromNumber(failure.HResult) ?? failure.Message,
             _ => failure.Message,
         };
     }
 
-    private static string? OfNumber(int number) => number switch
+    private static string? FromNumber(int number) => number switch
     {
         1 => "operation not permitted",
         5 => "input/output error",

@@ -12,8 +12,8 @@ internal static partial class RpcLog
     [LoggerMessage(6201, LogLevel.Error, "RPC method failed unexpectedly: method={Method} from={Remote}")]
     public static partial void MethodDefect(ILogger logger, string method, IPEndPoint remote, Exception exception);
 
-    [LoggerMessage(6202, LogLevel.Warning, "RPC requests rejected, too many in flight: refused={Refused} limit={Limit} from={Remote}")]
-    public static partial void Overloaded(ILogger logger, long refused, int limit, IPEndPoint remote);
+    [LoggerMessage(6202, LogLevel.Warning, "RPC requests rejected, too many in flight: refused={Rejected} limit={Limit} from={Remote}")]
+    public static partial void Overloaded(ILogger logger, long rejected, int limit, IPEndPoint remote);
 
     [LoggerMessage(6203, LogLevel.Debug, "RPC stream closed: reason={Reason} from={Remote}")]
     public static partial void StreamClosed(ILogger logger, string reason, IPEndPoint remote);

@@ -17,7 +17,7 @@ internal static partial class TransportLog
     public static partial void OverLimit(ILogger logger, IPEndPoint from);
 
     [LoggerMessage(6003, LogLevel.Warning, "Rejected a connection: from={From} reason={Reason} byte={Mode}")]
-    public static partial void Refused(ILogger logger, IPEndPoint from, string reason, byte mode);
+    public static partial void Rejected(ILogger logger, IPEndPoint from, string reason, byte mode);
 
     [LoggerMessage(6004, LogLevel.Warning, "TLS handshake failed: from={From} reason={Reason}")]
     public static partial void HandshakeFailed(ILogger logger, IPEndPoint from, CloseReason reason);
@@ -28,8 +28,8 @@ internal static partial class TransportLog
     [LoggerMessage(6006, LogLevel.Error, "Connection handler failed: from={From}")]
     public static partial void HandlerFailed(ILogger logger, IPEndPoint from, Exception exception);
 
-    [LoggerMessage(6007, LogLevel.Information, "Loaded TLS certificates: subject={Subject} authorities={Authorities}")]
-    public static partial void Loaded(ILogger logger, string subject, int authorities);
+    [LoggerMessage(6007, LogLevel.Information, "Loaded TLS certificates: subject={Subject} authorities={CaCount}")]
+    public static partial void Loaded(ILogger logger, string subject, int caCount);
 
     [LoggerMessage(6008, LogLevel.Warning, "Only one of cert_file and key_file is set, no certificate is used")]
     public static partial void HalfKeyPair(ILogger logger);

@@ -10,7 +10,7 @@ internal static partial class YamuxLog
     public static partial void Ended(ILogger logger, object? peer, string reason);
 
     [LoggerMessage(6101, LogLevel.Error, "yamux: session rejected: peer={Peer} reason={Reason}")]
-    public static partial void Refused(ILogger logger, object? peer, string reason);
+    public static partial void Rejected(ILogger logger, object? peer, string reason);
 
     [LoggerMessage(6102, LogLevel.Error, "yamux: session timed out: peer={Peer} reason={Reason}")]
     public static partial void Overdue(ILogger logger, object? peer, string reason);
@@ -19,7 +19,7 @@ internal static partial class YamuxLog
     public static partial void Failed(ILogger logger, Exception exception, object? peer);
 
     [LoggerMessage(6104, LogLevel.Warning, "yamux: stream rejected, logged only once: peer={Peer} stream={Id} reason={Reason}")]
-    public static partial void StreamRefused(ILogger logger, object? peer, uint id, string reason);
+    public static partial void StreamRejected(ILogger logger, object? peer, uint id, string reason);
 
     [LoggerMessage(6105, LogLevel.Warning,
         "yamux: too much unread data, resetting stream: peer={Peer} stream={Id} session_bytes={SessionBytes} all_bytes={AllBytes}")]

@@ -11,11 +11,11 @@ internal static partial class StorageLog
     [LoggerMessage(4001, LogLevel.Warning, "Failed to delete log files that are no longer needed")]
     public static partial void CannotGiveSpaceBack(ILogger logger, Exception exception);
 
-    [LoggerMessage(4002, LogLevel.Warning, "Skipped a damaged snapshot: id={Id} error={Fault}")]
-    public static partial void SkippedSnapshot(ILogger logger, string id, string fault);
+    [LoggerMessage(4002, LogLevel.Warning, "Skipped a damaged snapshot: id={Id} error={Error}")]
+    public static partial void SkippedSnapshot(ILogger logger, string id, string error);
 
-    [LoggerMessage(4003, LogLevel.Warning, "Failed to remove an old snapshot: error={Fault}")]
-    public static partial void CannotRemoveSnapshot(ILogger logger, string fault);
+    [LoggerMessage(4003, LogLevel.Warning, "Failed to remove an old snapshot: error={Error}")]
+    public static partial void CannotRemoveSnapshot(ILogger logger, string error);
 
     [LoggerMessage(4004, LogLevel.Warning, "A log file is too short: file={File} length={Length} reserved={Reserved}")]
     public static partial void ShortFile(ILogger logger, string file, long length, long reserved);

@@ -11,7 +11,7 @@ public sealed class BlockingCallTests
     /// <summary>
     /// Allowed folders, files or <c>path::Member</c> entries, with the reason. Do not add code that could avoid blocking.
     /// </summary>
-    private static readonly Dictionary<(string Place, string Kind), string> s_allowed = new()
+    private static readonly Dictionary<(string Location, string Kind), string> s_allowed = new()
     {
         [("src/Net/Names/SystemNames.cs", Names)] = "runs on the threads of the resolver",
 
@@ -30,7 +30,7 @@ public sealed class BlockingCallTests
         [("src/Consensus/Transport/RaftTransport.cs::AddLink", Waits)] = "complete since the start",
         [("src/Storage/Files/GradualDeleter.cs::Run", Waits)] = "a thread of its own",
         [("src/Daemon/Telemetry/Logging/LogPump.cs", Waits)] = "the thread that writes the log, and whoever ends it",
-        [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::TakeLookUp", Waits)] = "checked to be complete",
+        [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::ApplyLookup", Waits)] = "checked to be complete",
         [("src/Daemon/Checks/ScriptLauncher.cs", Waits)] = "threads of its own, which start the commands, and whoever ends them",
         [("src/Daemon/Http/SharedBytes.cs::Ready", Waits)] = "checked to be complete",
         [("src/Daemon/Http/BodyAwaitable.cs::GetResult", Waits)] = "an awaiter; called only after completion",
@@ -38,14 +38,14 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Routing/ParkedQuery.cs", Waits)] = "checked to be complete",
         [("src/Daemon/Http/Routing/BlockingRead.cs::RespondAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Http/HttpApplication.cs::ProcessRequestAsync", Waits)] = "checked to be complete",
-        [("src/Daemon/Dns/Responder.cs::Look", Waits)] = "checked to be complete",
+        [("src/Daemon/Dns/Responder.cs::StartLookup", Waits)] = "checked to be complete",
         [("src/Daemon/Rpc/Methods/KeyReadMethod.cs::InvokeAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Acl/DeliveryAuthorizer.cs::ResolveInTimeAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Cache/AgentCache.cs::TryGet", Waits)] = "checked to be complete",
         [("src/Daemon/Rpc/GuardedMethod.cs::CallAsync", Waits)] = "checked to be complete",
-        [("src/Daemon/Rpc/GuardedMethod.cs::Answer", Waits)] = "checked to be complete",
+        [("src/Daemon/Rpc/GuardedMethod.cs::Invoke", Waits)] = "checked to be complete",
         [("src/Daemon/Agent/Persistence/TtlWrite.cs::Covers", Waits)] = "checked to be complete",
-        [("src/Daemon/Http/AgentAuthorization.cs::Asks", Waits)] = "checked to be complete",
+        [("src/Daemon/Http/AgentAuthorization.cs::WithAuthorizer", Waits)] = "checked to be complete",
         [("src/Gossip/Transport/PacketSender.cs::Land", Waits)] = "checked to be complete",
         [("src/Net/Datagrams/SocketDatagramEndpoint.Receive.cs", Waits)] = "called back when it is complete",
         [("src/Net/Transport/ConnectionReader.cs", Waits)] = "called back when it is complete",
@@ -66,7 +66,7 @@ public sealed class BlockingCallTests
         [("src/Net/Transport/SocketStream.cs::IsReady", Sockets)] = "takes only what has arrived",
 
         [("src/Daemon/Telemetry/Logging/SyslogOutput.cs", Sockets)] = "the thread that writes the log",
-        [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::CloseWhenGone", Sockets)] = "asks without waiting",
+        [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::CloseOnDisconnect", Sockets)] = "asks without waiting",
 
         [("src/Daemon/Mesh/IntermediateCheck.cs", Chains)] = "its policy fetches nothing, and it runs a few times a year",
 
@@ -105,7 +105,7 @@ public sealed class BlockingCallTests
     public void Nothing_blocks_a_shared_thread()
     {
         IEnumerable<BlockingCall> found = In([.. Repository.Sources.Where(static file => file.Project.Length > 0)]);
-        Offences.OnlyKnown(found.Select(static call => (KeyOf(call), call.What)), s_allowed.Keys.Select(Text).ToHashSet());
+        Offences.OnlyKnown(found.Select(static call => (GetKey(call), call.What)), s_allowed.Keys.Select(Text).ToHashSet());
     }
 
     [Theory]
@@ -137,7 +137,7 @@ public sealed class BlockingCallTests
     [InlineData("await new Socket(default, default).ConnectAsync(\"x\", 1);")]
     public void Non_blocking_calls_pass(string statement) => Assert.Empty(Calls(statement));
 
-    private static BlockingCall[] Calls(string statement) => [.. In([SourceFile.Of("src/Net/X.cs", $$"""
+    private static BlockingCall[] Calls(string statement) => [.. In([SourceFile.Create("src/Net/X.cs", $$"""
         using System.Diagnostics;
         using System.Net;
         using System.Net.Sockets;
@@ -146,9 +146,9 @@ public sealed class BlockingCallTests
         """)])];
 
     /// <summary>Returns the allowlist entry that covers the call, or else the call's own location.</summary>
-    private static string KeyOf(BlockingCall call) => Text(s_allowed.Keys
-        .Where(allowed => allowed.Kind == call.Kind && call.Place.StartsWith(allowed.Place, StringComparison.Ordinal))
-        .FirstOrDefault((call.Place, call.Kind)));
+    private static string GetKey(BlockingCall call) => Text(s_allowed.Keys
+        .Where(allowed => allowed.Kind == call.Kind && call.Location.StartsWith(allowed.Location, StringComparison.Ordinal))
+        .FirstOrDefault((call.Location, call.Kind)));
 
-    private static string Text((string Place, string Kind) key) => $"{key.Place} ({key.Kind})";
+    private static string Text((string Location, string Kind) key) => $"{key.Location} ({key.Kind})";
 }

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>A call that blocks its thread until an external event occurs.</summary>
-/// <param name="Place">The <c>path::Member</c> that contains the call.</param>
-internal sealed record BlockingCall(string Place, string Kind, string What);
+/// <param name="Location">The <c>path::Member</c> that contains the call.</param>
+internal sealed record BlockingCall(string Location, string Kind, string What);
 
 /// <summary>Finds blocking framework calls, including those that only appear to be asynchronous.</summary>
 internal static class BlockingCalls
@@ -104,13 +104,13 @@ internal static class BlockingCalls
         {
             SymbolInfo found = model.GetSymbolInfo(node);
             if ((found.Symbol ?? found.CandidateSymbols.FirstOrDefault()) is not { ContainingType: { } type } symbol) continue;
-            if (RuleOf(type, symbol.Name) is not var (kind, instead)) continue;
+            if (GetRule(type, symbol.Name) is not var (kind, instead)) continue;
             yield return new BlockingCall(
-                PlaceOf(file, node), kind, file.At(node, $"{type.Name}.{symbol.Name} blocks its thread: use {instead}"));
+                GetLocation(file, node), kind, file.At(node, $"{type.Name}.{symbol.Name} blocks its thread: use {instead}"));
         }
     }
 
-    private static (string Kind, string Instead)? RuleOf(INamedTypeSymbol type, string member)
+    private static (string Kind, string Instead)? GetRule(INamedTypeSymbol type, string member)
     {
         for (INamedTypeSymbol? owner = type; owner is not null; owner = owner.BaseType)
         {
@@ -128,15 +128,15 @@ internal static class BlockingCalls
     private static bool MayBlock(SyntaxNode node) => node switch
     {
         MemberAccessExpressionSyntax { Expression: PredefinedTypeSyntax } => false,
-        MemberAccessExpressionSyntax access => s_members.Contains(LastOf(access)) || s_names.Contains(LastOf(access.Expression)),
+        MemberAccessExpressionSyntax access => s_members.Contains(GetLast(access)) || s_names.Contains(GetLast(access.Expression)),
         MemberBindingExpressionSyntax binding => s_members.Contains(binding.Name.Identifier.Text),
-        ObjectCreationExpressionSyntax made => s_names.Contains(LastOf(made.Type)),
+        ObjectCreationExpressionSyntax made => s_names.Contains(GetLast(made.Type)),
         // Target-typed new: the syntax does not name the type.
         ImplicitObjectCreationExpressionSyntax => true,
         _ => false,
     };
 
-    private static string LastOf(SyntaxNode name) => name switch
+    private static string GetLast(SyntaxNode name) => name switch
     {
         MemberAccessExpressionSyntax access => access.Name.Identifier.Text,
         QualifiedNameSyntax qualified => qualified.Right.Identifier.Text,
@@ -144,7 +144,7 @@ internal static class BlockingCalls
         _ => "",
     };
 
-    private static string PlaceOf(SourceFile file, SyntaxNode node)
+    private static string GetLocation(SourceFile file, SyntaxNode node)
     {
         MemberDeclarationSyntax? member = node.Ancestors().OfType<MemberDeclarationSyntax>().FirstOrDefault();
         string name = member switch

@@ -65,7 +65,7 @@ public sealed class ClockTests
         ["src/Daemon/Dns/Recursion/"] = RealPeer,
         ["src/Daemon/Outbound/"] = RealPeer,
         ["src/Daemon/Pools/SystemdNotifier.cs"] = RealPeer,
-        ["src/Daemon/Server/Login/IdentityWeb.cs"] = RealPeer,
+        ["src/Daemon/Server/Login/IdentityProviderClient.cs"] = RealPeer,
         ["src/Daemon/Watch/HttpHandler.cs"] = RealPeer,
         ["src/Daemon/Http/Endpoints/MetricsProxyEndpoint.cs"] = RealPeer,
         ["src/Daemon/Http/Direct/"] = RealPeer,
@@ -93,7 +93,7 @@ public sealed class ClockTests
     [Fact]
     public void Agents_use_the_injected_clock() => Offences.OnlyKnown(
         from use in FindSystemClocks([.. Repository.Sources.Where(static file => file.Project.Length > 0)])
-        select (s_allowed.Keys.FirstOrDefault(place => use.StartsWith(place, StringComparison.Ordinal)) ?? use, use),
+        select (s_allowed.Keys.FirstOrDefault(location => use.StartsWith(location, StringComparison.Ordinal)) ?? use, use),
         s_allowed.Keys.ToHashSet());
 
     [Theory]
@@ -114,7 +114,7 @@ public sealed class ClockTests
             class TimeoutSource : CancellationTokenSource;
             class C(TimeProvider? clock = null) { void M(TimeProvider time, TimeSpan span, CancellationToken token) { {{statements}} } }
             """;
-        Assert.Equal(expected, FindSystemClocks([SourceFile.Of("src/Net/X.cs", source)]).Count());
+        Assert.Equal(expected, FindSystemClocks([SourceFile.Create("src/Net/X.cs", source)]).Count());
     }
 
     private static IEnumerable<string> FindSystemClocks(IReadOnlyCollection<SourceFile> files)

@@ -70,7 +70,7 @@ public sealed class CodecTests
     [Fact]
     public void Msgpack_codecs_are_generated() => Offences.OnlyKnown(
         from file in Sources()
-        where Calls(file).Any(static call => s_mapCalls.Contains(NameOf(call)))
+        where Calls(file).Any(static call => s_mapCalls.Contains(GetName(call)))
         select (file.Path, $"{file.Path}: has a msgpack codec written by hand; declare a record with [ConsulStruct] instead"),
         s_msgPack.Keys.ToHashSet());
 
@@ -85,24 +85,24 @@ public sealed class CodecTests
     [Fact]
     public void Fields_written_by_hand_are_found()
     {
-        SourceFile file = SourceFile.Of("src/Daemon/X.cs", """
+        SourceFile file = SourceFile.Create("src/Daemon/X.cs", """
             class C { void M() { w.WriteString("A", a); w.WriteNumber("B"u8, b); w.WriteString(name, c); w.WriteStartObject(); w.WriteMapHeader(2); } }
             """);
         Assert.Equal(2, FieldsIn(file));
-        Assert.Contains(Calls(file), static call => s_mapCalls.Contains(NameOf(call)));
+        Assert.Contains(Calls(file), static call => s_mapCalls.Contains(GetName(call)));
     }
 
     private static IEnumerable<SourceFile> Sources() => Repository.Sources.Where(static file =>
         s_projects.Contains(file.Project) && !file.Path.StartsWith("src/Storage/Generator/", StringComparison.Ordinal));
 
     /// <summary>Counts the calls that write a field with a literal name.</summary>
-    private static int FieldsIn(SourceFile file) => Calls(file).Count(static call => s_fieldCalls.Contains(NameOf(call))
+    private static int FieldsIn(SourceFile file) => Calls(file).Count(static call => s_fieldCalls.Contains(GetName(call))
         && call.ArgumentList.Arguments is [{ Expression: LiteralExpressionSyntax name }, ..]
         && name.Kind() is SyntaxKind.StringLiteralExpression or SyntaxKind.Utf8StringLiteralExpression);
 
     private static IEnumerable<InvocationExpressionSyntax> Calls(SourceFile file) =>
         file.Tree.DescendantNodes().OfType<InvocationExpressionSyntax>();
 
-    private static string NameOf(InvocationExpressionSyntax call) =>
+    private static string GetName(InvocationExpressionSyntax call) =>
         call.Expression is MemberAccessExpressionSyntax member ? member.Name.Identifier.Text : "";
 }

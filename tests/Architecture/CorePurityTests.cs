@@ -57,10 +57,10 @@ public sealed class CorePurityTests
     [InlineData("class C { object M() => System.Threading.Tasks.Task.CompletedTask; }")]
     [InlineData("class C { int M() => Random.Shared.Next(); }")]
     [InlineData("class C { Microsoft.Extensions.Logging.ILogger? log; }")]
-    public void An_impurity_is_found(string text) => Assert.NotEmpty(Impurities(SourceFile.Of("src/Consensus/Core/X.cs", text)));
+    public void An_impurity_is_found(string text) => Assert.NotEmpty(Impurities(SourceFile.Create("src/Consensus/Core/X.cs", text)));
 
     [Fact]
-    public void Pure_code_passes() => Assert.Empty(Impurities(SourceFile.Of(
+    public void Pure_code_passes() => Assert.Empty(Impurities(SourceFile.Create(
         "src/Consensus/Core/X.cs", "using System.Buffers; class C { int Lock; System.DateTime epoch; int M(C c, long now) => c.Lock + (int)now; }")));
 
     private static bool IsCore(SourceFile file) => file.Project.Length > 0 &&
@@ -70,7 +70,7 @@ public sealed class CorePurityTests
     {
         foreach (SyntaxNode node in file.Tree.DescendantNodes())
         {
-            string? fault = node switch
+            string? error = node switch
             {
                 LockStatementSyntax => "lock: the core is called by one loop",
                 AwaitExpressionSyntax => "await: use an output and a later input",
@@ -81,7 +81,7 @@ public sealed class CorePurityTests
                 SimpleNameSyntax name when StandsAlone(name) => BannedName(name.Identifier.Text),
                 _ => null,
             };
-            if (fault is not null) yield return file.At(node, fault);
+            if (error is not null) yield return file.At(node, error);
         }
     }
 

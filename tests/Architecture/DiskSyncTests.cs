@@ -23,7 +23,7 @@ public sealed class DiskSyncTests
     public void Unchecked_sync_is_found(string statement, int expected)
     {
         string source = $"class C {{ void M(FileStream file, bool durable) {{ {statement} }} void Flush(bool all) {{ }} }}";
-        Assert.Equal(expected, FindUncheckedSyncs([SourceFile.Of("src/Net/X.cs", source)]).Count());
+        Assert.Equal(expected, FindUncheckedSyncs([SourceFile.Create("src/Net/X.cs", source)]).Count());
     }
 
     private static IEnumerable<string> FindUncheckedSyncs(IReadOnlyList<SourceFile> files)

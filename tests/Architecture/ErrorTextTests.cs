@@ -22,7 +22,7 @@ public sealed partial class ErrorTextTests
     [InlineData("int M(string error) => error.EndsWith(\"x\") ? 1 : 0;", 1)]
     [InlineData("static bool IsX(string error) => error.EndsWith(\"x\");", 0)]
     public void Search_is_found(string member, int expected) =>
-        Assert.Equal(expected, FindSearches(SourceFile.Of("src/Daemon/X.cs", $"class C {{ {member} }}")).Count());
+        Assert.Equal(expected, FindSearches(SourceFile.Create("src/Daemon/X.cs", $"class C {{ {member} }}")).Count());
 
     private static IEnumerable<SyntaxNode> FindSearches(SourceFile file) =>
         from node in file.Tree.DescendantNodes()

@@ -22,7 +22,7 @@ public sealed class LayerTests
     [Fact]
     public void Every_layer_is_listed() => Assert.Equal(
         s_layers.Order(StringComparer.Ordinal),
-        Repository.Sources.Select(LayerOf).OfType<string>().Distinct().Order(StringComparer.Ordinal));
+        Repository.Sources.Select(GetLayer).OfType<string>().Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
     public void Layers_depend_only_on_lower_layers() => Offences.OnlyKnown(Repository.Sources.SelectMany(LaterLayers), s_exceptions);
@@ -30,25 +30,25 @@ public sealed class LayerTests
     [Fact]
     public void An_upward_dependency_is_found()
     {
-        SourceFile file = SourceFile.Of("src/Daemon/Text/X.cs", "using Consul.Fast.Daemon.Server.Leader;\nnamespace Consul.Fast.Daemon.Text;");
+        SourceFile file = SourceFile.Create("src/Daemon/Text/X.cs", "using Consul.Fast.Daemon.Server.Leader;\nnamespace Consul.Fast.Daemon.Text;");
         Assert.Equal("src/Daemon/Text/X.cs: Server", Assert.Single(LaterLayers(file)).Key);
     }
 
     private static IEnumerable<(string Key, string What)> LaterLayers(SourceFile file)
     {
-        if (LayerOf(file) is not { } own) return [];
-        return from layer in file.Tree.DescendantNodes().OfType<NameSyntax>().Select(LayerOf).OfType<string>().Distinct()
+        if (GetLayer(file) is not { } own) return [];
+        return from layer in file.Tree.DescendantNodes().OfType<NameSyntax>().Select(GetLayer).OfType<string>().Distinct()
                where Array.IndexOf(s_layers, layer) > Array.IndexOf(s_layers, own)
                select ($"{file.Path}: {layer}", $"{file.Path} is in {own}, which comes before {layer}");
     }
 
-    private static string? LayerOf(SourceFile file)
+    private static string? GetLayer(SourceFile file)
     {
         string[] parts = file.Path.StartsWith(Daemon, StringComparison.Ordinal) ? file.Path[Daemon.Length..].Split('/') : [];
         return parts.Length > 1 ? parts[0] : null;
     }
 
-    private static string? LayerOf(NameSyntax name)
+    private static string? GetLayer(NameSyntax name)
     {
         string text = name.ToString();
         return text.StartsWith(Namespace, StringComparison.Ordinal) ? text[Namespace.Length..].Split('.')[0] : null;

@@ -37,9 +37,9 @@ public sealed partial class LeftoverTests
     [Fact]
     public void Leftovers_are_found()
     {
-        Assert.Single(Unimplemented(SourceFile.Of("X.cs", "class C { void M() => throw new NotImplementedException(); }")));
-        Assert.Single(Promises(SourceFile.Of("X.cs", "// TODO: later\nclass C { string s = \"TODO\"; }")));
-        Assert.Single(NeverDisposed(SourceFile.Of("X.cs", "class ATests : IAsyncDisposable; class Bed : IAsyncDisposable;")));
+        Assert.Single(Unimplemented(SourceFile.Create("X.cs", "class C { void M() => throw new NotImplementedException(); }")));
+        Assert.Single(Promises(SourceFile.Create("X.cs", "// TODO: later\nclass C { string s = \"TODO\"; }")));
+        Assert.Single(NeverDisposed(SourceFile.Create("X.cs", "class ATests : IAsyncDisposable; class Bed : IAsyncDisposable;")));
         Assert.Matches(OutsidePath(), "cd /home/me/src");
         Assert.DoesNotMatch(OutsidePath(), "Path /v1/home/one");
     }

@@ -37,16 +37,16 @@ public sealed class PlatformTests
     [InlineData("src/Daemon/X.cs", "object A => SslStreamCertificateContext.Create(null, null); object B => new DriveInfo(\"a\");", 2)]
     [InlineData("src/Net/X.cs", "Consul.Fast.Net.Platform.Linux.Epoll? _epoll;", 1)]
     public void Dependency_is_found(string path, string members, int expected) =>
-        Assert.Equal(expected, Find(SourceFile.Of(path, $"class C {{ {members} }}")).Count());
+        Assert.Equal(expected, Find(SourceFile.Create(path, $"class C {{ {members} }}")).Count());
 
     private static IEnumerable<string> Find(SourceFile file)
     {
         if (file.Path.StartsWith(Linux, StringComparison.Ordinal)) return [];
         bool isInLayer = file.Path.StartsWith(Layer, StringComparison.Ordinal) || file.Path == WindowsService;
         return from node in file.Tree.DescendantNodes()
-               let place = IsLinuxOnly(node) ? Linux : !isInLayer && DependsOnSystem(node) ? Layer : null
-               where place is not null
-               select file.At(node, $"{node} belongs in {place}");
+               let layer = IsLinuxOnly(node) ? Linux : !isInLayer && DependsOnSystem(node) ? Layer : null
+               where layer is not null
+               select file.At(node, $"{node} belongs in {layer}");
     }
 
     private static bool IsLinuxOnly(SyntaxNode node) => node switch

@@ -38,9 +38,9 @@ public sealed class ReferenceTests
     [Fact]
     public void An_upward_reference_is_found()
     {
-        Assert.Single(Upward(SourceFile.Of("src/Net/X.cs", "using Consul.Fast.Storage.Log;")));
-        Assert.Single(Upward(SourceFile.Of("src/Consensus/X.cs", "class X { Consul.Fast.Daemon.Http.Y? y; }")));
-        Assert.Empty(Upward(SourceFile.Of("src/Storage/X.cs", "using Consul.Fast.Net.MsgPack; using Consul.Fast.Storage.Log;")));
+        Assert.Single(Upward(SourceFile.Create("src/Net/X.cs", "using Consul.Fast.Storage.Log;")));
+        Assert.Single(Upward(SourceFile.Create("src/Consensus/X.cs", "class X { Consul.Fast.Daemon.Http.Y? y; }")));
+        Assert.Empty(Upward(SourceFile.Create("src/Storage/X.cs", "using Consul.Fast.Net.MsgPack; using Consul.Fast.Storage.Log;")));
     }
 
     [Fact]

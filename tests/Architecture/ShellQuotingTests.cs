@@ -25,7 +25,7 @@ public sealed partial class ShellQuotingTests
     [InlineData("$\"consul-fast force-leave {name}\"", 1)]
     [InlineData("ShellText.Command($\"consul-fast force-leave {name}\")", 0)]
     public void Unquoted_command_is_found(string expression, int expected) =>
-        Assert.Equal(expected, FindUnquoted(SourceFile.Of("src/Daemon/X.cs", $"class C {{ string M() => {expression}; }}")).Count());
+        Assert.Equal(expected, FindUnquoted(SourceFile.Create("src/Daemon/X.cs", $"class C {{ string M() => {expression}; }}")).Count());
 
     private static IEnumerable<SyntaxNode> FindUnquoted(SourceFile file) =>
         from text in file.Tree.DescendantNodes().OfType<InterpolatedStringExpressionSyntax>()

@@ -39,7 +39,7 @@ public sealed class SizeTests
     public void A_long_method_is_found()
     {
         string body = string.Concat(Enumerable.Repeat("    x++;\n", MethodLinesMax));
-        Assert.Equal("X.cs::C.M", Assert.Single(LongMethods(SourceFile.Of("X.cs", $"class C {{ void M()\n{{\n{body}}}\n}}"))).Key);
+        Assert.Equal("X.cs::C.M", Assert.Single(LongMethods(SourceFile.Create("X.cs", $"class C {{ void M()\n{{\n{body}}}\n}}"))).Key);
     }
 
     [Fact]
@@ -64,14 +64,14 @@ public sealed class SizeTests
                 _ => null,
             };
             if (name is null) continue;
-            int lines = LineOf(node.GetLastToken()) - LineOf(AfterAttributes(node)) + 1;
+            int lines = GetLine(node.GetLastToken()) - GetLine(AfterAttributes(node)) + 1;
             if (lines <= MethodLinesMax) continue;
             string type = node.FirstAncestorOrSelf<BaseTypeDeclarationSyntax>()?.Identifier.Text ?? "";
             yield return ($"{file.Path}::{type}.{name}", file.At(node, $"{type}.{name} has {lines} lines, at most {MethodLinesMax}"));
         }
     }
 
-    private static int LineOf(SyntaxToken token) => token.GetLocation().GetLineSpan().EndLinePosition.Line;
+    private static int GetLine(SyntaxToken token) => token.GetLocation().GetLineSpan().EndLinePosition.Line;
 
     /// <summary>Test data in attributes does not count as code.</summary>
     private static SyntaxToken AfterAttributes(SyntaxNode node) =>

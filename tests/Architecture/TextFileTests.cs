@@ -50,7 +50,7 @@ public sealed class TextFileTests
         from file in Repository.Sources
         where file.Project.Length > 0
         from node in FindReads(file)
-        select (s_allowed.Keys.FirstOrDefault(place => file.Path.StartsWith(place, StringComparison.Ordinal)) ?? file.Path,
+        select (s_allowed.Keys.FirstOrDefault(location => file.Path.StartsWith(location, StringComparison.Ordinal)) ?? file.Path,
             file.At(node, $"{node} bypasses the text decoder: use TextFile or TextInput")),
         s_allowed.Keys.ToHashSet());
 
@@ -64,7 +64,7 @@ public sealed class TextFileTests
     [InlineData("X509Certificate2.CreateFromPemFile(path);", 1)]
     [InlineData("TextFile.Read(path); File.Exists(path);", 0)]
     public void Direct_read_is_found(string statement, int expected) =>
-        Assert.Equal(expected, FindReads(SourceFile.Of("src/Net/X.cs", $"class C {{ void M() {{ {statement} }} }}")).Count());
+        Assert.Equal(expected, FindReads(SourceFile.Create("src/Net/X.cs", $"class C {{ void M() {{ {statement} }} }}")).Count());
 
     private static IEnumerable<SyntaxNode> FindReads(SourceFile file) => file.Tree.DescendantNodes().Where(static node => node switch
     {

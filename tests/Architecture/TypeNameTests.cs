@@ -14,8 +14,8 @@ public sealed class TypeNameTests
     [Fact]
     public void A_name_used_by_two_projects_is_found()
     {
-        SourceFile net = SourceFile.Of("src/Net/X.cs", "namespace A; class X { class Inner; } class Y;");
-        SourceFile gossip = SourceFile.Of("src/Gossip/X.cs", "namespace B; record struct X; class Z { class Inner; }");
+        SourceFile net = SourceFile.Create("src/Net/X.cs", "namespace A; class X { class Inner; } class Y;");
+        SourceFile gossip = SourceFile.Create("src/Gossip/X.cs", "namespace B; record struct X; class Z { class Inner; }");
         Assert.Equal("X", Assert.Single(Twice([net, gossip])).Key);
     }
 
@@ -30,7 +30,7 @@ public sealed class TypeNameTests
             _ => null,
         }
         where name is not null
-        group (file.Project, Place: file.At(type, name)) by name into places
-        where places.Select(static place => place.Project).Distinct().Count() > 1
-        select (places.Key, string.Join(", ", places.Select(static place => place.Place)));
+        group (file.Project, Location: file.At(type, name)) by name into locations
+        where locations.Select(static location => location.Project).Distinct().Count() > 1
+        select (locations.Key, string.Join(", ", locations.Select(static location => location.Location)));
 }

@@ -70,7 +70,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Type("Description", "mine");
         await guarded.PutAsync($"acl/role/{id}", """{"Name":"both","Description":"theirs"}""");
         await tab.Sees("Another client changed this role while you were editing.");
-        Assert.True(await tab.Ask<bool>("document.querySelector('form .main').disabled"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('form .main').disabled"));
         await tab.Click("Keep my changes");
         await tab.Click("Save");
         await tab.Sees("Saved role both");
@@ -205,7 +205,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         Assert.Equal(["Master Token", "global-management", "global", "never"], (await tab.Texts(".row > span"))[..4]);
         const string Lefts = ".children].map(cell => Math.round(cell.getBoundingClientRect().left))";
         Assert.Equal(
-            await tab.Ask<int[]>($"[...document.querySelector('.columns'){Lefts}"), await tab.Ask<int[]>($"[...document.querySelector('.row'){Lefts}"));
+            await tab.EvaluateAsync<int[]>($"[...document.querySelector('.columns'){Lefts}"), await tab.EvaluateAsync<int[]>($"[...document.querySelector('.row'){Lefts}"));
     }
 
     [BrowserTheory]
@@ -222,8 +222,8 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         foreach (string screen in new[] { "tokens", "tokens/" + master, "tokens/create", "policies/" + policy, "policies/create", "roles", "roles/create", "auth-methods" })
         {
             await tab.Move($"dc1/acls/{screen}");
-            await LookTests.CheckAsync(tab, screen);
-            Assert.True(await tab.Ask<bool>("document.querySelector('main').scrollWidth <= document.querySelector('main').clientWidth + 1"), screen);
+            await AccessibilityTests.CheckAsync(tab, screen);
+            Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('main').scrollWidth <= document.querySelector('main').clientWidth + 1"), screen);
         }
     }
 
@@ -238,8 +238,8 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         string secret = token.GetProperty("SecretID").GetString()!;
         await tab.Click("Copy secret");
         await tab.Sees("Copied the secret");
-        Assert.Equal(secret, await tab.Ask<string>("navigator.clipboard.readText()"));
+        Assert.Equal(secret, await tab.EvaluateAsync<string>("navigator.clipboard.readText()"));
         Assert.DoesNotContain(tab.Requests, address => address.Contains(secret, StringComparison.Ordinal));
-        Assert.False(await tab.Ask<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + JSON.stringify(sessionStorage) + document.cookie + location.href).includes('{secret}')"));
+        Assert.False(await tab.EvaluateAsync<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + JSON.stringify(sessionStorage) + document.cookie + location.href).includes('{secret}')"));
     }
 }

@@ -84,7 +84,7 @@ public sealed class AddressTests(Stage stage)
         await tab.Click("Services");
         await tab.Click("web");
         await tab.Sees("connection refused");
-        Assert.Equal(proxy.Root + "/ui/dc1/services/web", await tab.Ask<string>("location.href"));
+        Assert.Equal(proxy.Root + "/ui/dc1/services/web", await tab.EvaluateAsync<string>("location.href"));
         Assert.All(tab.Requests, request => Assert.StartsWith(proxy.Root, request, StringComparison.Ordinal));
     }
 
@@ -94,13 +94,13 @@ public sealed class AddressTests(Stage stage)
         await using Tab tab = await stage.OpenAsync("dc1/nodes");
         await tab.Sees("node-2");
         // Assets that this screen does not need may still be loading.
-        await tab.Ask<int>("Promise.all([...document.querySelectorAll('link')].map(link => fetch(link.href).then(answer => answer.text()))).then(all => all.length)");
+        await tab.EvaluateAsync<int>("Promise.all([...document.querySelectorAll('link')].map(link => fetch(link.href).then(answer => answer.text()))).then(all => all.length)");
         await tab.GoAsync(stage.Root + "dc1/nodes");
         await tab.Sees("node-2");
         // Responses served from the browser cache have a transfer size of zero.
-        string[] asked = await tab.Ask<string[]>(
+        string[] requested = await tab.EvaluateAsync<string[]>(
             "[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].filter(each => each.transferSize > 0 && !each.name.includes('/v1/')).map(each => each.name)");
-        Assert.Equal([stage.Root + "dc1/nodes"], asked);
+        Assert.Equal([stage.Root + "dc1/nodes"], requested);
     }
 
     [BrowserFact]
@@ -114,7 +114,7 @@ public sealed class AddressTests(Stage stage)
         {
             await tab.GoAsync(stage.Root + address);
             await tab.Sees(Stage.Markup);
-            Assert.Equal(0, await tab.Ask<int>("document.querySelectorAll('img, script:not([type=module]), a[href^=\"javascript:\"]').length"));
+            Assert.Equal(0, await tab.EvaluateAsync<int>("document.querySelectorAll('img, script:not([type=module]), a[href^=\"javascript:\"]').length"));
         }
     }
 

@@ -30,8 +30,8 @@ internal sealed class DevTools : IAsyncDisposable
     public async Task<JsonNode> SendAsync(string method, JsonObject? parameters = null, string? session = null)
     {
         int id = Interlocked.Increment(ref _next);
-        var answer = new TaskCompletionSource<JsonNode>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pending[id] = answer;
+        var response = new TaskCompletionSource<JsonNode>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pending[id] = response;
         var request = new JsonObject { ["id"] = id, ["method"] = method, ["params"] = parameters ?? [] };
         if (session is not null) request["sessionId"] = session;
         byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(request);
@@ -45,7 +45,7 @@ internal sealed class DevTools : IAsyncDisposable
             _sending.Release();
         }
 
-        return await answer.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        return await response.Task.WaitAsync(TimeSpan.FromSeconds(60));
     }
 
     public async ValueTask DisposeAsync()
@@ -77,16 +77,16 @@ internal sealed class DevTools : IAsyncDisposable
             // The browser exited, or the tests are finished.
         }
 
-        foreach (TaskCompletionSource<JsonNode> answer in _pending.Values) answer.TrySetException(new IOException("The DevTools connection was closed."));
+        foreach (TaskCompletionSource<JsonNode> response in _pending.Values) response.TrySetException(new IOException("The DevTools connection was closed."));
     }
 
     private void Take(JsonNode message)
     {
         if (message["id"] is { } id)
         {
-            if (!_pending.TryRemove((int)id, out TaskCompletionSource<JsonNode>? answer)) return;
-            if (message["error"] is { } error) answer.SetException(new InvalidOperationException(error.ToJsonString()));
-            else answer.SetResult(message["result"]!);
+            if (!_pending.TryRemove((int)id, out TaskCompletionSource<JsonNode>? response)) return;
+            if (message["error"] is { } error) response.SetException(new InvalidOperationException(error.ToJsonString()));
+            else response.SetResult(message["result"]!);
         }
         else if (message["sessionId"] is { } session && _sessions.TryGetValue((string)session!, out Action<string, JsonNode>? take))
         {

@@ -14,10 +14,10 @@ public sealed class EditTests(Stage stage)
         await stage.Keys(("edit/one", "a\nb\nc"));
         await using Tab tab = await stage.OpenAsync("dc1/kv/edit/one/edit");
         await tab.Click("Edit");
-        Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('.value .main').disabled"));
         await tab.Type("Text", "a\nB\nc");
         await tab.Sees("Changes to save");
-        Assert.Equal(["−b", "+B"], await tab.Ask<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
+        Assert.Equal(["−b", "+B"], await tab.EvaluateAsync<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
         await tab.Press("Ctrl+s");
         await tab.Sees("Saved one");
         Assert.Equal("a\nB\nc", await Value("edit/one"));
@@ -35,9 +35,9 @@ public sealed class EditTests(Stage stage)
         await tab.Type("Text", "mine");
         await stage.Keys(("edit/two", "theirs"));
         await tab.Sees("Another client changed this key while you were editing");
-        Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('.value .main').disabled"));
         await tab.Click("Compare my text with theirs");
-        Assert.Equal(["−theirs", "+mine"], await tab.Ask<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
+        Assert.Equal(["−theirs", "+mine"], await tab.EvaluateAsync<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
         await tab.Click("Save");
         await tab.Sees("Saved two");
         // Undo does not overwrite a later write.
@@ -64,7 +64,7 @@ public sealed class EditTests(Stage stage)
         await tab.Click("edit/");
         await tab.Click("three");
         await tab.Sees("Another client changed this key while you were editing");
-        Assert.Equal("draft", await tab.Ask<string>("document.querySelector('textarea').value"));
+        Assert.Equal("draft", await tab.EvaluateAsync<string>("document.querySelector('textarea').value"));
         await tab.Click("Discard");
         await tab.Sees("changed");
         await tab.SeesNot("unsaved");
@@ -103,7 +103,7 @@ public sealed class EditTests(Stage stage)
             string key = Convert.ToBase64String(Encoding.UTF8.GetBytes(name));
             string quoted = JsonSerializer.Serialize(name);
             (await stage.Agent.Api.Put("/v1/txn", $$$"""[{"KV":{"Verb":"set","Key":{{{quoted}}},"Value":"{{{key}}}"}}]""")).Expect(200);
-            string address = await tab.Ask<string>($$"""
+            string address = await tab.EvaluateAsync<string>($$"""
                 import(document.scripts[0].src).then(page => page.$use('', 'core/place.js').keyLink('dc1', {{quoted}}, '/edit'))
                 """);
             await tab.GoAsync(stage.Root + address);
@@ -125,7 +125,8 @@ public sealed class EditTests(Stage stage)
         await tab.Sees("ff 00 41");
         await tab.Click("mixed");
         await tab.Sees("61 0d 0a 62 0a");
-        Assert.False(await tab.Ask<bool>("[...document.querySelectorAll('.value button')].some(each => each.innerText === 'Edit')"));
+        Assert.False(
+            await tab.EvaluateAsync<bool>("[...document.querySelectorAll('.value button')].some(each => each.innerText === 'Edit')"));
         await tab.Click("windows");
         await tab.Click("Edit");
         await tab.Type("Text", "a\nc\n");
@@ -144,7 +145,7 @@ public sealed class EditTests(Stage stage)
         await tab.Sees("1 selected");
         await tab.Click("Delete");
         await tab.Sees("Delete 30\u00a0keys in dc1?");
-        Assert.True(await tab.Ask<bool>("document.querySelector('dialog .main').disabled"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('dialog .main').disabled"));
         await tab.Run("document.querySelector('dialog input').focus()");
         await tab.Send("Input.insertText", new() { ["text"] = "many/" });
         await tab.Run("document.querySelector('dialog .main').click()");
@@ -173,7 +174,7 @@ public sealed class EditTests(Stage stage)
         await tab.Run("{ const decode = atob; atob = text => { window.arrived ||= decode(text) !== 'third'; return decode(text); }; }");
         free.SetResult();
         await tab.Until("window.arrived", "the delayed response");
-        Assert.Equal("third", await tab.Ask<string>("document.querySelector('code-text').text"));
+        Assert.Equal("third", await tab.EvaluateAsync<string>("document.querySelector('code-text').text"));
     }
 
     [BrowserFact]

@@ -46,7 +46,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Type("description", "mine");
         await stage.Intend("one", "two", """{"Action":"deny"}""");
         await tab.Sees("Another client changed this intention while you were editing: one may not call two.");
-        Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('.value .main').disabled"));
         // The draft survives navigation and remembers its base version.
         await tab.Click("Nodes");
         await tab.Move("dc1/intentions/default:one:default:two");
@@ -73,7 +73,7 @@ public sealed class IntentionTests(Stage stage)
         // Changes by other clients appear automatically, through a single blocking query.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
         await tab.Sees("Deny");
-        Assert.Equal(["allow", "deny"], await tab.Ask<string[]>("[...document.querySelectorAll('.upstreams .lines path')].map(line => line.classList[0])"));
+        Assert.Equal(["allow", "deny"], await tab.EvaluateAsync<string[]>("[...document.querySelectorAll('.upstreams .lines path')].map(line => line.classList[0])"));
         await Until.True(() => tab.Waiting == 1, "exactly one blocking query");
         await tab.Click("Edit intention");
         await tab.Sees("web may not call cache");
@@ -162,12 +162,12 @@ public sealed class IntentionTests(Stage stage)
         await using Tab tab = await stage.OpenAsync($"dc1/intentions/default:noted:default:{destination}");
         await tab.Sees("blue");
         const string Facts = "document.querySelector('.value dl').innerText";
-        string before = await tab.Ask<string>(Facts);
+        string before = await tab.EvaluateAsync<string>(Facts);
         await tab.Click("Edit");
         await Choose(tab, "allow");
         await tab.Click("Save");
         await tab.Sees("Saved: noted may call");
-        Assert.Equal(before, await tab.Ask<string>(Facts));
+        Assert.Equal(before, await tab.EvaluateAsync<string>(Facts));
         await tab.Click("Delete");
         await tab.Sees("Removed: noted may call");
         await tab.Click("Undo");
@@ -181,7 +181,7 @@ public sealed class IntentionTests(Stage stage)
     {
         await stage.Intend("far", "copied", """{"Action":"deny"}""");
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = static request => request.QueryString["cas"] is null ? null : new FakeAnswer(200, "false");
+        proxy.Handler = static request => request.QueryString["cas"] is null ? null : new FakeResponse(200, "false");
         await using Tab tab = await stage.OpenAsync("dc1/intentions/default:far:default:copied", proxy);
         await tab.Click("Edit");
         await Choose(tab, "allow");
@@ -194,7 +194,7 @@ public sealed class IntentionTests(Stage stage)
 
     private static Task Choose(Tab tab, string action) => tab.Choose("Action", action);
 
-    private static Task<string> Heading(Tab tab) => tab.Ask<string>("document.querySelector('.value h2').innerText");
+    private static Task<string> Heading(Tab tab) => tab.EvaluateAsync<string>("document.querySelector('.value h2').innerText");
 
     private async Task<JsonElement> Stored(string source, string destination) =>
         (await stage.Agent.Api.Get($"/v1/connect/intentions/exact?source={source}&destination={destination}")).Expect(200).Json;

@@ -24,13 +24,14 @@ public sealed class LeaderTests(Stage stage)
         await tab.GoAsync($"http://{one.HttpAddress}/ui/");
         await tab.Sees("The cluster has no leader: writes are unavailable");
         await tab.Sees("Raft state on s1");
-        Assert.Equal(0, await tab.Ask<int>("document.querySelectorAll('table .sign.passing').length"));
+        Assert.Equal(0, await tab.EvaluateAsync<int>("document.querySelectorAll('table .sign.passing').length"));
         await tab.Until("document.querySelector('.problems .since').innerText.startsWith('since ')", "the time of the last leader contact");
-        Assert.True(await tab.Ask<bool>("import(document.scripts[0].src).then(page => page.$use('', 'core/pulse.js').pulse.since < performance.timeOrigin)"));
+        Assert.True(await tab.EvaluateAsync<bool>("import(document.scripts[0].src).then(page => page.$use('', 'core/pulse.js').pulse.since < performance.timeOrigin)"));
         await tab.Move("dc1/kv/motd/edit");
         await tab.Sees("Hello");
         await tab.Sees("The cluster has had no leader since");
-        Assert.Equal("Writes are currently unavailable", await tab.Ask<string>("document.querySelector('.value button:disabled').title"));
+        Assert.Equal(
+            "Writes are currently unavailable", await tab.EvaluateAsync<string>("document.querySelector('.value button:disabled').title"));
 
         two.Start();
         await tab.SeesNot("out of date");

@@ -68,7 +68,7 @@ public sealed class OutageTests(Stage stage)
         long age = (long)(DateTimeOffset.UtcNow - new DateTimeOffset(2001, 6, 15, 12, 0, 0, TimeSpan.Zero)).TotalMilliseconds;
         string report = JsonSerializer.Serialize(new { Services = new[] { new { Name = "web", Status = "degraded", Age = age, BeganEarlier = beganEarlier } } });
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = request => request.Url!.Segments[^1] == "outages" ? new FakeAnswer(status, report) : null;
+        proxy.Handler = request => request.Url!.Segments[^1] == "outages" ? new FakeResponse(status, report) : null;
         await using Tab tab = await stage.OpenAsync("", proxy);
         tab.Expected = "404";
         await tab.Sees("web is degraded");
@@ -84,7 +84,7 @@ public sealed class OutageTests(Stage stage)
         await stage.Register("verbose", "verbose-1", "node-7", "warning", output);
         await using Tab tab = await stage.OpenAsync("dc1/services/verbose");
         await tab.Sees(output);
-        Assert.True(await tab.Ask<bool>("document.querySelector('.output').scrollHeight <= document.querySelector('.output').clientHeight"));
+        Assert.True(await tab.EvaluateAsync<bool>("document.querySelector('.output').scrollHeight <= document.querySelector('.output').clientHeight"));
     }
 
     [BrowserFact]
@@ -96,8 +96,8 @@ public sealed class OutageTests(Stage stage)
         await Until.True(async () => (await local.Api.Get("/v1/operator/autopilot/health?dc=dc2")).Status == 200, "dc2 to be reachable and healthy");
         using var proxy = new Proxy($"http://{local.HttpAddress}");
         const string Sample = "\"Memory\":1,\"LogIndex\":0,\"ChecksWarning\":0,\"ChecksCritical\":0";
-        proxy.Answer = static request => request.Url!.Segments[^1] == "history"
-            ? new FakeAnswer(200, $$"""[{"Time":1000000,"Requests":10,{{Sample}}},{"Time":1600000,"Requests":37,{{Sample}}}]""") : null;
+        proxy.Handler = static request => request.Url!.Segments[^1] == "history"
+            ? new FakeResponse(200, $$"""[{"Time":1000000,"Requests":10,{{Sample}}},{"Time":1600000,"Requests":37,{{Sample}}}]""") : null;
         await using Tab tab = await stage.OpenAsync("", proxy);
         await tab.Sees("HTTP requests per second");
         Assert.Equal(["0", "20", "40"], await tab.Texts("line-plot:first-child .value-tick"));
@@ -116,7 +116,7 @@ public sealed class OutageTests(Stage stage)
         JsonArray members = JsonNode.Parse((await stage.Agent.Api.Get("/v1/agent/members")).Text)!.AsArray();
         members.Add(JsonNode.Parse("""{"Name":"node-1","Addr":"10.0.0.1","Status":1,"Tags":{"role":"node","dc":"dc1","build":"1.9.5:3c1c2267"}}"""));
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = request => request.Url!.Segments[^1] == "members" ? new FakeAnswer(200, members.ToJsonString()) : null;
+        proxy.Handler = request => request.Url!.Segments[^1] == "members" ? new FakeResponse(200, members.ToJsonString()) : null;
         await using Tab tab = await stage.OpenAsync("", proxy);
         await tab.Sees($"2 agents running: 1 on Consul.Fast {version} and 1 on Consul 1.9.5.");
         Assert.Equal([$"Consul.Fast Version {version}"], await tab.Texts(".brand"));

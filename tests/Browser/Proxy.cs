@@ -26,7 +26,7 @@ internal sealed class Proxy : IDisposable
     public string Root { get; }
 
     /// <summary>Returns a fake response for an API request, or null to forward the request to the agent.</summary>
-    public Func<HttpListenerRequest, FakeAnswer?> Answer { get; set; } = static _ => null;
+    public Func<HttpListenerRequest, FakeResponse?> Handler { get; set; } = static _ => null;
 
     /// <summary>Runs before a request is forwarded.</summary>
     public Func<HttpListenerRequest, Task> Before { get; set; } = static _ => Task.CompletedTask;
@@ -81,12 +81,12 @@ internal sealed class Proxy : IDisposable
         try
         {
             string target = request.RawUrl!;
-            if (!target.StartsWith(Prefix + "/", StringComparison.Ordinal)) await SendAsync(context, new FakeAnswer(404, "outside"));
-            else if (target.Contains("/v1/", StringComparison.Ordinal) && Answer(request) is { } own)
+            if (!target.StartsWith(Prefix + "/", StringComparison.Ordinal)) await SendAsync(context, new FakeResponse(404, "outside"));
+            else if (target.Contains("/v1/", StringComparison.Ordinal) && Handler(request) is { } own)
                 await SendAsync(context, own);
             else await ForwardAsync(context, target[Prefix.Length..]);
         }
-        catch (Exception gone) when (gone is HttpListenerException or HttpRequestException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception ex) when (ex is HttpListenerException or HttpRequestException or OperationCanceledException or ObjectDisposedException)
         {
             context.Response.Abort();
         }
@@ -100,26 +100,26 @@ internal sealed class Proxy : IDisposable
         if (request.HasEntityBody) forwarded.Content = new StreamContent(request.InputStream);
         if (request.Headers["X-Consul-Token"] is { } token) forwarded.Headers.Add("X-Consul-Token", token);
         await Before(request);
-        using HttpResponseMessage answer = await _client.SendAsync(forwarded);
+        using HttpResponseMessage response = await _client.SendAsync(forwarded);
         await After(request);
-        context.Response.StatusCode = (int)answer.StatusCode;
-        foreach ((string name, IEnumerable<string> values) in answer.Headers.Concat(answer.Content.Headers))
+        context.Response.StatusCode = (int)response.StatusCode;
+        foreach ((string name, IEnumerable<string> values) in response.Headers.Concat(response.Content.Headers))
         {
             if (name is not ("Transfer-Encoding" or "Content-Length")) context.Response.Headers[name] = string.Join(", ", values);
         }
 
-        byte[] body = await answer.Content.ReadAsByteArrayAsync();
+        byte[] body = await response.Content.ReadAsByteArrayAsync();
         context.Response.ContentLength64 = body.Length;
         await context.Response.OutputStream.WriteAsync(body);
         context.Response.Close();
     }
 
-    private static async Task SendAsync(HttpListenerContext context, FakeAnswer answer)
+    private static async Task SendAsync(HttpListenerContext context, FakeResponse response)
     {
-        byte[] body = Encoding.UTF8.GetBytes(answer.Body);
-        context.Response.StatusCode = answer.Status;
-        context.Response.ContentType = answer.Status == 200 ? "application/json" : "text/plain";
-        if (answer.Index > 0) context.Response.Headers["X-Consul-Index"] = answer.Index.ToString(CultureInfo.InvariantCulture);
+        byte[] body = Encoding.UTF8.GetBytes(response.Body);
+        context.Response.StatusCode = response.Status;
+        context.Response.ContentType = response.Status == 200 ? "application/json" : "text/plain";
+        if (response.Index > 0) context.Response.Headers["X-Consul-Index"] = response.Index.ToString(CultureInfo.InvariantCulture);
         context.Response.ContentLength64 = body.Length;
         await context.Response.OutputStream.WriteAsync(body);
         context.Response.Close();
@@ -127,4 +127,4 @@ internal sealed class Proxy : IDisposable
 }
 
 /// <summary>A fake response, returned instead of the agent's.</summary>
-internal sealed record FakeAnswer(int Status, string Body, int Index = 0);
+internal sealed record FakeResponse(int Status, string Body, int Index = 0);

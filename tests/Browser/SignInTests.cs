@@ -31,7 +31,7 @@ public sealed class SignInTests(Stage stage, GuardedStage guarded) : IClassFixtu
             await tab.Sees("Hello");
             await SeesIdentityAsync(tab, "reader");
             Assert.DoesNotContain(tab.Requests, address => address.Contains(guarded.Reader, StringComparison.Ordinal));
-            Assert.False(await tab.Ask<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + document.cookie).includes('{guarded.Reader}')"));
+            Assert.False(await tab.EvaluateAsync<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + document.cookie).includes('{guarded.Reader}')"));
         }
 
         await using Tab next = await OpenAsync("");
@@ -49,11 +49,11 @@ public sealed class SignInTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await using Tab other = await OpenAsync("setting");
         await other.Click("Sign out");
         await open.Sees("Not signed in");
-        Assert.Equal(0, await open.Ask<int>("sessionStorage.length"));
+        Assert.Equal(0, await open.EvaluateAsync<int>("sessionStorage.length"));
         suspended.Expected = "Failed to load resource";
         await suspended.GoAsync(guarded.Root + "setting");
         await suspended.Sees("Not signed in");
-        Assert.Equal(0, await suspended.Ask<int>("sessionStorage.length"));
+        Assert.Equal(0, await suspended.EvaluateAsync<int>("sessionStorage.length"));
     }
 
     [BrowserFact]
@@ -61,7 +61,7 @@ public sealed class SignInTests(Stage stage, GuardedStage guarded) : IClassFixtu
     {
         var sent = new ConcurrentDictionary<string, string?>();
         using var proxy = new Proxy($"http://{guarded.Agent.HttpAddress}");
-        proxy.Answer = request => { sent[request.Url!.Segments[^1]] = request.Headers["X-Consul-Token"]; return null; };
+        proxy.Handler = request => { sent[request.Url!.Segments[^1]] = request.Headers["X-Consul-Token"]; return null; };
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master, proxy);
         await tab.Click("Nodes");
         await tab.Sees("1 check");

@@ -17,7 +17,7 @@ public sealed class StateTests(Stage stage)
     [InlineData(500, "something else", "something else", "nodes/node-1")]
     public async Task Screen_says_why_it_is_empty(int status, string body, string text, string screens)
     {
-        using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Answer = _ => new FakeAnswer(status, body) };
+        using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Handler = _ => new FakeResponse(status, body) };
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "Failed to load resource";
         foreach (string screen in screens.Split(' '))
@@ -44,7 +44,7 @@ public sealed class StateTests(Stage stage)
         using Proxy proxy = stage.NewProxy();
         var free = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         proxy.Before = request => request.Url!.Segments[^1] == "keys" ? free.Task : Task.CompletedTask;
-        proxy.Answer = static request => request.Url!.Segments[^1] is "services" or "intentions" ? new FakeAnswer(200, "[]") : null;
+        proxy.Handler = static request => request.Url!.Segments[^1] is "services" or "intentions" ? new FakeResponse(200, "[]") : null;
         await using Tab tab = await stage.OpenAsync("dc1/kv/void/", proxy);
         await tab.Sees("Loading");
         free.SetResult();
@@ -60,8 +60,8 @@ public sealed class StateTests(Stage stage)
     public async Task Key_search_continues_across_requests()
     {
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = static request => request.QueryString["contains"] is not null && request.QueryString["after"] is null
-            ? new FakeAnswer(200, """{"Keys":[],"Next":"a"}""") : null;
+        proxy.Handler = static request => request.QueryString["contains"] is not null && request.QueryString["after"] is null
+            ? new FakeResponse(200, """{"Keys":[],"Next":"a"}""") : null;
         await using Tab tab = await stage.OpenAsync("setting", proxy);
         await tab.Press("Ctrl+k");
         await tab.Type("Go to", "mot");
@@ -78,14 +78,14 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("Hello");
         foreach ((int status, string body, string text) in new[] { (500, NoLeader, "No leader"), (502, "", "Reconnecting") })
         {
-            proxy.Answer = _ => new FakeAnswer(status, body);
+            proxy.Handler = _ => new FakeResponse(status, body);
             // Wakes the blocking query.
             await stage.Keys(("state/now", text));
             await tab.Sees(text);
             await tab.Sees("what you see may be out of date");
             await tab.Sees("Hello");
             await tab.Until("[...document.querySelectorAll('.value button')].filter(each => ['Edit', 'Delete'].includes(each.innerText)).every(each => each.disabled)", "Edit and Delete to be disabled");
-            proxy.Answer = static _ => null;
+            proxy.Handler = static _ => null;
             await tab.Sees("Live");
             await tab.SeesNot("out of date");
         }
@@ -96,7 +96,7 @@ public sealed class StateTests(Stage stage)
     {
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}")
         {
-            Answer = static request => request.RawUrl!.Contains("ui/keys", StringComparison.Ordinal) || request.RawUrl.Contains("ui/history", StringComparison.Ordinal) ? new FakeAnswer(404, "") : null,
+            Handler = static request => request.RawUrl!.Contains("ui/keys", StringComparison.Ordinal) || request.RawUrl.Contains("ui/history", StringComparison.Ordinal) ? new FakeResponse(404, "") : null,
         };
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "404";
@@ -112,7 +112,7 @@ public sealed class StateTests(Stage stage)
     public async Task Unknown_start_of_a_leader_loss_is_not_invented()
     {
         using Proxy proxy = stage.NewProxy();
-        proxy.Answer = static _ => new FakeAnswer(500, NoLeader);
+        proxy.Handler = static _ => new FakeResponse(500, NoLeader);
         await using Tab tab = await stage.OpenAsync("dc1/services", proxy);
         tab.Expected = "500";
         await tab.Sees("The cluster has no leader: what you see may be out of date");
@@ -122,18 +122,18 @@ public sealed class StateTests(Stage stage)
     public async Task Long_list_renders_only_visible_rows_and_keeps_its_scroll_position()
     {
         int first = 0;
-        using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Answer = request => Services(request.RawUrl!, first) };
+        using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Handler = request => Services(request.RawUrl!, first) };
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         await tab.GoAsync(proxy.Root + "/ui/dc1/services?sort=Name:asc");
         await tab.Sees("All 10\u2009000");
-        Assert.InRange(await tab.Ask<int>("document.querySelectorAll('.row').length"), 10, 60);
+        Assert.InRange(await tab.EvaluateAsync<int>("document.querySelectorAll('.row').length"), 10, 60);
         await tab.Run("document.querySelector('row-list').scrollTop = 5000 * 36");
         await tab.Sees("service-05005");
-        double before = await tab.Ask<double>(PlaceOf("service-05005"));
+        double before = await tab.EvaluateAsync<double>(GetLocation("service-05005"));
         // Insert ten rows above: the visible rows must not move.
         first = -10;
         await tab.Sees("All 10\u2009010");
-        Assert.Equal(before, await tab.Ask<double>(PlaceOf("service-05005")));
+        Assert.Equal(before, await tab.EvaluateAsync<double>(GetLocation("service-05005")));
         await tab.Run("document.querySelector('row-list').focus()");
         await tab.Press("End");
         await tab.Sees("service-09999");
@@ -146,7 +146,7 @@ public sealed class StateTests(Stage stage)
         for (int i = 0; i < 30; i++) await stage.Register($"many-{i}", $"many-{i}", "node-9", "passing", "fine");
         await using Tab tab = await stage.OpenAsync("dc1/nodes/node-9");
         await tab.Sees("many-29");
-        Assert.InRange(await tab.Ask<double>("document.querySelector('.tabs').getBoundingClientRect().height"), 20, 60);
+        Assert.InRange(await tab.EvaluateAsync<double>("document.querySelector('.tabs').getBoundingClientRect().height"), 20, 60);
     }
 
     [BrowserFact]
@@ -156,7 +156,7 @@ public sealed class StateTests(Stage stage)
         foreach (string[] part in operations.Chunk(64)) (await stage.Agent.Api.Put("/v1/txn", $"[{string.Join(',', part)}]")).Expect(200);
         await using Tab tab = await stage.OpenAsync("dc1/kv/large/");
         await tab.Sees("1\u2009000+ entries");
-        Assert.InRange(await tab.Ask<int>("document.querySelectorAll('.row').length"), 10, 60);
+        Assert.InRange(await tab.EvaluateAsync<int>("document.querySelectorAll('.row').length"), 10, 60);
         await tab.Run("document.querySelector('row-list').focus()");
         foreach (string last in new[] { "0999", "1999", "2499" })
         {
@@ -203,11 +203,11 @@ public sealed class StateTests(Stage stage)
         }
     }
 
-    private static string PlaceOf(string name) =>
+    private static string GetLocation(string name) =>
         $"[...document.querySelectorAll('.row')].find(row => row.innerText.includes('{name}')).getBoundingClientRect().top";
 
     /// <summary>Returns 10,000 services, plus extra ones at the start if <c>first</c> is negative.</summary>
-    private static FakeAnswer? Services(string address, int first)
+    private static FakeResponse? Services(string address, int first)
     {
         if (!address.Contains("ui/services", StringComparison.Ordinal)) return null;
         var text = new StringBuilder("[");
@@ -217,6 +217,6 @@ public sealed class StateTests(Stage stage)
             text.Append(i == first ? "" : ",").Append($$"""{"Name":"{{name}}","Tags":["a"],"InstanceCount":1,"ChecksPassing":1,"ChecksWarning":0,"ChecksCritical":{{(i % 97 == 5 ? 1 : 0)}}}""");
         }
 
-        return new FakeAnswer(200, text.Append(']').ToString(), Index: 100 - first);
+        return new FakeResponse(200, text.Append(']').ToString(), Index: 100 - first);
     }
 }

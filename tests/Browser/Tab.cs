@@ -12,7 +12,7 @@ namespace Consul.Fast.Browser.Tests;
 internal sealed class Tab : IAsyncDisposable
 {
     /// <summary>On a busy machine the web UI backs off for up to 10 s after a change, and up to 30 s after an error.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly ConcurrentQueue<string> _requests = new();
@@ -61,9 +61,9 @@ internal sealed class Tab : IAsyncDisposable
         _requests.Clear();
         _loaded = false;
         JsonNode went = await Send("Page.navigate", new() { ["url"] = address });
-        if (went["errorText"] is { } fault) throw new InvalidOperationException($"{address}: {fault}");
+        if (went["errorText"] is { } error) throw new InvalidOperationException($"{address}: {error}");
         // Until the navigation commits, a script could run in the previous page.
-        await Deadline.True(() => _loaded, address, s_patience);
+        await Deadline.True(() => _loaded, address, s_timeout);
         await Until("document.readyState === 'complete' && !!document.querySelector('main')", address);
     }
 
@@ -74,32 +74,32 @@ internal sealed class Tab : IAsyncDisposable
     public Task Choose(string label, string value) => Until(
         $"[...document.querySelectorAll('select[aria-label=\"{label}\"]')].some(menu => (menu.value = '{value}', menu.dispatchEvent(new Event('change'))))", label);
 
-    public async Task<T> Ask<T>(string script)
+    public async Task<T> EvaluateAsync<T>(string script)
     {
-        JsonNode answer = await Send("Runtime.evaluate", new() { ["expression"] = script, ["awaitPromise"] = true, ["returnByValue"] = true });
-        if (answer["exceptionDetails"] is { } fault) throw new InvalidOperationException($"{script}\n{fault.ToJsonString()}");
-        return answer["result"]!["value"] is { } value ? value.Deserialize<T>()! : default!;
+        JsonNode response = await Send("Runtime.evaluate", new() { ["expression"] = script, ["awaitPromise"] = true, ["returnByValue"] = true });
+        if (response["exceptionDetails"] is { } error) throw new InvalidOperationException($"{script}\n{error.ToJsonString()}");
+        return response["result"]!["value"] is { } value ? value.Deserialize<T>()! : default!;
     }
 
     /// <summary>Returns the visible text of each matching element, with each run of whitespace replaced by a space.</summary>
-    public Task<string[]> Texts(string selector) => Ask<string[]>(
+    public Task<string[]> Texts(string selector) => EvaluateAsync<string[]>(
         $"[...document.querySelectorAll({JsonSerializer.Serialize(selector)})].map(each => (each.innerText ?? each.textContent).replace(/\\s+/g, ' ').trim())");
 
-    public Task Run(string script) => Ask<JsonElement?>($"{script}; null");
+    public Task Run(string script) => EvaluateAsync<JsonElement?>($"{script}; null");
 
     /// <summary>Waits until the script returns true. On timeout, the error includes the page text.</summary>
-    public Task Until(string script, string what) => Until(() => Ask<bool>($"!!({script})"), what);
+    public Task Until(string script, string what) => Until(() => EvaluateAsync<bool>($"!!({script})"), what);
 
     private async Task Until(Func<Task<bool>> condition, string what)
     {
         try
         {
-            await Deadline.True(condition, what, s_patience);
+            await Deadline.True(condition, what, s_timeout);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
-            string text = await Ask<string>("document.body.innerText");
-            throw new TimeoutException($"{fault.Message}\nerrors: {string.Join('\n', _errors)}\npage:\n{text}", fault);
+            string text = await EvaluateAsync<string>("document.body.innerText");
+            throw new TimeoutException($"{ex.Message}\nerrors: {string.Join('\n', _errors)}\npage:\n{text}", ex);
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>The layout may shift between locating and clicking. A click that would hit another element is suppressed.</summary>
     private async Task<bool> TryClick(string name)
     {
-        double[]? place = await Ask<double[]?>($$"""
+        double[]? position = await EvaluateAsync<double[]?>($$"""
             (() => {
                 const find = () => [...(document.querySelector('dialog[open]') ?? document).querySelectorAll('button, a, label, summary, [role=option]')]
                     .findLast(each => (each.innerText.trim() === {{name}} || each.ariaLabel === {{name}} || each.querySelector('.name')?.innerText === {{name}})
@@ -131,20 +131,20 @@ internal sealed class Tab : IAsyncDisposable
                 return [box.x + Math.min(box.width / 2, 60), box.y + box.height / 2];
             })()
             """);
-        if (place is null) return false;
+        if (position is null) return false;
         foreach (string kind in new[] { "mousePressed", "mouseReleased" })
         {
             await Send("Input.dispatchMouseEvent", new()
             {
                 ["type"] = kind,
-                ["x"] = place[0],
-                ["y"] = place[1],
+                ["x"] = position[0],
+                ["y"] = position[1],
                 ["button"] = "left",
                 ["clickCount"] = 1,
             });
         }
 
-        return await Ask<bool>("aim.abort(), !!aim.hit");
+        return await EvaluateAsync<bool>("aim.abort(), !!aim.hit");
     }
 
     /// <summary>Focuses the field with the given label and replaces its content.</summary>

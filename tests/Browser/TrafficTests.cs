@@ -9,29 +9,29 @@ namespace Consul.Fast.Browser.Tests;
 [Collection(StageCollection.Name)]
 public sealed class TrafficTests(Stage stage)
 {
-    private readonly ConcurrentQueue<string> _asked = new();
+    private readonly ConcurrentQueue<string> _requests = new();
 
     [BrowserFact]
     public async Task Prometheus_metrics_are_shown_for_the_service_and_its_upstreams()
     {
         using Proxy prometheus = stage.NewProxy();
-        prometheus.Answer = Prometheus;
+        prometheus.Handler = Prometheus;
         using Agent agent = await StartAsync(prometheus, """ "metrics_provider":"prometheus" """);
         await using Tab tab = await OpenAsync(agent);
         await tab.Sees("Connections 1.23K/s");
         await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*Requests 7/s.test(row.innerText))", "the metrics for db");
         await tab.Until("document.querySelector('.traffic line-plot .line')?.getAttribute('d').includes('L')", "a line in the traffic chart");
         await tab.Sees("In 1.23 kbit/s");
-        await LookTests.CheckAsync(tab, "traffic");
-        Assert.All(_asked, static query => Assert.Contains("_service=\"web\"", query, StringComparison.Ordinal));
+        await AccessibilityTests.CheckAsync(tab, "traffic");
+        Assert.All(_requests, static query => Assert.Contains("_service=\"web\"", query, StringComparison.Ordinal));
 
-        prometheus.Answer = static _ => new FakeAnswer(503, "not ready");
+        prometheus.Handler = static _ => new FakeResponse(503, "not ready");
         tab.Expected = "503";
-        await tab.GoAsync(TopologyOf(agent));
+        await tab.GoAsync(GetTopology(agent));
         await tab.Sees("No metrics. Prometheus returned 503: not ready");
         await tab.Sees("db");
-        prometheus.Answer = static _ => new FakeAnswer(200, "{}");
-        await tab.GoAsync(TopologyOf(agent));
+        prometheus.Handler = static _ => new FakeResponse(200, "{}");
+        await tab.GoAsync(GetTopology(agent));
         await tab.Sees("is not Prometheus");
     }
 
@@ -39,10 +39,10 @@ public sealed class TrafficTests(Stage stage)
     public async Task Custom_provider_gets_its_options_and_reaches_only_the_metrics_proxy()
     {
         using Proxy server = stage.NewProxy();
-        server.Answer = request =>
+        server.Handler = request =>
         {
-            _asked.Enqueue(request.Url!.AbsolutePath);
-            return new FakeAnswer(200, """{"value":"42"}""");
+            _requests.Enqueue(request.Url!.AbsolutePath);
+            return new FakeResponse(200, """{"value":"42"}""");
         };
         string script = Path.Combine(stage.Agent.Folder, "provider.js");
         await File.WriteAllTextAsync(script, $$"""
@@ -70,14 +70,14 @@ public sealed class TrafficTests(Stage stage)
         await using Tab tab = await OpenAsync(agent, expected: "/direct");
         foreach (string text in (string[])["ASKED hello web dc1 42", "API refused", "ESCAPED refused", "SERVER refused", "PAGE refused", Stage.Markup])
             await tab.Sees(text);
-        Assert.EndsWith("/figures", Assert.Single(_asked), StringComparison.Ordinal);
+        Assert.EndsWith("/figures", Assert.Single(_requests), StringComparison.Ordinal);
 
         File.Delete(script);
         await using Tab other = await OpenAsync(agent, expected: "cannot read");
         await other.Sees("provider.js: the agent cannot read it: no such file or directory");
     }
 
-    private static string TopologyOf(Agent agent) => $"http://{agent.HttpAddress}/ui/dc1/services/web/topology";
+    private static string GetTopology(Agent agent) => $"http://{agent.HttpAddress}/ui/dc1/services/web/topology";
 
     private static async Task<Agent> StartAsync(Proxy server, string provider)
     {
@@ -101,20 +101,20 @@ public sealed class TrafficTests(Stage stage)
         await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/web-sidecar-proxy")).Json.GetArrayLength() == 1, "web's sidecar proxy in the catalog");
         Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = expected;
-        await tab.GoAsync(TopologyOf(agent));
+        await tab.GoAsync(GetTopology(agent));
         return tab;
     }
 
-    private FakeAnswer Prometheus(HttpListenerRequest request)
+    private FakeResponse Prometheus(HttpListenerRequest request)
     {
         string query = request.QueryString["query"]!;
-        _asked.Enqueue(query);
+        _requests.Enqueue(query);
         long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         string result = request.QueryString["start"] is not null ? $$"""{"metric":{},"values":[[{{now - 10}},"5"],[{{now}},"9"]]}"""
             : query.Contains("public_listener", StringComparison.Ordinal) ? $$"""{"metric":{},"value":[{{now}},"1234.5"]}"""
             : query.Contains("envoy_http_downstream_rq_completed", StringComparison.Ordinal)
                 ? $$"""{"metric":{"consul_upstream_service":"db","consul_upstream_namespace":"default","consul_upstream_datacenter":"dc1"},"value":[{{now}},"7"]}"""
                 : "";
-        return new FakeAnswer(200, $$"""{"status":"success","data":{"result":[{{result}}]} }""");
+        return new FakeResponse(200, $$"""{"status":"success","data":{"result":[{{result}}]} }""");
     }
 }

@@ -18,20 +18,20 @@ public sealed class DatacenterTests(ITestOutputHelper output)
     private const double LongestHold = 8;
     private static readonly int[] s_sizes = [2, 1, 1];
     private static readonly TimeSpan s_recoveryMax = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     [LabFact]
     public async Task Datacenters_serve_each_other_through_random_faults()
     {
         int seed = RunSettings.Seed;
         TimeSpan duration = RunSettings.Duration(runs: 1, usually: TimeSpan.FromMinutes(2));
-        var diary = new Diary(output, "datacenters");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "datacenters");
+        await journal.RunAsync(async () =>
         {
-            diary.Note(string.Create(CultureInfo.InvariantCulture, $"seed {seed}, {duration.TotalSeconds:F0} s"));
-            using LabWan wan = await LabWan.StartAsync(s_sizes, diary);
+            journal.Note(string.Create(CultureInfo.InvariantCulture, $"seed {seed}, {duration.TotalSeconds:F0} s"));
+            using LabWan wan = await LabWan.StartAsync(s_sizes, journal);
             ClientLoad[] loads =
-                [.. wan.Datacenters.Select((datacenter, index) => new ClientLoad(wan.Agents, diary, seed + index, datacenter, registerClients: 3))];
+                [.. wan.Datacenters.Select((datacenter, index) => new ClientLoad(wan.Agents, journal, seed + index, datacenter, registerClients: 3))];
             using var stop = new CancellationTokenSource();
             Task copying = CopyAsync(wan, seed, stop.Token);
             await FaultsAsync(wan, loads, new Random(seed), duration);
@@ -43,9 +43,9 @@ public sealed class DatacenterTests(ITestOutputHelper output)
             for (int index = 0; index < loads.Length; index++)
             {
                 // Put the local agents first: the first agent lists the journal, which grows too large for the lab's WAN links.
-                IEnumerable<LabServer> agents = wan.Agents.OrderBy(agent => wan.Places[agent.Index] != index);
+                IEnumerable<LabServer> agents = wan.Agents.OrderBy(agent => wan.Locations[agent.Index] != index);
                 LabHttp[] ways = [.. agents.Select(agent => new LabHttp(agent.Address, s_recoveryMax, wan.Datacenters[index]))];
-                await FinalChecks.EverythingIsThere(ways, loads[index], diary);
+                await FinalChecks.EverythingIsThere(ways, loads[index], journal);
                 foreach (LabHttp way in ways) way.Dispose();
                 loads[index].Dispose();
             }
@@ -56,14 +56,14 @@ public sealed class DatacenterTests(ITestOutputHelper output)
 
     private static async Task FaultsAsync(LabWan wan, ClientLoad[] loads, Random random, TimeSpan duration)
     {
-        TimeSpan end = wan.Diary.Now + duration;
-        while (wan.Diary.Now < end)
+        TimeSpan end = wan.TestJournal.Now + duration;
+        while (wan.TestJournal.Now < end)
         {
             LabServer victim = wan.Agents[random.Next(wan.Agents.Count)];
             int one = random.Next(wan.Datacenters.Count);
             int other = (one + 1 + random.Next(wan.Datacenters.Count - 1)) % wan.Datacenters.Count;
             int kind = random.Next(5);
-            wan.Diary.Note(kind switch
+            wan.TestJournal.Note(kind switch
             {
                 0 => $"kill {victim.Name}",
                 1 => $"terminate {victim.Name}",
@@ -80,17 +80,17 @@ public sealed class DatacenterTests(ITestOutputHelper output)
             if (kind <= 1) victim.Start();
             else if (kind == 2) victim.Continue();
             else wan.Network.HealAll();
-            wan.Diary.Note("healed");
+            wan.TestJournal.Note("healed");
             await ProgressAsync(loads);
         }
     }
 
     private static async Task ProgressAsync(ClientLoad[] loads)
     {
-        int[] before = [.. loads.Select(static load => load.Records.AnsweredWrites)];
+        int[] before = [.. loads.Select(static load => load.Records.CompletedWrites)];
         for (int index = 0; index < loads.Length; index++)
         {
-            await Until.True(() => loads[index].Records.AnsweredWrites >= before[index] + 10, $"clients of dc{index + 1} are served", s_recoveryMax);
+            await Until.True(() => loads[index].Records.CompletedWrites >= before[index] + 10, $"clients of dc{index + 1} are served", s_recoveryMax);
         }
     }
 
@@ -99,8 +99,8 @@ public sealed class DatacenterTests(ITestOutputHelper output)
     {
         string source = wan.Datacenters[0];
         LabServer[] destinations = [.. wan.Agents.TakeLast(wan.Datacenters.Count - 1)];
-        LabHttp[] agents = [.. destinations.Select(static server => new LabHttp(server.Address, s_patience))];
-        using var writer = new LabHttp(wan.Agents[^1].Address, s_patience, source);
+        LabHttp[] agents = [.. destinations.Select(static server => new LabHttp(server.Address, s_timeout))];
+        using var writer = new LabHttp(wan.Agents[^1].Address, s_timeout, source);
         using var end = new CancellationTokenSource();
         Task[] copies = [.. agents.Select(agent => new KeyReplicator(agent, source, Shared).RunAsync(end.Token))];
         var random = new Random(seed);

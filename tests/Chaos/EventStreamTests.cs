@@ -22,10 +22,10 @@ public sealed class EventStreamTests(ITestOutputHelper output)
             return;
         }
 
-        var diary = new Diary(output, "event-streams");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "event-streams");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary, raftMultiplier: 3);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal, raftMultiplier: 3);
             using var stop = new CancellationTokenSource();
             Follower[] followers =
             [
@@ -39,7 +39,7 @@ public sealed class EventStreamTests(ITestOutputHelper output)
                 await Until.True(() => followers.All(static follower => follower.IsOpen), "all streams are open");
                 await KillLeadersDuringWritesAsync(cluster);
                 string[] history = await ReadHistoryAsync(await cluster.WaitForLeader());
-                diary.Note($"{history.Length} commits; {followers.Sum(static follower => follower.Connections)} connections");
+                journal.Note($"{history.Length} commits; {followers.Sum(static follower => follower.Connections)} connections");
                 await Until.True(
                     () => followers.All(each => each.Commits.Contains(history[^1]) || each.HasResynced), "the last event arrives");
                 Assert.All(followers, follower => Assert.Equal(history, follower.Commits));
@@ -103,7 +103,7 @@ public sealed class EventStreamTests(ITestOutputHelper output)
         await Until.True(async () => (listing = await leader.Http.Get("/v1/kv/log/?recurse&consistent")).Is(200), "the keys are listed");
         return
         [
-            .. from entry in listing.Answer!.Json.EnumerateArray()
+            .. from entry in listing.Response!.Json.EnumerateArray()
                group entry by entry.GetProperty("ModifyIndex").GetUInt64() into commit
                orderby commit.Key
                select Describe(commit.Key, commit),

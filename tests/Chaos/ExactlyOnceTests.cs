@@ -23,10 +23,10 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
     {
         // Consul has no state levels.
         if (LabMachine.TestsReference) return;
-        var diary = new Diary(output, "exactly-once");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "exactly-once");
+        await journal.RunAsync(async () =>
         {
-            using LabWan lab = await LabWan.StartAsync([Servers], diary, clients: 2);
+            using LabWan lab = await LabWan.StartAsync([Servers], journal, clients: 2);
             LabServer[] servers = [.. lab.Agents.Take(Servers)], clients = [.. lab.Agents.Skip(Servers)];
             await WaitForVotersAsync(servers);
             await Until.True(async () => (await servers[0].Http.Put("/v1/operator/raft/state-level?level=2", "")).Is(200), "level 2");
@@ -55,13 +55,13 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
 
             Reply total = default;
             await Until.True(async () => (total = await clients[0].Http.Get($"{Counter}?raw&consistent")).Is(200), "the total");
-            diary.Note($"{_increments} increments");
-            Assert.Equal(_increments, int.Parse(total.Answer!.Text, CultureInfo.InvariantCulture));
+            journal.Note($"{_increments} increments");
+            Assert.Equal(_increments, int.Parse(total.Response!.Text, CultureInfo.InvariantCulture));
         });
     }
 
     private static async Task<int> CountAnnouncementsAsync(LabServer client) =>
-        (await client.Http.Get("/v1/agent/members")).Answer is { Status: 200 } members
+        (await client.Http.Get("/v1/agent/members")).Response is { Status: 200 } members
             ? members.Json.EnumerateArray().Count(static member => member.GetProperty("Tags").TryGetProperty("cf_state", out _)) : 0;
 
     private static async Task WaitForVotersAsync(LabServer[] servers)
@@ -79,7 +79,7 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
         int leader = -1;
         await Until.True(
             async () => (leader = Array.FindIndex(
-                await Task.WhenAll(servers.Select(static server => server.RaftAsync())), static state => state is { Leads: true })) >= 0,
+                await Task.WhenAll(servers.Select(static server => server.RaftAsync())), static state => state is { IsLeader: true })) >= 0,
             "a leader");
         return servers[leader];
     }
@@ -90,13 +90,13 @@ public sealed class ExactlyOnceTests(ITestOutputHelper output)
         using var http = new LabHttp(agent.Address, s_clientTimeout);
         while (!_isStopped)
         {
-            if ((await http.Get(Counter)).Answer is not { Status: 200 } read) continue;
+            if ((await http.Get(Counter)).Response is not { Status: 200 } read) continue;
             JsonElement entry = read.Json[0];
             int value = int.Parse(Encoding.ASCII.GetString(entry.GetProperty("Value").GetBytesFromBase64()), CultureInfo.InvariantCulture);
             string next = (value + 1).ToString(CultureInfo.InvariantCulture);
             Reply reply = await http.Put($"{Counter}?cas={entry.GetProperty("ModifyIndex")}", next);
             Assert.True(reply.Is(200), $"a write through {agent.Name} failed: {reply}");
-            if (reply.Answer!.Json.GetBoolean()) Interlocked.Increment(ref _increments);
+            if (reply.Response!.Json.GetBoolean()) Interlocked.Increment(ref _increments);
         }
     }
 }

@@ -18,10 +18,10 @@ public sealed class LeaderTests(ITestOutputHelper output)
     [LabFact]
     public async Task Killed_leader_has_a_successor_within_two_and_a_half_seconds()
     {
-        var diary = new Diary(output, "leader-killed");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "leader-killed");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal);
             for (int kill = 0; kill < Kills; kill++)
             {
                 LabServer leader = await cluster.WaitForLeader();
@@ -31,7 +31,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
                 await Until.True(async () => await cluster.FindLeader(others) is not null, "a successor");
                 TimeSpan elected = watch.Elapsed;
                 await Until.True(async () => (await others[0].Http.Put("/v1/kv/after", "x")).Is(200), "a write after the election");
-                diary.Note(string.Create(
+                journal.Note(string.Create(
                     CultureInfo.InvariantCulture,
                     $"elected after {elected.TotalMilliseconds:F0} ms, first write after {watch.Elapsed.TotalMilliseconds:F0} ms"));
                 if (ProgramFile.IsPublished && !LabMachine.TestsReference) Assert.True(elected <= s_electionMax, $"elected after {elected.TotalSeconds:F2} s");
@@ -46,12 +46,12 @@ public sealed class LeaderTests(ITestOutputHelper output)
     [LabFact]
     public async Task Restarted_followers_cause_no_election()
     {
-        var diary = new Diary(output, "follower-restarted");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "follower-restarted");
+        await journal.RunAsync(async () =>
         {
             // While one follower is down, the leader steps down if the other is slow for a whole lease.
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary, raftMultiplier: 3);
-            using var load = new ClientLoad(cluster.Servers, diary, Seed);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal, raftMultiplier: 3);
+            using var load = new ClientLoad(cluster.Servers, journal, Seed);
             LabServer leader = await cluster.WaitForLeader();
             long term = (await leader.RaftAsync())!.Term;
             foreach (LabServer follower in cluster.Servers.Where(server => server != leader))
@@ -66,7 +66,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
 
             await FinalChecks.AllWell(cluster, load);
             RaftState after = (await leader.RaftAsync())!;
-            Assert.Equal((true, term), (after.Leads, after.Term));
+            Assert.Equal((true, term), (after.IsLeader, after.Term));
         });
     }
 
@@ -79,21 +79,21 @@ public sealed class LeaderTests(ITestOutputHelper output)
             return;
         }
 
-        var diary = new Diary(output, "disk-stalled");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "disk-stalled");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary);
-            using var load = new ClientLoad(cluster.Servers, diary, Seed);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal);
+            using var load = new ClientLoad(cluster.Servers, journal, Seed);
             LabServer leader = await cluster.WaitForLeader();
             LabServer[] others = [.. cluster.Servers.Where(server => server != leader)];
-            await Until.True(() => load.Records.AnsweredWrites > 100, "writes before the fault");
+            await Until.True(() => load.Records.CompletedWrites > 100, "writes before the fault");
             var watch = Stopwatch.StartNew();
             leader.Disk.Stall();
-            diary.Note($"stalled the disk of {leader.Name}");
+            journal.Note($"stalled the disk of {leader.Name}");
             await Until.True(async () => await cluster.FindLeader(others) is not null, "a successor");
-            diary.Note(string.Create(CultureInfo.InvariantCulture, $"successor after {watch.Elapsed.TotalSeconds:F2} s"));
+            journal.Note(string.Create(CultureInfo.InvariantCulture, $"successor after {watch.Elapsed.TotalSeconds:F2} s"));
             await Until.True(async () => (await others[0].Http.Put("/v1/kv/after", "x")).Is(200), "a write while the disk stalls");
-            leader.Disk.GoOn();
+            leader.Disk.Resume();
             await FinalChecks.AllWell(cluster, load);
         });
     }
@@ -101,27 +101,27 @@ public sealed class LeaderTests(ITestOutputHelper output)
     [LabFact]
     public async Task Leader_whose_disk_is_full_loses_nothing()
     {
-        var diary = new Diary(output, "disk-full");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "disk-full");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary);
-            using var load = new ClientLoad(cluster.Servers, diary, Seed);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal);
+            using var load = new ClientLoad(cluster.Servers, journal, Seed);
             LabServer leader = await cluster.WaitForLeader();
-            await Until.True(() => load.Records.AnsweredWrites > 100, "writes before the fault");
+            await Until.True(() => load.Records.CompletedWrites > 100, "writes before the fault");
             leader.Disk.Fill();
-            diary.Note($"filled the disk of {leader.Name}");
-            await WriteUntilItGivesUp(leader, diary);
-            int before = load.Records.AnsweredWrites;
+            journal.Note($"filled the disk of {leader.Name}");
+            await WriteUntilItGivesUp(leader, journal);
+            int before = load.Records.CompletedWrites;
             await Until.True(
-                () => load.Records.AnsweredWrites > before + 50, "others take over from a leader that cannot write", TimeSpan.FromSeconds(20));
-            diary.Note($"leader is now {(await cluster.WaitForLeader()).Name}");
+                () => load.Records.CompletedWrites > before + 50, "others take over from a leader that cannot write", TimeSpan.FromSeconds(20));
+            journal.Note($"leader is now {(await cluster.WaitForLeader()).Name}");
             leader.Disk.Free();
             await FinalChecks.AllWell(cluster, load);
         });
     }
 
     /// <summary>Writes more than the log may have preallocated, until the server rejects a write or loses leadership.</summary>
-    private static async Task WriteUntilItGivesUp(LabServer leader, Diary diary)
+    private static async Task WriteUntilItGivesUp(LabServer leader, TestJournal journal)
     {
         const int Bytes = 370_000;
         const int Most = 400;
@@ -134,9 +134,9 @@ public sealed class LeaderTests(ITestOutputHelper output)
             // Each value is unique, because a write that changes nothing would not reach the log.
             Reply reply = await leader.Http.Put(
                 string.Create(CultureInfo.InvariantCulture, $"/v1/kv/large/{write % 10}"), $"{write} {value}");
-            bool leads = await leader.RaftAsync() is { Leads: true };
-            if (reply.Is(200) && leads) continue;
-            diary.Note($"after {write} large writes: {reply}; {leader.Name} {(leads ? "leads" : "leads no more")}");
+            bool isLeader = await leader.RaftAsync() is { IsLeader: true };
+            if (reply.Is(200) && isLeader) continue;
+            journal.Note($"after {write} large writes: {reply}; {leader.Name} {(isLeader ? "leads" : "leads no more")}");
             return;
         }
 

@@ -18,36 +18,37 @@ public sealed class OutageTests(ITestOutputHelper output)
     [LabFact]
     public async Task Outages_affect_only_requests_to_their_datacenter()
     {
-        var diary = new Diary(output, "outages");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "outages");
+        await journal.RunAsync(async () =>
         {
-            using LabWan wan = await LabWan.StartAsync([1, 3], diary);
+            using LabWan wan = await LabWan.StartAsync([1, 3], journal);
             LabServer[] far = [.. wan.Agents.Skip(1).Take(3)];
             using var caller = new LabHttp(wan.Agents[0].Address, Until.Deadline);
             await Until.True(async () => await far[0].VotersAsync() is { Count: 3 }, "all servers vote", s_returnMax);
             await WriteAsync(caller, "first");
-            await EachDiesAndReturns(caller, far, diary);
+            await EachDiesAndReturns(caller, far, journal);
             await EachFallsSilent(caller, far, wan);
-            await NobodyLeads(caller, far, diary);
+            await WaitForNoLeader(caller, far, journal);
             await AllFallSilent(caller, wan);
             FinalChecks.LogsAreClean(wan.Agents);
         });
     }
 
     /// <summary>Kills and restarts each server in turn, which covers both the server that handles the RPC and the leader.</summary>
-    private static async Task EachDiesAndReturns(LabHttp caller, LabServer[] far, Diary diary)
+    private static async Task EachDiesAndReturns(LabHttp caller, LabServer[] far, TestJournal journal)
     {
         foreach (LabServer server in far)
         {
-            Answer before = await AnswerAsync(caller, Key);
+            AgentResponse before = await RespondAsync(caller, Key);
             Task<Reply> waiting = caller.Get($"{Key}&raw&index={before.Index}");
             await server.KillAsync();
             await WriteAsync(caller, server.Name);
             Reply woken = await waiting;
-            diary.Note($"{server.Name} died; the query under way: {woken}");
-            Assert.True(woken.Answer?.Text == server.Name || woken.ToString().StartsWith("500 rpc error", StringComparison.Ordinal), $"{woken}");
+            journal.Note($"{server.Name} died; the query under way: {woken}");
+            Assert.True(woken.Response?.Text == server.Name || woken.ToString().StartsWith("500 rpc error", StringComparison.Ordinal), $"{woken}");
             server.Start();
-            await Until.True(async () => (await server.Http.Get($"{Key}&raw&stale")).Answer?.Text == server.Name, $"{server.Name} is back");
+            await Until.True(
+                async () => (await server.Http.Get($"{Key}&raw&stale")).Response?.Text == server.Name, $"{server.Name} is back");
             Reply first = await caller.Get($"{Key}&stale");
             Assert.True(first.Is(200), $"the first read after the return of {server.Name}: {first}");
         }
@@ -61,46 +62,46 @@ public sealed class OutageTests(ITestOutputHelper output)
         foreach (LabServer server in far)
         {
             wan.Network.Drop(0, server.Index);
-            await AnswerAsync(caller, Key);
-            wan.Diary.Note($"answered without {server.Name}");
+            await RespondAsync(caller, Key);
+            wan.TestJournal.Note($"answered without {server.Name}");
             wan.Network.HealAll();
         }
     }
 
-    private static async Task NobodyLeads(LabHttp caller, LabServer[] far, Diary diary)
+    private static async Task WaitForNoLeader(LabHttp caller, LabServer[] far, TestJournal journal)
     {
         foreach (LabServer server in far[1..]) await server.KillAsync();
-        await Until.True(async () => (await caller.Get("/v1/status/leader?dc=dc2")).Answer?.Text.Trim() == "\"\"", "nobody leads");
-        Reply[] refused = await Task.WhenAll(caller.Get(Key), caller.Get($"{Key}&consistent"), caller.Put(Key, "refused"));
-        Assert.All(refused, static reply => Assert.Equal("500 rpc error making call: No cluster leader", reply.ToString()));
-        await AnswerAsync(caller, $"{Key}&stale");
+        await Until.True(async () => (await caller.Get("/v1/status/leader?dc=dc2")).Response?.Text.Trim() == "\"\"", "nobody leads");
+        Reply[] rejected = await Task.WhenAll(caller.Get(Key), caller.Get($"{Key}&consistent"), caller.Put(Key, "refused"));
+        Assert.All(rejected, static reply => Assert.Equal("500 rpc error making call: No cluster leader", reply.ToString()));
+        await RespondAsync(caller, $"{Key}&stale");
         foreach (LabServer server in far[1..]) server.Start();
         await WriteAsync(caller, "led again");
-        diary.Note("led again");
+        journal.Note("led again");
     }
 
     private static async Task AllFallSilent(LabHttp caller, LabWan wan)
     {
-        await AnswerAsync(caller, Cached);
+        await RespondAsync(caller, Cached);
         wan.Cut(0, 1);
-        await Until.True(async () => (await caller.Get(Key)).Answer?.Text == Unreachable, "dc2 counts as gone", s_returnMax);
-        wan.Diary.Note("dc2 counts as gone");
-        Assert.Equal("[\"dc1\",\"dc2\"]", (await AnswerAsync(caller, "/v1/catalog/datacenters")).Text.Trim());
-        Assert.NotEmpty((await AnswerAsync(caller, Cached)).Json.EnumerateArray());
+        await Until.True(async () => (await caller.Get(Key)).Response?.Text == Unreachable, "dc2 counts as gone", s_returnMax);
+        wan.TestJournal.Note("dc2 counts as gone");
+        Assert.Equal("[\"dc1\",\"dc2\"]", (await RespondAsync(caller, "/v1/catalog/datacenters")).Text.Trim());
+        Assert.NotEmpty((await RespondAsync(caller, Cached)).Json.EnumerateArray());
         Assert.Equal("500 No path to datacenter", (await caller.Get("/v1/snapshot?dc=dc2")).ToString());
         Assert.True((await caller.Put("/v1/kv/own", "1")).Is(200));
         wan.Network.HealAll();
         await WriteAsync(caller, "back");
-        wan.Diary.Note("dc2 is back");
+        wan.TestJournal.Note("dc2 is back");
     }
 
     private static Task WriteAsync(LabHttp caller, string value) =>
         Until.True(async () => (await caller.Put(Key, value)).Is(200), $"dc2 takes the value '{value}'", s_returnMax);
 
-    private static async Task<Answer> AnswerAsync(LabHttp caller, string path)
+    private static async Task<AgentResponse> RespondAsync(LabHttp caller, string path)
     {
         Reply reply = default;
         await Until.True(async () => (reply = await caller.Get(path)).Is(200), path);
-        return reply.Answer!;
+        return reply.Response!;
     }
 }

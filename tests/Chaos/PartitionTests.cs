@@ -19,8 +19,8 @@ public sealed class PartitionTests(ITestOutputHelper output)
     {
         LabServer[] others = [.. cluster.Servers.Where(server => server != leader)];
         cluster.CutOff([leader]);
-        await IsRefused(leader, Consistent);
-        await IsRefused(leader, "/v1/kv/none");
+        await IsRejected(leader, Consistent);
+        await IsRejected(leader, "/v1/kv/none");
         Reply write = await leader.Http.Put("/v1/kv/minority", "x");
         Assert.False(write.Is(200), $"the minority acknowledged a write: {write}");
         Assert.True((await leader.Http.Get("/v1/kv/none?stale")).Is(404), "the minority answers stale reads");
@@ -36,7 +36,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     {
         LabServer[] minority = [leader, cluster.Servers.First(server => server != leader)];
         cluster.CutOff(minority);
-        foreach (LabServer server in minority) await IsRefused(server, Consistent);
+        foreach (LabServer server in minority) await IsRejected(server, Consistent);
         await cluster.WaitForLeader([.. cluster.Servers.Except(minority)]);
         await Progress(load);
         cluster.Network.HealAll();
@@ -55,7 +55,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         cluster.Network.HealAll();
         await cluster.WaitForVoters();
         RaftState after = (await leader.RaftAsync())!;
-        Assert.Equal((true, term), (after.Leads, after.Term));
+        Assert.Equal((true, term), (after.IsLeader, after.Term));
     });
 
     /// <summary>The leader still receives the other servers' messages, which must not prevent it from stepping down.</summary>
@@ -64,7 +64,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     {
         LabServer[] others = [.. cluster.Servers.Where(server => server != leader)];
         foreach (LabServer other in others) cluster.Network.Drop(leader.Index, other.Index);
-        await IsRefused(leader, Consistent);
+        await IsRejected(leader, Consistent);
         await cluster.WaitForLeader(others);
         await Progress(load);
         cluster.Network.HealAll();
@@ -72,16 +72,16 @@ public sealed class PartitionTests(ITestOutputHelper output)
 
     private async Task With(int servers, string name, Func<LabCluster, ClientLoad, LabServer, Task> test)
     {
-        var diary = new Diary(output, name);
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, name);
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(servers, diary, Settings);
-            using var load = new ClientLoad(cluster.Servers, diary, Seed);
+            using LabCluster cluster = await LabCluster.StartAsync(servers, journal, Settings);
+            using var load = new ClientLoad(cluster.Servers, journal, Seed);
             LabServer leader = await cluster.WaitForLeader();
             await Progress(load);
-            diary.Note($"{leader.Name} leads");
+            journal.Note($"{leader.Name} leads");
             await test(cluster, load, leader);
-            diary.Note("healed");
+            journal.Note("healed");
             await FinalChecks.AllWell(cluster, load);
         });
     }
@@ -89,16 +89,16 @@ public sealed class PartitionTests(ITestOutputHelper output)
     /// <summary>The default target is low, because clients stall for a long time on servers that have no leader.</summary>
     private static Task Progress(ClientLoad load, int writes = 30)
     {
-        int before = load.Records.AnsweredWrites;
-        return Until.True(() => load.Records.AnsweredWrites >= before + writes, $"{writes} writes");
+        int before = load.Records.CompletedWrites;
+        return Until.True(() => load.Records.CompletedWrites >= before + writes, $"{writes} writes");
     }
 
     /// <summary>
     /// A leader that has lost its followers takes a moment to notice, and then holds RPCs while it waits for a new leader.
     /// </summary>
-    private static async Task IsRefused(LabServer server, string path)
+    private static async Task IsRejected(LabServer server, string path)
     {
-        using var patient = new LabHttp(server.Address, TimeSpan.FromSeconds(15));
-        await Until.True(async () => (await patient.Get(path)).Is(500), $"{server.Name} refuses {path}");
+        using var longTimeout = new LabHttp(server.Address, TimeSpan.FromSeconds(15));
+        await Until.True(async () => (await longTimeout.Get(path)).Is(500), $"{server.Name} refuses {path}");
     }
 }

@@ -24,21 +24,21 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     {
         int seed = RunSettings.Seed;
         TimeSpan duration = RunSettings.Duration(Runs, usually: TimeSpan.FromSeconds(24));
-        var diary = new Diary(output, string.Create(CultureInfo.InvariantCulture, $"random-{servers}"));
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, string.Create(CultureInfo.InvariantCulture, $"random-{servers}"));
+        await journal.RunAsync(async () =>
         {
-            diary.Note(string.Create(CultureInfo.InvariantCulture, $"seed {seed}, {servers} servers, {duration.TotalSeconds:F0} s"));
-            foreach (Step step in Schedule.Of(seed, servers).Take(Math.Max(10, (int)(duration.TotalSeconds / 3)))) diary.Note($"  planned: {step}");
+            journal.Note(string.Create(CultureInfo.InvariantCulture, $"seed {seed}, {servers} servers, {duration.TotalSeconds:F0} s"));
+            foreach (Step step in Schedule.Create(seed, servers).Take(Math.Max(10, (int)(duration.TotalSeconds / 3)))) journal.Note($"  planned: {step}");
             try
             {
-                using LabCluster cluster = await LabCluster.StartAsync(servers, diary, Snapshots);
-                using var load = new ClientLoad(cluster.Servers, diary, seed);
-                await new FaultRun(cluster, load.Records).RunAsync(Schedule.Of(seed, servers), duration);
+                using LabCluster cluster = await LabCluster.StartAsync(servers, journal, Snapshots);
+                using var load = new ClientLoad(cluster.Servers, journal, seed);
+                await new FaultRun(cluster, load.Records).RunAsync(Schedule.Create(seed, servers), duration);
                 await FinalChecks.AllWell(cluster, load);
             }
-            catch (Exception fault)
+            catch (Exception ex)
             {
-                throw new InvalidOperationException($"seed {seed}: {fault.Message}", fault);
+                throw new InvalidOperationException($"seed {seed}: {ex.Message}", ex);
             }
         });
     }

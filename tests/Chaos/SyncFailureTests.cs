@@ -15,19 +15,19 @@ public sealed class SyncFailureTests(ITestOutputHelper output)
     [LabFact]
     public async Task Servers_restart_with_all_data_after_log_and_snapshot_syncs_fail()
     {
-        var diary = new Diary(output, "failed-syncs");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "failed-syncs");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary, Snapshots);
-            using var load = new ClientLoad(cluster.Servers, diary, Seed);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal, Snapshots);
+            using var load = new ClientLoad(cluster.Servers, journal, Seed);
             LabServer leader = await cluster.WaitForLeader();
 
-            diary.Note($"fail the syncs of {leader.Name}");
+            journal.Note($"fail the syncs of {leader.Name}");
             await FailSyncsAsync(leader, "*", failures: 1);
-            int before = load.Records.AnsweredWrites;
-            await Until.True(() => load.Records.AnsweredWrites > before + 50, "writes while the old leader cannot sync");
+            int before = load.Records.CompletedWrites;
+            await Until.True(() => load.Records.CompletedWrites > before + 50, "writes while the old leader cannot sync");
 
-            diary.Note("fail the snapshot syncs of all servers, then kill them");
+            journal.Note("fail the snapshot syncs of all servers, then kill them");
             await Task.WhenAll(cluster.Servers.Select(static server => FailSyncsAsync(server, SyncFaults.SnapshotFiles, failures: 3)));
             await Task.WhenAll(cluster.Servers.Select(static server => server.KillAsync()));
             foreach (LabServer server in cluster.Servers)

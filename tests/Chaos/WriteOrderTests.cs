@@ -16,10 +16,10 @@ public sealed class WriteOrderTests(ITestOutputHelper output)
     [LabFact]
     public async Task Timed_out_write_does_not_overtake_the_next_one()
     {
-        var diary = new Diary(output, "write-order");
-        await diary.Tell(async () =>
+        var journal = new TestJournal(output, "write-order");
+        await journal.RunAsync(async () =>
         {
-            using LabCluster cluster = await LabCluster.StartAsync(3, diary, Settings);
+            using LabCluster cluster = await LabCluster.StartAsync(3, journal, Settings);
             for (int round = 0; round < Rounds; round++)
             {
                 LabHttp http = (await cluster.WaitForLeader()).Http;
@@ -38,7 +38,7 @@ public sealed class WriteOrderTests(ITestOutputHelper output)
     {
         Reply reply = default;
         await Until.True(async () => (reply = await http.Put("/v1/session/create", "{\"Checks\":[]}")).Is(200), "a session");
-        return reply.Answer!.Json.GetProperty("ID").GetString()!;
+        return reply.Response!.Json.GetProperty("ID").GetString()!;
     }
 
     /// <summary>Sets the key to <c>off</c>, lets the first write time out on a leader without quorum, and completes the second.</summary>
@@ -48,17 +48,17 @@ public sealed class WriteOrderTests(ITestOutputHelper output)
         {
             LabServer leader = await cluster.WaitForLeader();
             LabServer[] followers = [.. cluster.Servers.Where(server => server != leader)];
-            using var impatient = new LabHttp(leader.Address, s_clientTimeout);
-            if (!(await leader.Http.Put(key, "off")).Is(200) || !(await impatient.Get(key)).Is(200)) return false;
+            using var shortTimeout = new LabHttp(leader.Address, s_clientTimeout);
+            if (!(await leader.Http.Put(key, "off")).Is(200) || !(await shortTimeout.Get(key)).Is(200)) return false;
             foreach (LabServer follower in followers) follower.Pause();
-            await first(impatient);
+            await first(shortTimeout);
             Task<Reply> pending = second(leader.Http);
             // This read cannot complete either. It gives the second write time to reach the leader.
-            await impatient.Get($"{key}?consistent");
+            await shortTimeout.Get($"{key}?consistent");
             foreach (LabServer follower in followers) follower.Continue();
             // On a busy machine the leader may have stepped down, and then nothing was acknowledged.
             if (!(await pending).Is(200) || !(await leader.Http.Put($"{key}/barrier", $"{Guid.NewGuid()}")).Is(200)) return false;
-            if ((await leader.Http.Get($"{key}?raw&consistent")).Answer is not { Status: 200 } read) return false;
+            if ((await leader.Http.Get($"{key}?raw&consistent")).Response is not { Status: 200 } read) return false;
             Assert.Equal(expected, read.Text);
             return true;
         },

@@ -49,7 +49,7 @@ public sealed class ExactlyOnceTests
             for (int n; (n = Interlocked.Increment(ref started)) <= Volatile.Read(ref limit); Interlocked.Increment(ref finished))
             {
                 (await client.Api.Put("/v1/acl/policy", $$"""{"Name":"p{{n}}"}""")).Expect(200);
-                Answer token = await client.Api.Put("/v1/acl/token", $$"""{"Description":"failover-token","Policies":[{"Name":"p{{n}}"}]}""");
+                AgentResponse token = await client.Api.Put("/v1/acl/token", $$"""{"Description":"failover-token","Policies":[{"Name":"p{{n}}"}]}""");
                 Assert.True(Guid.TryParse(token.Expect(200).Json.GetProperty("SecretID").GetString(), out _));
                 await PostAsync("/v1/connect/intentions", $$"""{"SourceName":"a","DestinationName":"d{{n}}","Action":"allow"}""");
                 await PostAsync("/v1/query", $$"""{"Name":"q{{n}}","Service":{"Service":"web"} }""");
@@ -59,7 +59,7 @@ public sealed class ExactlyOnceTests
         async Task PostAsync(string path, string body) => (await client.Api.Send(HttpMethod.Post, path, Encoding.UTF8.GetBytes(body))).Expect(200);
     });
 
-    private static async Task<Answer> PutWithKeyAsync(ClusterAgent agent)
+    private static async Task<AgentResponse> PutWithKeyAsync(ClusterAgent agent)
     {
         using var content = new StringContent("1");
         content.Headers.Add("Idempotency-Key", "a");

@@ -63,14 +63,14 @@ public sealed class ForwardingTests
         Assert.Equal("true", (await follower.Api.Put($"/v1/kv/{key}?flags=3", "one")).Expect(200).Text);
         foreach (string mode in new[] { "", "?consistent" })
         {
-            Answer here = (await follower.Api.Get($"/v1/kv/{key}{mode}")).Expect(200);
-            Answer there = (await leader.Api.Get($"/v1/kv/{key}{mode}")).Expect(200);
+            AgentResponse here = (await follower.Api.Get($"/v1/kv/{key}{mode}")).Expect(200);
+            AgentResponse there = (await leader.Api.Get($"/v1/kv/{key}{mode}")).Expect(200);
             Assert.Equal(there.Text, here.Text);
             Assert.Equal(there.Index, here.Index);
             Assert.Equal(("0", "true"), (here.Headers["X-Consul-LastContact"], here.Headers["X-Consul-KnownLeader"]));
         }
 
-        Answer transaction = await follower.Api.Put(
+        AgentResponse transaction = await follower.Api.Put(
             "/v1/txn", $$$"""[{"KV":{"Verb":"set","Key":"{{{key}}}/a","Value":"YQ=="}},{"KV":{"Verb":"get","Key":"{{{key}}}"}}]""");
         Assert.Equal(2, transaction.Expect(200).Json.GetProperty("Results").GetArrayLength());
         Assert.Equal(2, (await follower.Api.Get($"/v1/kv/{key}?keys")).Expect(200).Json.GetArrayLength());
@@ -80,11 +80,11 @@ public sealed class ForwardingTests
 
     private static async Task SessionsThroughAsync(ClusterAgent follower, ClusterAgent leader)
     {
-        Answer created = (await follower.Api.Put("/v1/session/create", """{"TTL":"30s","LockDelay":"0s"}""")).Expect(200);
+        AgentResponse created = (await follower.Api.Put("/v1/session/create", """{"TTL":"30s","LockDelay":"0s"}""")).Expect(200);
         string session = created.Json.GetProperty("ID").GetString()!;
         string lockKey = $"lock-of-{follower.Name}";
         Assert.Equal("true", (await follower.Api.Put($"/v1/kv/{lockKey}?acquire={session}")).Text);
-        Answer renewed = (await follower.Api.Put($"/v1/session/renew/{session}?stale")).Expect(200);
+        AgentResponse renewed = (await follower.Api.Put($"/v1/session/renew/{session}?stale")).Expect(200);
         Assert.Equal(session, renewed.Json[0].GetProperty("ID").GetString());
         Assert.Equal(session, (await leader.Api.Get($"/v1/kv/{lockKey}")).Json[0].GetProperty("Session").GetString());
         Assert.Equal("true", (await follower.Api.Put($"/v1/session/destroy/{session}")).Text);
@@ -98,9 +98,9 @@ public sealed class ForwardingTests
         foreach (string mode in new[] { "", "&consistent", "&stale" })
         {
             ulong index = (await leader.Api.Get($"/v1/kv/{key}")).Index;
-            Task<Answer> watch = follower.Api.Get($"/v1/kv/{key}?raw&index={index}&wait=60s{mode}");
+            Task<AgentResponse> watch = follower.Api.Get($"/v1/kv/{key}?raw&index={index}&wait=60s{mode}");
             await leader.Api.Put($"/v1/kv/{key}", mode + "!");
-            Answer woken = (await watch).Expect(200);
+            AgentResponse woken = (await watch).Expect(200);
             Assert.Equal(mode + "!", woken.Text);
             Assert.True(woken.Index > index);
         }
@@ -108,27 +108,28 @@ public sealed class ForwardingTests
 
     private static async Task ErrorsThroughAsync(ClusterAgent follower)
     {
-        Answer refused = await follower.Api.Put("/v1/session/create", """{"Node":"nobody"}""");
-        Assert.Equal((500, "rpc error making call: apply failed: Missing node registration"), (refused.Status, refused.Text));
-        refused = await follower.Api.Get("/v1/catalog/nodes?filter=bad%20==");
-        Assert.StartsWith("rpc error making call: Failed to create boolean expression evaluator: ", refused.Text, StringComparison.Ordinal);
-        refused = await follower.Api.Put("/v1/snapshot", "no archive");
-        Assert.StartsWith("failed to decompress snapshot: ", refused.Text, StringComparison.Ordinal);
-        refused = await follower.Api.Get("/v1/kv/a?dc=elsewhere");
-        Assert.Equal((500, "No path to datacenter"), (refused.Status, refused.Text));
+        AgentResponse rejected = await follower.Api.Put("/v1/session/create", """{"Node":"nobody"}""");
+        Assert.Equal((500, "rpc error making call: apply failed: Missing node registration"), (rejected.Status, rejected.Text));
+        rejected = await follower.Api.Get("/v1/catalog/nodes?filter=bad%20==");
+        Assert.StartsWith(
+            "rpc error making call: Failed to create boolean expression evaluator: ", rejected.Text, StringComparison.Ordinal);
+        rejected = await follower.Api.Put("/v1/snapshot", "no archive");
+        Assert.StartsWith("failed to decompress snapshot: ", rejected.Text, StringComparison.Ordinal);
+        rejected = await follower.Api.Get("/v1/kv/a?dc=elsewhere");
+        Assert.Equal((500, "No path to datacenter"), (rejected.Status, rejected.Text));
     }
 
     private static async Task StaleFromAsync(VirtualCluster cluster, ClusterAgent follower)
     {
-        Answer stale = (await follower.Api.Get("/v1/catalog/nodes?stale")).Expect(200);
+        AgentResponse stale = (await follower.Api.Get("/v1/catalog/nodes?stale")).Expect(200);
         Assert.Equal(("true", "stale"), (stale.Headers["X-Consul-KnownLeader"], stale.Headers["X-Consul-Effective-Consistency"]));
         // In virtual time, the last contact is exactly zero unless the leader's messages are held back.
         cluster.Network.Partition(follower);
         await cluster.Delay(TimeSpan.FromMilliseconds(10));
-        Task<Answer> forwarded = follower.Api.Get("/v1/catalog/nodes?max_stale=1ns");
+        Task<AgentResponse> forwarded = follower.Api.Get("/v1/catalog/nodes?max_stale=1ns");
         await cluster.Delay(TimeSpan.FromMilliseconds(10));
         cluster.Network.Heal();
-        Answer bounded = (await forwarded).Expect(200);
+        AgentResponse bounded = (await forwarded).Expect(200);
         Assert.Equal(("0", "leader"), (bounded.Headers["X-Consul-LastContact"], bounded.Headers["X-Consul-Effective-Consistency"]));
         Assert.Equal(3, (await follower.Api.Get("/v1/operator/raft/configuration?stale")).Expect(200).Json.GetProperty("Servers").GetArrayLength());
     }
@@ -136,7 +137,7 @@ public sealed class ForwardingTests
     private static async Task ArchiveThroughAsync(VirtualCluster cluster, ClusterAgent saver, ClusterAgent restorer)
     {
         await saver.Api.Put("/v1/kv/archived", "old");
-        Answer archive = (await saver.Api.Get("/v1/snapshot")).Expect(200);
+        AgentResponse archive = (await saver.Api.Get("/v1/snapshot")).Expect(200);
         Assert.Equal(("application/x-gzip", "true"), (archive.ContentType, archive.Headers["X-Consul-KnownLeader"]));
         await saver.Api.Put("/v1/kv/archived", "new");
         Assert.Equal("", (await restorer.Api.Put("/v1/snapshot", archive.Body)).Expect(200).Text);
@@ -187,7 +188,7 @@ public sealed class ForwardingTests
             for (; !_stopping; await cluster.Delay(s_pause))
             {
                 int next = Interlocked.Increment(ref _attempted);
-                Answer written = await agent.Api.Put(_path, next.ToString(CultureInfo.InvariantCulture));
+                AgentResponse written = await agent.Api.Put(_path, next.ToString(CultureInfo.InvariantCulture));
                 // The outcome of a failed write is unknown; the next write supersedes it.
                 if (written.Status == 200) Volatile.Write(ref _acknowledged, next);
             }
@@ -198,7 +199,7 @@ public sealed class ForwardingTests
             for (; !_stopping; await cluster.Delay(s_pause))
             {
                 int least = Acknowledged;
-                Answer read = (await agent.Api.Get($"{_path}?raw")).Expect(200);
+                AgentResponse read = (await agent.Api.Get($"{_path}?raw")).Expect(200);
                 Assert.InRange(int.Parse(read.Text, CultureInfo.InvariantCulture), least, Volatile.Read(ref _attempted));
             }
         }

@@ -31,7 +31,7 @@ public sealed class OutageReadTests
             (await agent.Api.Get($"{url}&max_stale=1h")).Expect(200);
         }
 
-        static bool IsReportedStale(Answer response) => response.Status == 200 && response.Headers["X-Consul-Knownleader"] == "false"
+        static bool IsReportedStale(AgentResponse response) => response.Status == 200 && response.Headers["X-Consul-Knownleader"] == "false"
             && int.Parse(response.Headers["X-Consul-Lastcontact"], CultureInfo.InvariantCulture) > 2000
             && response.Headers.GetValueOrDefault("Age") != "0";
     });

@@ -114,7 +114,7 @@ public sealed class ServerLossTests
             await cluster.AgreeOnLeaderAsync(3);
             await cluster.PutAsync(leader, "after", "1");
             await cluster.UntilAppliedAsync("after", "1");
-            Answer keys = (await wiped.Api.Get("/v1/kv/many?recurse&stale")).Expect(200);
+            AgentResponse keys = (await wiped.Api.Get("/v1/kv/many?recurse&stale")).Expect(200);
             Assert.Equal((await leader.Api.Get("/v1/kv/many?recurse&stale")).Text, keys.Text);
             Assert.Equal(300, keys.Json.GetArrayLength());
             Assert.NotEqual("0", await wiped.GetRaftStatAsync("last_snapshot_index"));

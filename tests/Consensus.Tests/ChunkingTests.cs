@@ -29,6 +29,6 @@ public class ChunkingTests
     [InlineData(Chunking.EntryMax + 1, false, "command too large (67108865 bytes), max size: 67108864 bytes")]
     [InlineData(Chunking.EntryMax + 1, true, null)]
     [InlineData(Chunking.CommandMax + 1, true, "command too large (536870913 bytes), max size: 536870912 bytes")]
-    public void Oversized_command_error_names_the_limit(int length, bool isSplit, string? fault) =>
-        Assert.Equal(fault, Chunking.FindFault(length, isSplit));
+    public void Oversized_command_error_names_the_limit(int length, bool isSplit, string? error) =>
+        Assert.Equal(error, Chunking.FindError(length, isSplit));
 }

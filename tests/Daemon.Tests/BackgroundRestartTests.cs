@@ -51,13 +51,13 @@ public sealed class BackgroundRestartTests
 
         public string Name => "test";
 
-        public TimeSpan RetryPause => TimeSpan.Zero;
+        public TimeSpan RetryInterval => TimeSpan.Zero;
 
-        public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+        public int Write(ReadOnlySpan<LogLine> lines, out string? error)
         {
             if (++_writes == 1) throw new InvalidOperationException("injected");
             foreach (LogLine line in lines) Written.AddRange(line.Text);
-            fault = null;
+            error = null;
             return lines.Length;
         }
 

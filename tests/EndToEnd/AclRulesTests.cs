@@ -19,10 +19,10 @@ public sealed class AclRulesTests
         });
         await Until.True(async () => (await agent.Api.Get($"/v1/acl/policies?token={Root}")).Status == 200, "the ACL system");
 
-        Answer rejected = await WriteAsync("""key "a" { policy = "deny" policy = "write" }""");
+        AgentResponse rejected = await WriteAsync("""key "a" { policy = "deny" policy = "write" }""");
         Assert.Contains("duplicate key \"policy\" in key \"a\"", rejected.Expect(500).Text, StringComparison.Ordinal);
 
-        Answer warned = await WriteAsync("""keyprefix "a" { policy = "deny" } "é\n" = 1""");
+        AgentResponse warned = await WriteAsync("""keyprefix "a" { policy = "deny" } "é\n" = 1""");
         string warnings = warned.Expect(200).Headers["X-Consul-ACL-Rules-Warning"];
         Assert.StartsWith("At 1:1: unknown key \"keyprefix\" is ignored", warnings, StringComparison.Ordinal);
         Assert.EndsWith("\\n\" is ignored", warnings, StringComparison.Ordinal);
@@ -32,7 +32,7 @@ public sealed class AclRulesTests
         Assert.Equal(0, created.Exit);
         Assert.StartsWith("Warning: At 1:1: unknown key \"keyprefix\" is ignored", created.Error, StringComparison.Ordinal);
 
-        Task<Answer> WriteAsync(string rules) =>
+        Task<AgentResponse> WriteAsync(string rules) =>
             agent.Api.Put($"{route}?token={Root}", $$"""{"Name":"p","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
     }
 }

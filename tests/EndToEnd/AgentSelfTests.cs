@@ -65,7 +65,7 @@ public sealed class AgentSelfTests
         foreach ((string kind, string names) in s_members)
         {
             string[] expected = names.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-            Assert.Equal(expected, config.EnumerateObject().Where(member => KindOf(member.Value) == kind).Select(static member => member.Name));
+            Assert.Equal(expected, config.EnumerateObject().Where(member => GetKind(member.Value) == kind).Select(static member => member.Name));
         }
 
         foreach (string secret in (string[])["ACLMasterToken", "EncryptKey", "KeyFile"]) Assert.Equal("hidden", config.GetProperty(secret).GetString());
@@ -77,7 +77,7 @@ public sealed class AgentSelfTests
 
     private static string? Text(JsonElement parent, string name) => parent.GetProperty(name).GetString();
 
-    private static string KindOf(JsonElement value) => value.ValueKind switch
+    private static string GetKind(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.True or JsonValueKind.False => "flag",
         JsonValueKind.Number => "number",

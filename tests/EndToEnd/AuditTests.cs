@@ -14,7 +14,7 @@ public sealed class AuditTests
     {
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag, Sink] });
-        string intro = cluster.Issuer.TokenOf("c1");
+        string intro = cluster.Issuer.GetToken("c1");
         await File.WriteAllTextAsync(cluster.IntroFile("c1"), intro);
         using Agent client = ClosedCluster.Launch("c1", [.. cluster.ClientFlags("c1", server.ServerPort), Sink]);
         await ClosedCluster.WritesAsync(client.Api, client.Output);

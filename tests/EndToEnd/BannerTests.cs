@@ -10,7 +10,7 @@ public sealed class BannerTests
     {
         string config = """{"encrypt":"cg8StVXbQJ0gPvMd9o7yrg=="}""";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
-        string version = (await CommandResult.Of(["version"])).Out.Split('\n')[1];
+        string version = (await CommandResult.Create(["version"])).Out.Split('\n')[1];
         Assert.Matches(@"^Consul\.Fast v\d+\.\d+\.\d+$", version);
         string number = version[(version.IndexOf('v', StringComparison.Ordinal) + 1)..];
         Assert.Contains($"           Version: '1.10.12'\n       Consul.Fast: '{number}'\n", agent.Output.Text);

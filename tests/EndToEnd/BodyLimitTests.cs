@@ -29,9 +29,9 @@ public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAge
         // The last two endpoints read the body only if it has a Content-Length.
         foreach (bool chunked in chunkedCounts ? (bool[])[false, true] : [false])
         {
-            Answer answer = (await _agent.Api.Send(new HttpMethod(method), path, new Zeros(limit + 1, chunked))).Expect(413);
-            Assert.StartsWith(chunked ? "Request body too large" : $"Request body({limit + 1} bytes) too large", answer.Text);
-            Assert.Contains($"max size: {limit} bytes", answer.Text);
+            AgentResponse response = (await _agent.Api.Send(new HttpMethod(method), path, new Zeros(limit + 1, chunked))).Expect(413);
+            Assert.StartsWith(chunked ? "Request body too large" : $"Request body({limit + 1} bytes) too large", response.Text);
+            Assert.Contains($"max size: {limit} bytes", response.Text);
         }
     }
 

@@ -25,7 +25,7 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     [Fact]
     public async Task External_node_is_registered_and_deregistered()
     {
-        Answer registered = await _api.Put("/v1/catalog/register", """
+        AgentResponse registered = await _api.Put("/v1/catalog/register", """
             {"Node":"ext","Address":"10.0.0.9","Service":{"Service":"db","Port":5432,"Tags":["primary"]},
              "Check":{"CheckID":"db-up","Name":"up","Status":"passing","ServiceID":"db"}}
             """);
@@ -43,7 +43,7 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     [Fact]
     public async Task Local_service_reaches_the_catalog_and_follows_its_ttl_check()
     {
-        Answer registered = await _api.Put("/v1/agent/service/register", """
+        AgentResponse registered = await _api.Put("/v1/agent/service/register", """
             {"Name":"web","ID":"web1","Port":80,"Tags":["v1"],"Meta":{"k":"v"},"Check":{"TTL":"60s","Status":"critical"}}
             """);
         Assert.Empty(registered.Expect(200).Body);
@@ -61,7 +61,7 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     [Fact]
     public async Task Session_lifecycle_works_and_out_of_range_ttl_is_rejected()
     {
-        Answer bad = await _api.Put("/v1/session/create", """{"TTL":"5s"}""");
+        AgentResponse bad = await _api.Put("/v1/session/create", """{"TTL":"5s"}""");
         Assert.Equal("Invalid Session TTL '5000000000', must be between [10s=24h0m0s]", bad.Expect(500).Text);
         string id = (await _api.Put("/v1/session/create", """{"ttl":"10s","Name":"s"}""")).Expect(200).Json.GetProperty("ID").GetString()!;
         Assert.Equal("10s", (await _api.Get($"/v1/session/info/{id}")).Json[0].GetProperty("TTL").GetString());
@@ -95,10 +95,10 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     [Fact]
     public async Task Every_v1_response_carries_the_common_headers()
     {
-        Answer answer = await _api.Get("/v1/status/leader");
-        Assert.Equal("Accept-Encoding", answer.Headers["Vary"]);
-        Assert.Equal("allow", answer.Headers["X-Consul-Default-ACL-Policy"]);
-        Answer options = await _api.Send(HttpMethod.Options, "/v1/kv/x");
+        AgentResponse response = await _api.Get("/v1/status/leader");
+        Assert.Equal("Accept-Encoding", response.Headers["Vary"]);
+        Assert.Equal("allow", response.Headers["X-Consul-Default-ACL-Policy"]);
+        AgentResponse options = await _api.Send(HttpMethod.Options, "/v1/kv/x");
         Assert.Equal("OPTIONS,GET,PUT,DELETE", options.Expect(200).Headers["Allow"].Replace(", ", ",", StringComparison.Ordinal));
     }
 }

@@ -12,12 +12,12 @@ namespace Consul.Fast.EndToEnd.Tests;
 public sealed class CheckTlsTests : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
 
     public CheckTlsTests()
     {
-        _certificate = _authority.Issue("other.test", ["web.test"]);
+        _certificate = _ca.Issue("other.test", ["web.test"]);
         _listener.Start();
         _ = AcceptAsync();
     }
@@ -25,14 +25,14 @@ public sealed class CheckTlsTests : IDisposable
     public void Dispose()
     {
         _listener.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
     public async Task Certificate_must_match_the_server_name_of_the_check()
     {
         string trusted = Path.Combine(Leftovers.NewFolder("authority"), "ca.pem");
-        File.WriteAllText(trusted, _authority.Pem);
+        File.WriteAllText(trusted, _ca.Pem);
         string https = $"\"http\":\"https://{_listener.LocalEndpoint}/\",\"interval\":\"1s\"";
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -48,10 +48,10 @@ public sealed class CheckTlsTests : IDisposable
         await Until.True(async () => (await Check(agent, "careless")).Status == "passing", "the careless one passes");
         await Until.True(async () => (await Check(agent, "misnamed")).Output.Length > 0, "the misnamed one has run");
         await Until.True(async () => (await Check(agent, "unnamed")).Output.Length > 0, "the unnamed one has run");
-        string fault = $"Get \"https://{_listener.LocalEndpoint}/\": x509: ";
-        Assert.Equal(fault + "certificate is valid for web.test, not other.test", (await Check(agent, "misnamed")).Output);
+        string error = $"Get \"https://{_listener.LocalEndpoint}/\": x509: ";
+        Assert.Equal(error + "certificate is valid for web.test, not other.test", (await Check(agent, "misnamed")).Output);
         Assert.Equal(
-            fault + "cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs",
+            error + "cannot validate certificate for 127.0.0.1 because it doesn't contain any IP SANs",
             (await Check(agent, "unnamed")).Output);
     }
 
@@ -69,7 +69,7 @@ public sealed class CheckTlsTests : IDisposable
             {
                 _ = ServeAsync(await _listener.AcceptTcpClientAsync());
             }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
+            catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
             {
                 return;
             }
@@ -87,7 +87,7 @@ public sealed class CheckTlsTests : IDisposable
                 _ = await stream.ReadAsync(new byte[4096]);
                 await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
             }
-            catch (Exception fault) when (fault is IOException or AuthenticationException)
+            catch (Exception ex) when (ex is IOException or AuthenticationException)
             {
                 // The agent rejected the certificate.
             }

@@ -39,7 +39,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
         await _api.Put("/v1/kv/trap/quiet-tree/a", "x");
         await _api.Put("/v1/catalog/register", """{"Node":"trap-quiet","Address":"10.0.0.1","Service":{"Service":"trap-quiet"}}""");
         ulong index = (await _api.Get(path)).Index;
-        Task<Answer> waiting = _api.Get($"{path}{(path.Contains('?') ? '&' : '?')}index={index}&wait=300ms");
+        Task<AgentResponse> waiting = _api.Get($"{path}{(path.Contains('?') ? '&' : '?')}index={index}&wait=300ms");
         await _api.Put("/v1/kv/trap/elsewhere", Guid.NewGuid().ToString());
         Assert.Equal(index, (await waiting).Index);
     }
@@ -49,7 +49,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { NodeName = "trap" });
         await agent.Api.Put("/v1/kv/k", "1");
-        Answer archive = await agent.Api.Get("/v1/snapshot");
+        AgentResponse archive = await agent.Api.Get("/v1/snapshot");
         for (int i = 0; i < 50; i++) await agent.Api.Put("/v1/kv/k", $"{i}");
         await agent.Api.Put("/v1/kv/gone", "x");
         await agent.Api.Delete("/v1/kv/gone");
@@ -89,11 +89,11 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     {
         await _api.Put("/v1/kv/trap/watch", "1");
         ulong index = (await _api.Get("/v1/kv/trap/watch")).Index;
-        Task<Answer> waiting = _api.Get($"/v1/kv/trap/watch?index={index}&wait=30s");
+        Task<AgentResponse> waiting = _api.Get($"/v1/kv/trap/watch?index={index}&wait=30s");
         for (int i = 0; i < 20; i++) await _api.Put($"/v1/kv/trap/other/{i}", "x");
         Assert.False(waiting.IsCompleted);
         await _api.Put("/v1/kv/trap/watch", "2");
-        Answer woken = await waiting.WaitAsync(TimeSpan.FromSeconds(5));
+        AgentResponse woken = await waiting.WaitAsync(TimeSpan.FromSeconds(5));
         Assert.True(woken.Index > index);
         Assert.Equal("Mg==", woken.Json[0].GetProperty("Value").GetString());
     }
@@ -158,7 +158,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     public async Task Failed_transaction_lists_its_errors()
     {
         await _api.Put("/v1/txn", """[{"KV":{"Verb":"cas","Index":0,"Key":"trap/row","Value":"MQ=="}}]""");
-        Answer second = await _api.Put("/v1/txn", """
+        AgentResponse second = await _api.Put("/v1/txn", """
             [{"KV":{"Verb":"cas","Index":0,"Key":"trap/version","Value":"MQ=="}},{"KV":{"Verb":"cas","Index":0,"Key":"trap/row","Value":"Mg=="}}]
             """);
         JsonElement body = second.Expect(409).Json;
@@ -209,9 +209,9 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     [Fact]
     public async Task Agent_writes_via_GET_are_rejected()
     {
-        Answer answer = await _api.Get("/v1/agent/service/deregister/x");
-        Assert.Equal("method GET not allowed", answer.Expect(405).Text);
-        Assert.Equal("OPTIONS,PUT", answer.Headers["Allow"].Replace(", ", ",", StringComparison.Ordinal));
+        AgentResponse response = await _api.Get("/v1/agent/service/deregister/x");
+        Assert.Equal("method GET not allowed", response.Expect(405).Text);
+        Assert.Equal("OPTIONS,PUT", response.Headers["Allow"].Replace(", ", ",", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -20,8 +20,8 @@ internal sealed class ClosedCluster : IDisposable
 
     public ClosedCluster()
     {
-        using X509Certificate2 server = Authority.Server();
-        File.WriteAllText($"{_folder}/ca.pem", Authority.Pem);
+        using X509Certificate2 server = Ca.Server();
+        File.WriteAllText($"{_folder}/ca.pem", Ca.Pem);
         File.WriteAllText($"{_folder}/cert.pem", server.ExportCertificatePem());
         File.WriteAllText($"{_folder}/key.pem", server.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
         File.WriteAllText($"{_folder}/server.json", $$"""
@@ -32,7 +32,7 @@ internal sealed class ClosedCluster : IDisposable
             """);
     }
 
-    public TestAuthority Authority { get; } = new();
+    public TestCa Ca { get; } = new();
 
     public IntroIssuer Issuer { get; } = new();
 
@@ -42,9 +42,9 @@ internal sealed class ClosedCluster : IDisposable
 
     public string IntroFile(string node) => $"{_folder}/{node}.jwt";
 
-    public string KeptFile(string node) => $"{_folder}/{node}/auto-config.json";
+    public string GetPersistedFile(string node) => $"{_folder}/{node}/auto-config.json";
 
-    public JsonNode Kept(string node) => JsonNode.Parse(File.ReadAllText(KeptFile(node)))!;
+    public JsonNode ReadPersisted(string node) => JsonNode.Parse(File.ReadAllText(GetPersistedFile(node)))!;
 
     /// <summary>Returns the flags for a Consul or Consul.Fast client that knows only one server address and the CA.</summary>
     public string[] ClientFlags(string node, int serverPort) =>
@@ -69,9 +69,9 @@ internal sealed class ClosedCluster : IDisposable
             await Until.True(
                 async () => await agent.HasLeader() && (await agent.Put($"/v1/kv/k?{Manager}", "1")).Status == 200, "a write", 2 * Until.Deadline);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
-            throw new InvalidOperationException(output.Text, fault);
+            throw new InvalidOperationException(output.Text, ex);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class ClosedCluster : IDisposable
 
     public void Dispose()
     {
-        Authority.Dispose();
+        Ca.Dispose();
         Issuer.Dispose();
         Directory.Delete(_folder, recursive: true);
     }

@@ -40,16 +40,16 @@ internal sealed class Cluster : IDisposable
         foreach (Agent server in servers)
         {
             await Until.True(
-                async () => await LeaderOf(server) is { Length: > 0 } && await PeersOf(server) == count, $"{server.Name} knows a leader");
+                async () => await GetLeader(server) is { Length: > 0 } && await GetPeers(server) == count, $"{server.Name} knows a leader");
         }
 
         return servers;
     }
 
     /// <summary>Returns the leader as seen by the given agent, or null if there is none.</summary>
-    public static async Task<Agent?> LeaderAsync(Agent asked, IEnumerable<Agent> servers)
+    public static async Task<Agent?> LeaderAsync(Agent via, IEnumerable<Agent> servers)
     {
-        string address = await LeaderOf(asked);
+        string address = await GetLeader(via);
         return servers.FirstOrDefault(server => address == $"127.0.0.1:{server.ServerPort}");
     }
 
@@ -75,8 +75,8 @@ internal sealed class Cluster : IDisposable
     public async Task<Agent> JoinedClientAsync(string name, Agent other)
     {
         Agent agent = await ClientAsync(name);
-        Answer answer = await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");
-        Assert.Equal((200, ""), (answer.Status, answer.Text));
+        AgentResponse response = await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");
+        Assert.Equal((200, ""), (response.Status, response.Text));
         // As in Consul, the join can return before the agent has added the servers that it discovered.
         await Until.True(async () => (await agent.Api.Get("/v1/status/peers")).Text != "No known Consul servers", $"{name} knows a server");
         return agent;
@@ -87,11 +87,11 @@ internal sealed class Cluster : IDisposable
     /// <summary>Waits until the agent sees the member with the given status.</summary>
     /// <param name="status">The API's status code: 1 alive, 3 left, 4 failed; 0 if the member is absent.</param>
     public static Task Sees(Agent agent, string member, int status, string query = "") => Until.True(
-        async () => await StatusOf(agent, member, query) == status, $"{agent.Name} sees {member} with status {status}");
+        async () => await GetStatus(agent, member, query) == status, $"{agent.Name} sees {member} with status {status}");
 
     /// <summary>Waits until the node's serfHealth check has the given status in the catalog. Null means that the node is absent.</summary>
     public static Task Health(Agent agent, string node, string? status) => Until.True(
-        async () => (await agent.Api.Get($"/v1/health/node/{node}")) is { Status: 200 } answer && SerfHealth(answer.Json) == status,
+        async () => (await agent.Api.Get($"/v1/health/node/{node}")) is { Status: 200 } response && SerfHealth(response.Json) == status,
         $"the health of {node} is {status ?? "gone"}");
 
     public void Dispose()
@@ -114,15 +114,15 @@ internal sealed class Cluster : IDisposable
         return agent;
     }
 
-    private static async Task<string> LeaderOf(Agent agent) =>
-        (await agent.Api.Get("/v1/status/leader")) is { Status: 200 } answer ? answer.Json.GetString()! : "";
+    private static async Task<string> GetLeader(Agent agent) =>
+        (await agent.Api.Get("/v1/status/leader")) is { Status: 200 } response ? response.Json.GetString()! : "";
 
-    private static async Task<int> PeersOf(Agent agent) =>
-        (await agent.Api.Get("/v1/status/peers")) is { Status: 200 } answer ? answer.Json.GetArrayLength() : 0;
+    private static async Task<int> GetPeers(Agent agent) =>
+        (await agent.Api.Get("/v1/status/peers")) is { Status: 200 } response ? response.Json.GetArrayLength() : 0;
 
     private static string Config(string more) => more.Length == 0 ? $"{{{Gossip}}}" : $"{{{Gossip},{more}}}";
 
-    private static async Task<int> StatusOf(Agent agent, string member, string query)
+    private static async Task<int> GetStatus(Agent agent, string member, string query)
     {
         foreach (JsonElement each in (await agent.Api.Get($"/v1/agent/members{query}")).Json.EnumerateArray())
         {

@@ -51,7 +51,7 @@ public sealed class ClusterTests : IDisposable
         Assert.Equal("null", (await server.Api.Get("/v1/catalog/node/c1")).Text.Trim());
         Assert.Equal(200, (await server.Api.Put("/v1/agent/force-leave/c1?prune")).Status);
         await Cluster.Sees(server, "c1", status: 0);
-        Answer unknown = await server.Api.Put("/v1/agent/force-leave/nobody");
+        AgentResponse unknown = await server.Api.Put("/v1/agent/force-leave/nobody");
         Assert.Equal((500, "agent: No node found with name 'nobody'"), (unknown.Status, unknown.Text));
     }
 
@@ -125,8 +125,8 @@ public sealed class ClusterTests : IDisposable
         Assert.Equal(200, (await server.Api.Put("/v1/agent/leave")).Status);
         Assert.Equal(0, await server.WaitForExit());
         await Cluster.Sees(client, "s1", status: 3);
-        Answer answer = await client.Api.Get("/v1/kv/a");
-        Assert.Equal((500, "No known Consul servers"), (answer.Status, answer.Text));
+        AgentResponse response = await client.Api.Get("/v1/kv/a");
+        Assert.Equal((500, "No known Consul servers"), (response.Status, response.Text));
     }
 
     [Fact]
@@ -134,10 +134,10 @@ public sealed class ClusterTests : IDisposable
     {
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.ClientAsync("c1", "\"datacenter\":\"dc2\"");
-        Answer answer = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
+        AgentResponse response = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
         Assert.Equal(
             (500, $"1 error occurred:\n\t* Failed to join {server.LanAddress}: Member 's1' part of wrong datacenter 'dc1'\n\n"),
-            (answer.Status, answer.Text));
+            (response.Status, response.Text));
         await Cluster.Sees(client, "s1", status: 0);
         await Cluster.Sees(server, "c1", status: 0);
     }
@@ -152,11 +152,11 @@ public sealed class ClusterTests : IDisposable
         Agent server = await _cluster.ServerAsync("s1", theirs is null ? "" : $"\"encrypt\":\"{theirs}\"");
         Agent client = await _cluster.ClientAsync("c1", ours is null ? "" : $"\"encrypt\":\"{ours}\"");
         Assert.Equal(ours is not null, client.Output.Contains("Encrypt: Gossip: true"));
-        Answer answer = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
-        Assert.Equal(joins ? 200 : 500, answer.Status);
+        AgentResponse response = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
+        Assert.Equal(joins ? 200 : 500, response.Status);
         await Cluster.Sees(client, "s1", joins ? 1 : 0);
         await Cluster.Sees(server, "c1", joins ? 1 : 0);
-        if (!joins) Assert.StartsWith($"1 error occurred:\n\t* Failed to join {server.LanAddress}: ", answer.Text, StringComparison.Ordinal);
+        if (!joins) Assert.StartsWith($"1 error occurred:\n\t* Failed to join {server.LanAddress}: ", response.Text, StringComparison.Ordinal);
         Assert.Equal(
             theirs is null ? "false" : "true",
             (await server.Api.Get("/v1/agent/self")).Json.GetProperty("Stats").GetProperty("serf_lan").GetProperty("encrypted").GetString());
@@ -188,7 +188,7 @@ public sealed class ClusterTests : IDisposable
         Assert.Equal("[\"dc2\",\"dc1\"]", (await there.Api.Get("/v1/catalog/datacenters")).Text.Trim());
         await Cluster.Sees(here, "s2", status: 0);
         Agent client = await _cluster.JoinedClientAsync("c1", here);
-        Answer refused = await client.Api.Put($"/v1/agent/join/127.0.0.1:{there.WanPort}?wan=1");
-        Assert.Equal((500, "Must be a server to join WAN cluster"), (refused.Status, refused.Text));
+        AgentResponse rejected = await client.Api.Put($"/v1/agent/join/127.0.0.1:{there.WanPort}?wan=1");
+        Assert.Equal((500, "Must be a server to join WAN cluster"), (rejected.Status, rejected.Text));
     }
 }

@@ -23,7 +23,7 @@ public sealed class CommandIntentTests(SharedAgent shared) : IClassFixture<Share
         string file = Path.Combine(Leftovers.NewFolder("token"), "token");
         await File.WriteAllTextAsync(file, "unknown");
 
-        CommandResult updated = await CommandResult.Of(
+        CommandResult updated = await CommandResult.Create(
             ["acl", "token", "update", $"-id={id}", "-description=new", $"-token={Root}"],
             new() { ["CONSUL_HTTP_ADDR"] = agent.HttpAddress, ["CONSUL_HTTP_TOKEN_FILE"] = file });
 

@@ -117,17 +117,17 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     [Fact]
     public async Task Version_is_printed()
     {
-        CommandResult version = await CommandResult.Of(["version"]);
+        CommandResult version = await CommandResult.Create(["version"]);
         Assert.StartsWith("Consul v1.10.12\n", version.Out);
-        Assert.Equal(version, await CommandResult.Of(["--version"]));
-        using JsonDocument json = JsonDocument.Parse((await CommandResult.Of(["version", "-format=json"])).Out);
+        Assert.Equal(version, await CommandResult.Create(["--version"]));
+        using JsonDocument json = JsonDocument.Parse((await CommandResult.Create(["version", "-format=json"])).Out);
         Assert.Equal("1.10.12", json.RootElement.GetProperty("Version").GetString());
     }
 
     [Fact]
     public async Task Unreachable_agent_is_reported()
     {
-        CommandResult result = await CommandResult.Of(["kv", "get", "-http-addr=127.0.0.1:1", "x"]);
+        CommandResult result = await CommandResult.Create(["kv", "get", "-http-addr=127.0.0.1:1", "x"]);
         Assert.Equal(new CommandResult(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/kv/x\": "
             + "dial tcp 127.0.0.1:1: connect: connection refused (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)\n"), result);
     }

@@ -34,8 +34,8 @@ public sealed class ConfigurationTests
     {
         using Agent agent = await Agent.StartAsync();
         var wrong = new Dictionary<string, string> { ["CONSUL_HTTP_ADDR"] = "127.0.0.1:1" };
-        Assert.Equal(1, (await CommandResult.Of(["catalog", "datacenters"], wrong)).Exit);
-        Assert.Equal("dc1\n", (await CommandResult.Of(["catalog", "datacenters", "-http-addr=" + agent.HttpAddress], wrong)).Out);
+        Assert.Equal(1, (await CommandResult.Create(["catalog", "datacenters"], wrong)).Exit);
+        Assert.Equal("dc1\n", (await CommandResult.Create(["catalog", "datacenters", "-http-addr=" + agent.HttpAddress], wrong)).Out);
         Assert.Equal("dc1\n", (await agent.Run("catalog", "datacenters")).Out);
     }
 
@@ -49,7 +49,7 @@ public sealed class ConfigurationTests
         using var api = new Api("http://unix.sock", socket);
         Assert.Equal("true", (await api.Put("/v1/kv/unix", "x")).Expect(200).Text);
         Assert.Equal("x", (await agent.Api.Get("/v1/kv/unix?raw")).Text);
-        CommandResult get = await CommandResult.Of(["kv", "get", $"-http-addr=unix://{socket}", "unix"]);
+        CommandResult get = await CommandResult.Create(["kv", "get", $"-http-addr=unix://{socket}", "unix"]);
         Assert.Equal(new CommandResult(0, "x\n", ""), get);
         Assert.Equal((UnixFileMode)0b111_111_000, File.GetUnixFileMode(socket));
     }

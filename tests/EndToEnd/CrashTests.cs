@@ -36,13 +36,13 @@ public sealed class CrashTests
     /// <summary>Verifies every acknowledged key and value, and that the prefix's index never decreases.</summary>
     private static async Task<ulong> AllPresent(Agent agent, ConcurrentDictionary<string, string> acknowledged, ulong before, int round)
     {
-        Answer answer = (await agent.Api.Get("/v1/kv/crash/?recurse")).Expect(200);
-        Dictionary<string, string> present = answer.Json.EnumerateArray().ToDictionary(
+        AgentResponse response = (await agent.Api.Get("/v1/kv/crash/?recurse")).Expect(200);
+        Dictionary<string, string> present = response.Json.EnumerateArray().ToDictionary(
             entry => entry.GetProperty("Key").GetString()!,
             entry => System.Text.Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()));
         string[] lost = [.. acknowledged.Where(pair => present.GetValueOrDefault(pair.Key) != pair.Value).Select(pair => pair.Key).Order()];
         Assert.True(lost.Length == 0, $"round {round}: lost {lost.Length} of {acknowledged.Count}: {string.Join(' ', lost.Take(10))}");
-        Assert.True(answer.Index >= before, $"round {round}: index went from {before} back to {answer.Index}");
-        return answer.Index;
+        Assert.True(response.Index >= before, $"round {round}: index went from {before} back to {response.Index}");
+        return response.Index;
     }
 }

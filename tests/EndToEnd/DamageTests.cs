@@ -40,28 +40,28 @@ public sealed class DamageTests
     {
         string snapshots = Path.Combine(raft, "snapshots");
         string log = Path.Combine(raft, "log");
-        string[] Of(string name) => Directory.GetFiles(snapshots, name, SearchOption.AllDirectories);
+        string[] Create(string name) => Directory.GetFiles(snapshots, name, SearchOption.AllDirectories);
         switch (damage)
         {
             case "meta garbage":
-                foreach (string file in Of("meta.json")) File.WriteAllText(file, "garbage");
-                return Of("meta.json")[0];
+                foreach (string file in Create("meta.json")) File.WriteAllText(file, "garbage");
+                return Create("meta.json")[0];
             case "state cut":
-                foreach (string file in Of("state.lz4")) File.WriteAllBytes(file, File.ReadAllBytes(file)[..^5]);
-                return Of("state.lz4")[0];
+                foreach (string file in Create("state.lz4")) File.WriteAllBytes(file, File.ReadAllBytes(file)[..^5]);
+                return Create("state.lz4")[0];
             case "state flipped":
-                foreach (string file in Of("state.lz4"))
+                foreach (string file in Create("state.lz4"))
                 {
                     byte[] content = File.ReadAllBytes(file);
                     content[content.Length / 2] ^= 1;
                     File.WriteAllBytes(file, content);
                 }
 
-                return Of("state.lz4")[0];
+                return Create("state.lz4")[0];
             case "state gone":
-                string gone = Of("state.lz4")[0];
-                foreach (string file in Of("state.lz4")) File.Delete(file);
-                return gone;
+                string removed = Create("state.lz4")[0];
+                foreach (string file in Create("state.lz4")) File.Delete(file);
+                return removed;
             case "snapshots gone":
                 Directory.Delete(snapshots, recursive: true);
                 return snapshots;

@@ -133,14 +133,14 @@ public sealed class DatacenterTests : IDisposable
         await Until.True(async () => (await second.Api.Get("/v1/kv/a?dc=dc1")).Status == 404, "dc2 reaches dc1");
 
         await CommandsTakeTheDatacenter(first, client, second);
-        await AnswersAreThoseOfTheOther(first, client, second);
+        await AssertForwardedResponsesMatch(first, client, second);
         await AddressesAreTranslated(first, second);
         await KeysChangeEverywhere(first, second);
         Assert.Contains("consul_rpc_cross_dc{datacenter=\"dc2\"}", (await first.Api.Get("/v1/agent/metrics?format=prometheus")).Text);
-        foreach (string fault in await Differences(first)) Assert.Fail(fault);
+        foreach (string error in await Differences(first)) Assert.Fail(error);
 
         await second.KillAsync();
-        Answer dead = null!;
+        AgentResponse dead = null!;
         await Until.True(
             async () => (dead = await first.Api.Get("/v1/kv/a?dc=dc2")).Text == "Remote DC has no server currently reachable", "dc2 is gone");
         Assert.Equal(500, dead.Status);
@@ -162,7 +162,7 @@ public sealed class DatacenterTests : IDisposable
         Assert.Equal((1, "Error listing nodes: Unexpected response code: 500 (No path to datacenter)\n"), (unknown.Exit, unknown.Error));
     }
 
-    private static async Task AnswersAreThoseOfTheOther(Agent first, Agent client, Agent second)
+    private static async Task AssertForwardedResponsesMatch(Agent first, Agent client, Agent second)
     {
         string[] paths =
         [
@@ -176,10 +176,10 @@ public sealed class DatacenterTests : IDisposable
         }
 
         ulong index = (await client.Api.Get("/v1/kv/cli?dc=dc2")).Index;
-        Task<Answer> waiting = client.Api.Get($"/v1/kv/cli?dc=dc2&raw&index={index}&wait=60s");
+        Task<AgentResponse> waiting = client.Api.Get($"/v1/kv/cli?dc=dc2&raw&index={index}&wait=60s");
         await second.Api.Put("/v1/kv/other", "1");
         await first.Api.Put("/v1/kv/cli?dc=dc2&flags=1", "1");
-        Answer changed = await waiting.WaitAsync(Until.Deadline);
+        AgentResponse changed = await waiting.WaitAsync(Until.Deadline);
         Assert.True(changed.Index > index);
         byte[] archive = (await first.Api.Get("/v1/snapshot?dc=dc2")).Expect(200).Body;
         (await client.Api.Put("/v1/snapshot?dc=dc2", archive)).Expect(200);
@@ -195,10 +195,10 @@ public sealed class DatacenterTests : IDisposable
         (await second.Api.Put("/v1/catalog/register", External)).Expect(200);
         JsonElement there = (await second.Api.Get("/v1/catalog/service/out")).Expect(200).Json[0];
         JsonElement here = (await first.Api.Get("/v1/catalog/service/out?dc=dc2")).Expect(200).Json[0];
-        Assert.Equal(("10.0.0.1", "10.0.0.2", 80), AddressesOf(there));
-        Assert.Equal(("10.9.9.9", "9.9.9.9", 8080), AddressesOf(here));
+        Assert.Equal(("10.0.0.1", "10.0.0.2", 80), GetAddresses(there));
+        Assert.Equal(("10.9.9.9", "9.9.9.9", 8080), GetAddresses(here));
 
-        static (string?, string?, int) AddressesOf(JsonElement instance) => (
+        static (string?, string?, int) GetAddresses(JsonElement instance) => (
             instance.GetProperty("Address").GetString(), instance.GetProperty("ServiceAddress").GetString(),
             instance.GetProperty("ServicePort").GetInt32());
     }
@@ -219,12 +219,12 @@ public sealed class DatacenterTests : IDisposable
         await SucceedsAsync(first, HttpMethod.Put, key);
     }
 
-    private static async Task<Answer> SucceedsAsync(Agent agent, HttpMethod method, byte[]? body)
+    private static async Task<AgentResponse> SucceedsAsync(Agent agent, HttpMethod method, byte[]? body)
     {
-        Answer answer = null!;
+        AgentResponse response = null!;
         await Until.True(
-            async () => (answer = await agent.Api.Send(method, "/v1/operator/keyring", body)).Status == 200, $"{method} of the keyring");
-        return answer;
+            async () => (response = await agent.Api.Send(method, "/v1/operator/keyring", body)).Status == 200, $"{method} of the keyring");
+        return response;
     }
 
     /// <summary>
@@ -232,17 +232,17 @@ public sealed class DatacenterTests : IDisposable
     /// </summary>
     private static async Task<List<string>> Differences(Agent agent)
     {
-        List<string> faults = [];
+        List<string> errors = [];
         foreach (string line in Recorded.Split('\n'))
         {
             string[] words = line.Split(' ', 4);
             byte[]? body = words.Length > 3 ? System.Text.Encoding.UTF8.GetBytes(words[3]) : null;
-            Answer answer = await agent.Api.Send(new HttpMethod(words[1]), words[2], body);
-            bool isHonoured = answer is { Status: 500, Text: "No path to datacenter" };
-            bool exists = answer.Status != 404 || answer.Headers.ContainsKey("X-Consul-Index");
-            if (exists && isHonoured != (words[0] == "honoured")) faults.Add($"{line}: {answer.Status} {answer.Text}");
+            AgentResponse response = await agent.Api.Send(new HttpMethod(words[1]), words[2], body);
+            bool isHonoured = response is { Status: 500, Text: "No path to datacenter" };
+            bool exists = response.Status != 404 || response.Headers.ContainsKey("X-Consul-Index");
+            if (exists && isHonoured != (words[0] == "honoured")) errors.Add($"{line}: {response.Status} {response.Text}");
         }
 
-        return faults;
+        return errors;
     }
 }

@@ -16,7 +16,7 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         Assert.Contains("BEGIN EC PRIVATE KEY", PublicListener(proxy), StringComparison.Ordinal);
         int start = proxy.Updates.Count;
         await mesh.AddEndpointAsync("web", 2);
-        await proxy.FollowAsync(() => PortsOf(proxy) is [1, 2]);
+        await proxy.FollowAsync(() => GetPorts(proxy) is [1, 2]);
         await mesh.AllowAsync("shop", "web");
         await proxy.FollowAsync(() => PublicListener(proxy).Contains("svc/shop$", StringComparison.Ordinal));
         Assert.Equal([(Endpoints, 1), (Listeners, 1)], proxy.Updates.Skip(start).Select(static update => (update.Type, update.Resources.Count)));
@@ -81,14 +81,14 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         using DeltaClient other = await StartAsync(mesh, "cart");
         string token = await mesh.CreateTokenAsync("cart");
         using DeltaClient revoked = mesh.Connect("cart", token);
-        await revoked.FollowAsync(() => PortsOf(revoked) is [1]);
+        await revoked.FollowAsync(() => GetPorts(revoked) is [1]);
         await mesh.DeleteTokenAsync(token);
         await Until.True(async () => (await mesh.Client.Api.Get($"/v1/agent/services?token={token}")).Status == 403, "the cached token expires");
 
         await mesh.AddEndpointAsync("cart", 2);
         Assert.Equal("16: unauthenticated: ACL not found", await revoked.FollowToEndAsync());
-        Assert.Equal([1], PortsOf(revoked));
-        await other.FollowAsync(() => PortsOf(other) is [1, 2]);
+        Assert.Equal([1], GetPorts(revoked));
+        await other.FollowAsync(() => GetPorts(other) is [1, 2]);
         Assert.DoesNotContain(token, mesh.Client.Output.Text, StringComparison.Ordinal);
     }
 
@@ -129,7 +129,7 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
     {
         const string Permissions = """ "Permissions":[{"Action":"deny","HTTP":{"PathRegex":"/(?!public).*"}}] """;
         (await WriteAsync("config", """{"Kind":"service-defaults","Name":"strict","Protocol":"http"}""")).Expect(200);
-        Answer[] writes =
+        AgentResponse[] writes =
         [
             await WriteAsync("config", $$"""{"Kind":"service-intentions","Name":"strict","Sources":[{"Name":"shop",{{Permissions}}}]}"""),
             await WriteAsync("connect/intentions/exact", $$"""{ {{Permissions}} }""", "&source=shop&destination=strict"),
@@ -137,7 +137,7 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         Assert.All(writes, static write => Assert.Contains("is not a regular expression in RE2 syntax", write.Text, StringComparison.Ordinal));
         (await mesh.Client.Api.Get($"/v1/config/service-intentions/strict?{ClosedCluster.Manager}")).Expect(404);
 
-        async Task<Answer> WriteAsync(string path, string body, string query = "") =>
+        async Task<AgentResponse> WriteAsync(string path, string body, string query = "") =>
             await mesh.Client.Api.Put($"/v1/{path}?{ClosedCluster.Manager}{query}", body);
     }
 
@@ -154,7 +154,7 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
 
         await mesh.AddEndpointAsync("picky", 3);
         DeltaUpdate next = (await proxy.ReceiveAsync())!;
-        Assert.Equal([1, 2, 3], DeltaClient.PortsOf(next.Resources.Single()));
+        Assert.Equal([1, 2, 3], DeltaClient.GetPorts(next.Resources.Single()));
         Assert.InRange(mesh.Client.Output.Text.Split("node_id=picky-proxy").Length - 1, 2, 20);
         proxy.Accept(next);
         await CountsAsync(0);
@@ -173,10 +173,10 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         for (int port = 2; port <= 6; port++)
         {
             await mesh.AddEndpointAsync("slow", port);
-            await other.FollowAsync(() => PortsOf(other).Length == port);
+            await other.FollowAsync(() => GetPorts(other).Length == port);
         }
 
-        await stuck.FollowAsync(() => PortsOf(stuck).Length == 6);
+        await stuck.FollowAsync(() => GetPorts(stuck).Length == 6);
         Assert.InRange(stuck.Updates.Count - start, 1, 3);
     }
 
@@ -252,11 +252,11 @@ public sealed class DeltaXdsTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
         await mesh.AddEndpointAsync(service, 1);
         await mesh.RegisterProxyAsync(service);
         DeltaClient proxy = mesh.Connect(service, await mesh.CreateTokenAsync(service));
-        await proxy.FollowAsync(() => PortsOf(proxy) is [1]);
+        await proxy.FollowAsync(() => GetPorts(proxy) is [1]);
         return proxy;
     }
 
-    internal static int[] PortsOf(DeltaClient proxy) => [.. proxy[Endpoints].Values.SelectMany(DeltaClient.PortsOf)];
+    internal static int[] GetPorts(DeltaClient proxy) => [.. proxy[Endpoints].Values.SelectMany(DeltaClient.GetPorts)];
 
     private static string PublicListener(DeltaClient proxy) => Encoding.UTF8.GetString(
         proxy[Listeners].Values.Single(static listener => listener.Name.StartsWith("public_listener", StringComparison.Ordinal)).Encoded);

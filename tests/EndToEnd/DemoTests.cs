@@ -14,7 +14,7 @@ public sealed class DemoTests
         Assert.Equal(["passing", "passing", "passing"], await ReadStatusesAsync(agent, "storefront"));
         Assert.Equal(["passing", "passing", "critical"], await ReadStatusesAsync(agent, "api"));
         Assert.Equal(["critical", "critical"], await ReadStatusesAsync(agent, "payments"));
-        Assert.Equal(2, (await DnsClient.Ask(agent.DnsPort, "api.service.consul", "A")).Answers.Length);
+        Assert.Equal(2, (await DnsClient.QueryAsync(agent.DnsPort, "api.service.consul", "A")).Answers.Length);
         Assert.Equal("5s", (await agent.Api.Get("/v1/kv/config/api/timeout?raw")).Text);
         Assert.False((await agent.Api.Get("/v1/connect/intentions/check?source=storefront&destination=payments")).Json.GetProperty("Allowed").GetBoolean());
         // The agent runs no check, so it dials nothing.

@@ -44,8 +44,8 @@ public sealed class DescriptorTests
         byte[] requests = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET /v1/kv/none HTTP/1.1\r\nHost: x\r\n\r\n", 2000)));
         using Socket busy = await ConnectAsync(agent, requests);
         using var stop = new CancellationTokenSource();
-        var answers = new byte[1024 * 1024];
-        Task reading = Task.Run(() => UntilStopped(() => busy.ReceiveAsync(answers, stop.Token)));
+        var responses = new byte[1024 * 1024];
+        Task reading = Task.Run(() => UntilStopped(() => busy.ReceiveAsync(responses, stop.Token)));
         Task writing = Task.Run(() => UntilStopped(() => busy.SendAsync(requests, stop.Token)));
         for (int i = 0; i < 50; i++)
         {

@@ -70,15 +70,15 @@ public sealed class DiskTests
         var acknowledged = new List<string>();
         byte[] value = new byte[400_000];
         new Random(7).NextBytes(value);
-        Answer answer = await agent.Api.Put("/v1/kv/full/0", value);
-        while (answer.Status == 200 && acknowledged.Count < 1000)
+        AgentResponse response = await agent.Api.Put("/v1/kv/full/0", value);
+        while (response.Status == 200 && acknowledged.Count < 1000)
         {
             acknowledged.Add($"full/{acknowledged.Count}");
-            answer = await agent.Api.Put($"/v1/kv/full/{acknowledged.Count}", value);
+            response = await agent.Api.Put($"/v1/kv/full/{acknowledged.Count}", value);
         }
 
-        Assert.Equal(500, answer.Status);
-        Assert.NotEmpty(answer.Text);
+        Assert.Equal(500, response.Status);
+        Assert.NotEmpty(response.Text);
         Assert.Equal(value, (await agent.Api.Get($"/v1/kv/{acknowledged[^1]}?raw&stale")).Expect(200).Body);
         await agent.KillAsync();
         disk.Grow(400);
@@ -112,10 +112,10 @@ public sealed class DiskTests
     {
         for (int i = 0; i < lengths.Length; i++)
         {
-            Answer answer = await agent.Api.Get($"/v1/kv/torn/{i}?raw");
+            AgentResponse response = await agent.Api.Get($"/v1/kv/torn/{i}?raw");
             bool last = i == lengths.Length - 1;
-            if (last && answer.Status == 404) continue;
-            Assert.True(answer.Status == 200 && answer.Text == new string('v', lengths[i]), $"{what}: key {i} is lost or wrong");
+            if (last && response.Status == 404) continue;
+            Assert.True(response.Status == 200 && response.Text == new string('v', lengths[i]), $"{what}: key {i} is lost or wrong");
         }
     }
 

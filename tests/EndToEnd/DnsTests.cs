@@ -13,12 +13,13 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     public async Task Service_is_found_over_both_transports()
     {
         Assert.Equal(200, (await Agent.Api.Put("/v1/agent/service/register", """{"Name":"found","Port":80,"Address":"192.0.2.1"}""")).Status);
-        await Until.True(async () => (await DnsClient.Ask(Agent.DnsPort, "found.service.consul", "A")).Answers.Length == 1, "the service");
+        await Until.True(
+            async () => (await DnsClient.QueryAsync(Agent.DnsPort, "found.service.consul", "A")).Answers.Length == 1, "the service");
         byte[] question = DnsMessage.Query("FOUND.service.consul", "SRV");
-        DnsMessage answer = await DnsClient.Ask(Agent.DnsPort, question);
-        Assert.Equal(["FOUND.service.consul. 0 IN SRV 1 1 80 c0000201.addr.dc1.consul."], answer.Answers);
-        Assert.Contains("c0000201.addr.dc1.consul. 0 IN A 192.0.2.1", answer.Additional);
-        Assert.Equal(answer.Text, (await DnsClient.AskTogether(Agent.DnsPort, question))[0].Text);
+        DnsMessage response = await DnsClient.QueryAsync(Agent.DnsPort, question);
+        Assert.Equal(["FOUND.service.consul. 0 IN SRV 1 1 80 c0000201.addr.dc1.consul."], response.Answers);
+        Assert.Contains("c0000201.addr.dc1.consul. 0 IN A 192.0.2.1", response.Additional);
+        Assert.Equal(response.Text, (await DnsClient.QueryTogetherAsync(Agent.DnsPort, question))[0].Text);
         Assert.Contains($"DNS: {Agent.DnsPort})", Agent.Output.Text);
     }
 
@@ -27,9 +28,9 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     public async Task Queries_can_be_pipelined_on_a_connection()
     {
         byte[][] questions = [.. Enumerable.Range(0, 300).Select(static id => DnsMessage.Query("n1.node.consul", "A", id))];
-        List<DnsMessage> answers = await DnsClient.AskTogether(Agent.DnsPort, questions);
-        Assert.Equal(Enumerable.Range(0, 300), answers.Select(static answer => answer.Id));
-        Assert.All(answers, static answer => Assert.Equal(["n1.node.consul. 0 IN A 127.0.0.1"], answer.Answers));
+        List<DnsMessage> answers = await DnsClient.QueryTogetherAsync(Agent.DnsPort, questions);
+        Assert.Equal(Enumerable.Range(0, 300), answers.Select(static response => response.Id));
+        Assert.All(answers, static response => Assert.Equal(["n1.node.consul. 0 IN A 127.0.0.1"], response.Answers));
     }
 
     [Fact]
@@ -56,9 +57,10 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     [Fact]
     public async Task Invalid_queries_get_error_codes()
     {
-        Assert.Equal("FORMERR qr rd\n", (await DnsClient.Ask(Agent.DnsPort, DnsMessage.Query("x", "A")[..^3])).Text);
-        Assert.Equal("NOTIMP qr rd\n", (await DnsClient.Ask(Agent.DnsPort, DnsMessage.Query("x", "A", flags: 0x2900))).Text);
-        Assert.Equal("REFUSED qr rd\n? example.com. IN A\n", (await DnsClient.Ask(Agent.DnsPort, "example.com", "A", payload: null)).Text);
+        Assert.Equal("FORMERR qr rd\n", (await DnsClient.QueryAsync(Agent.DnsPort, DnsMessage.Query("x", "A")[..^3])).Text);
+        Assert.Equal("NOTIMP qr rd\n", (await DnsClient.QueryAsync(Agent.DnsPort, DnsMessage.Query("x", "A", flags: 0x2900))).Text);
+        Assert.Equal(
+            "REFUSED qr rd\n? example.com. IN A\n", (await DnsClient.QueryAsync(Agent.DnsPort, "example.com", "A", payload: null)).Text);
     }
 
     /// <summary>Sends more queries than the agent and the kernel can queue. Later queries must be answered normally.</summary>
@@ -71,7 +73,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         for (int i = 0; i < 50_000; i++) await flood.SendAsync(question);
         var watch = System.Diagnostics.Stopwatch.StartNew();
         // The kernel drops datagrams while its queue is full, so the first attempt may be lost.
-        Assert.Equal("NOERROR", (await DnsClient.Ask(Agent.DnsPort, question, TimeSpan.FromMilliseconds(200))).Code);
+        Assert.Equal("NOERROR", (await DnsClient.QueryAsync(Agent.DnsPort, question, TimeSpan.FromMilliseconds(200))).Code);
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(5), $"{watch.Elapsed}");
     }
 
@@ -84,10 +86,10 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await client.ConnectAsync(IPAddress.Parse("127.0.0.9"), agent.DnsPort);
         using var deadline = new CancellationTokenSource(Until.Deadline);
-        byte[] answer = new byte[1000];
+        byte[] response = new byte[1000];
         await client.SendAsync(DnsMessage.Query("7f000001.addr.consul", "A"));
-        int length = await client.ReceiveAsync(answer, deadline.Token);
-        Assert.Single(DnsMessage.Parse(answer.AsSpan(0, length)).Answers);
+        int length = await client.ReceiveAsync(response, deadline.Token);
+        Assert.Single(DnsMessage.Parse(response.AsSpan(0, length)).Answers);
     }
 
     [Fact]
@@ -96,9 +98,10 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         const int Count = 90;
         await Task.WhenAll(Enumerable.Range(1, Count).Select(i => Agent.Api.Put(
             "/v1/catalog/register", $$$"""{"Node":"long{{{i}}}","Address":"10.0.1.{{{i}}}","Service":{"Service":"long","Port":{{{i}}}}}""")));
-        DnsMessage answer = await DnsClient.Ask(Agent.DnsPort, "long.service.consul", "SRV", payload: 16_000);
-        Assert.Equal((Count, Count + 1), (answer.Answers.Length, answer.Additional.Length));
-        Assert.InRange((await DnsClient.Ask(Agent.DnsPort, "long.service.consul", "SRV", payload: 4096)).Answers.Length, 50, Count - 1);
+        DnsMessage response = await DnsClient.QueryAsync(Agent.DnsPort, "long.service.consul", "SRV", payload: 16_000);
+        Assert.Equal((Count, Count + 1), (response.Answers.Length, response.Additional.Length));
+        Assert.InRange(
+            (await DnsClient.QueryAsync(Agent.DnsPort, "long.service.consul", "SRV", payload: 4096)).Answers.Length, 50, Count - 1);
     }
 
     /// <summary>One recursor never responds and the other resolves the name; both are local mocks.</summary>
@@ -107,32 +110,32 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     {
         using var silent = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         using var knowing = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        Task answering = AnswerAsync(knowing);
+        Task responding = RespondAsync(knowing);
         string config = $$$"""
             {"recursors":["{{{silent.Client.LocalEndPoint}}}","{{{knowing.Client.LocalEndPoint}}}"],"dns_config":{"recursor_timeout":"300ms"}}
             """;
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
         await Until.True(async () => (await agent.Api.Get("/v1/catalog/node/n1")).Text.Length > 4, "the agent's own node is known");
-        Task<DnsMessage> first = DnsClient.Ask(agent.DnsPort, "example.com", "A");
-        Assert.Equal(["n1.node.consul. 0 IN A 127.0.0.1"], (await DnsClient.Ask(agent.DnsPort, "n1.node.consul", "A")).Answers);
+        Task<DnsMessage> first = DnsClient.QueryAsync(agent.DnsPort, "example.com", "A");
+        Assert.Equal(["n1.node.consul. 0 IN A 127.0.0.1"], (await DnsClient.QueryAsync(agent.DnsPort, "n1.node.consul", "A")).Answers);
         Assert.Equal(["example.com. 60 IN A 192.0.2.99"], (await first).Answers);
         while (silent.Available > 0) await silent.ReceiveAsync();
-        for (int i = 0; i < 20; i++) Assert.Single((await DnsClient.Ask(agent.DnsPort, "example.com", "A")).Answers);
+        for (int i = 0; i < 20; i++) Assert.Single((await DnsClient.QueryAsync(agent.DnsPort, "example.com", "A")).Answers);
         Assert.Equal(0, silent.Available);
 
         await agent.Api.Put("/v1/agent/service/register", """{"Name":"alias","Port":80,"Address":"example.com"}""");
         string[] expected = ["alias.service.consul. 0 IN CNAME example.com.", "example.com. 0 IN A 192.0.2.99"];
         await Until.True(
-            async () => (await DnsClient.Ask(agent.DnsPort, "alias.service.consul", "A")).Answers.SequenceEqual(expected), "the host behind the alias");
+            async () => (await DnsClient.QueryAsync(agent.DnsPort, "alias.service.consul", "A")).Answers.SequenceEqual(expected), "the host behind the alias");
         knowing.Close();
-        await answering;
+        await responding;
     }
 
     [Fact]
     public async Task Host_name_resolves_to_both_families_although_the_first_recursor_refuses()
     {
         using var knowing = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        Task answering = AnswerAsync(knowing);
+        Task responding = RespondAsync(knowing);
         // The shared agent has no recursors, so it refuses names outside its domain.
         string config = $$"""{"recursors":["127.0.0.1:{{Agent.DnsPort}}","{{knowing.Client.LocalEndPoint}}"]}""";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
@@ -141,11 +144,11 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         const string Alias = "db.service.consul. 0 IN CNAME example.com.";
         const string V4 = "example.com. 0 IN A 192.0.2.99", V6 = "example.com. 0 IN AAAA 2001:db8::63";
 
-        Assert.Equal([Alias, V4], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "A")).Answers);
-        Assert.Equal([Alias, V6], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "AAAA")).Answers);
-        Assert.Equal([V4, V6], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "SRV")).Additional[..2]);
+        Assert.Equal([Alias, V4], (await DnsClient.QueryAsync(agent.DnsPort, "db.service.consul", "A")).Answers);
+        Assert.Equal([Alias, V6], (await DnsClient.QueryAsync(agent.DnsPort, "db.service.consul", "AAAA")).Answers);
+        Assert.Equal([V4, V6], (await DnsClient.QueryAsync(agent.DnsPort, "db.service.consul", "SRV")).Additional[..2]);
         knowing.Close();
-        await answering;
+        await responding;
     }
 
     [Fact]
@@ -155,8 +158,8 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         string config = $$$"""{"recursors":["127.0.0.1:{{{port}}}"],"dns_config":{"recursor_timeout":"10m"}}""";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config, Flags = [$"-dns-port={port}"] });
 
-        Assert.Equal("SERVFAIL", (await DnsClient.Ask(port, "example.com", "A")).Code);
-        Assert.Equal("SERVFAIL", (await DnsClient.AskTogether(port, DnsMessage.Query("example.com", "A")))[0].Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.QueryAsync(port, "example.com", "A")).Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.QueryTogetherAsync(port, DnsMessage.Query("example.com", "A")))[0].Code);
         await Until.True(() => agent.Output.Contains("a recursor sends queries back to this agent"), "the loop is logged");
     }
 
@@ -171,7 +174,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     /// <summary>Answers every query with an A or AAAA record until the socket is closed.</summary>
-    private static async Task AnswerAsync(UdpClient server)
+    private static async Task RespondAsync(UdpClient server)
     {
         try
         {
@@ -185,8 +188,8 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
                 byte type = message[end - 3];
                 byte[] address = IPAddress.Parse(type == 1 ? "192.0.2.99" : "2001:db8::63").GetAddressBytes();
                 byte[] record = [0xc0, 12, 0, type, 0, 1, 0, 0, 0, 60, 0, (byte)address.Length, .. address];
-                byte[] answer = [.. message[..2], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0, .. message[12..end], .. record];
-                await server.SendAsync(answer, question.RemoteEndPoint);
+                byte[] response = [.. message[..2], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0, .. message[12..end], .. record];
+                await server.SendAsync(response, question.RemoteEndPoint);
             }
         }
         catch (Exception closed) when (closed is ObjectDisposedException or SocketException)

@@ -35,7 +35,7 @@ public sealed class DoctorTests
     [Fact]
     public async Task Unreachable_agent_is_reported()
     {
-        CommandResult result = await CommandResult.Of(["doctor", $"-http-addr=127.0.0.1:{Ports.Free()}"]);
+        CommandResult result = await CommandResult.Create(["doctor", $"-http-addr=127.0.0.1:{Ports.Free()}"]);
         Assert.Equal(1, result.Exit);
         Assert.StartsWith("UNKNOWN   everything: cannot reach the agent: ", result.Out, StringComparison.Ordinal);
     }

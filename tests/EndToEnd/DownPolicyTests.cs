@@ -37,20 +37,20 @@ public sealed class DownPolicyTests : IDisposable
         await Until.True(async () => (await ReadAsync(others[2], known)).Status == 403, "the answer is too old");
         foreach ((Agent other, (string policy, int usedBefore, int never)) in others.Zip(cases))
         {
-            Answer[] answers = [await ReadAsync(other, known), await ReadAsync(other, unused), await ReadAsync(other, known)];
-            Assert.Equal($"{policy}: {usedBefore} {never} {usedBefore}", $"{policy}: {string.Join(' ', answers.Select(static a => a.Status))}");
-            Assert.All(answers.Where(static answer => answer.Status == 403), static answer => Assert.Equal("Permission denied", answer.Text));
+            AgentResponse[] responses = [await ReadAsync(other, known), await ReadAsync(other, unused), await ReadAsync(other, known)];
+            Assert.Equal($"{policy}: {usedBefore} {never} {usedBefore}", $"{policy}: {string.Join(' ', responses.Select(static a => a.Status))}");
+            Assert.All(responses.Where(static response => response.Status == 403), static response => Assert.Equal("Permission denied", response.Text));
         }
     }
 
     /// <summary>Verifies that the only tokens are the primary's: local tokens and logins are disabled.</summary>
     private static async Task KeepsNoTokensAsync(Agent other, string known)
     {
-        Answer local = await other.Api.Put($"/v1/acl/token?token={Master}", """{"Local":true}""");
+        AgentResponse local = await other.Api.Put($"/v1/acl/token?token={Master}", """{"Local":true}""");
         Assert.Equal((500, "Local tokens are disabled"), (local.Status, local.Text));
-        Answer methods = await other.Api.Get($"/v1/acl/auth-methods?token={Master}");
+        AgentResponse methods = await other.Api.Get($"/v1/acl/auth-methods?token={Master}");
         Assert.Equal((500, "Token replication is required for auth methods to function"), (methods.Status, methods.Text));
-        Answer all = (await other.Api.Get($"/v1/acl/tokens?token={Master}")).Expect(200);
+        AgentResponse all = (await other.Api.Get($"/v1/acl/tokens?token={Master}")).Expect(200);
         Assert.Contains(known, all.Text, StringComparison.Ordinal);
     }
 
@@ -73,9 +73,9 @@ public sealed class DownPolicyTests : IDisposable
     {
         string policy = """{"Name":"POLICY","Rules":"key_prefix \"\" { policy = \"read\" }"}""".Replace("POLICY", "p" + Guid.NewGuid().ToString("N"), StringComparison.Ordinal);
         string id = (await primary.Api.Put($"/v1/acl/policy?token={Master}", policy)).Expect(200).Json.GetProperty("ID").GetString()!;
-        Answer made = (await primary.Api.Put($"/v1/acl/token?token={Master}", $$"""{"Policies":[{"ID":"{{id}}"}]}""")).Expect(200);
+        AgentResponse made = (await primary.Api.Put($"/v1/acl/token?token={Master}", $$"""{"Policies":[{"ID":"{{id}}"}]}""")).Expect(200);
         return made.Json.GetProperty("SecretID").GetString()!;
     }
 
-    private static Task<Answer> ReadAsync(Agent agent, string secret) => agent.Api.Get($"/v1/kv/k?token={secret}");
+    private static Task<AgentResponse> ReadAsync(Agent agent, string secret) => agent.Api.Get($"/v1/kv/k?token={secret}");
 }

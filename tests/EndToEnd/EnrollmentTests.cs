@@ -15,9 +15,9 @@ public sealed class EnrollmentTests : IDisposable
 
     private readonly ClosedCluster _cluster = new();
 
-    private string KeptToken => (string)_cluster.Kept(Node)["Config"]!["ACL"]!["Tokens"]!["Agent"]!;
+    private string PersistedToken => (string)_cluster.ReadPersisted(Node)["Config"]!["ACL"]!["Tokens"]!["Agent"]!;
 
-    private string KeptCertificate => (string)_cluster.Kept(Node)["Certificate"]!["CertPEM"]!;
+    private string PersistedCertificate => (string)_cluster.ReadPersisted(Node)["Certificate"]!["CertPEM"]!;
 
     public void Dispose() => _cluster.Dispose();
 
@@ -25,14 +25,14 @@ public sealed class EnrollmentTests : IDisposable
     public async Task Intro_token_is_needed_initially_and_after_the_certificate_expires()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
-        string intro = _cluster.Issuer.TokenOf(Node);
+        string intro = _cluster.Issuer.GetToken(Node);
         await File.WriteAllTextAsync(_cluster.IntroFile(Node), intro + "\n");
         string own = Path.Combine(server.Folder, "client.hcl");
         await File.WriteAllTextAsync(own, "acl { token_ttl = \"7s\" }");
         using Agent client = ClosedCluster.Launch(Node, [.. _cluster.ClientFlags(Node, server.ServerPort), $"-config-file={own}"]);
         await ClosedCluster.WritesAsync(client.Api, client.Output);
-        string token = KeptToken, first = KeptCertificate;
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_cluster.KeptFile(Node)));
+        string token = PersistedToken, first = PersistedCertificate;
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_cluster.GetPersistedFile(Node)));
 
         // A reload retains the settings from the servers, and local settings take precedence.
         (await client.Api.Put($"/v1/agent/reload?{ClosedCluster.Manager}")).Expect(200);
@@ -42,7 +42,7 @@ public sealed class EnrollmentTests : IDisposable
         Assert.Contains(ClosedCluster.GossipKey, (await client.Run("keyring", "-list", $"-{ClosedCluster.Manager}")).Out, StringComparison.Ordinal);
         Assert.Contains("Reading keyring denied by ACLs", (await client.Run("keyring", "-list")).Error, StringComparison.Ordinal);
         Assert.DoesNotContain($"the certificate of {Node}", diagnosis, StringComparison.Ordinal);
-        Answer self = await client.Api.Get($"/v1/agent/self?{ClosedCluster.Manager}");
+        AgentResponse self = await client.Api.Get($"/v1/agent/self?{ClosedCluster.Manager}");
         JsonElement settings = self.Json.GetProperty("DebugConfig");
         Assert.Equal(("deny", "7s"), (settings.GetProperty("ACLDefaultPolicy").GetString(), settings.GetProperty("ACLTokenTTL").GetString()));
         foreach (string secret in (string[])[intro, token, ClosedCluster.GossipKey, "PRIVATE KEY"])
@@ -50,21 +50,21 @@ public sealed class EnrollmentTests : IDisposable
 
         // Near its expiry, the certificate is renewed using the agent token.
         File.Delete(_cluster.IntroFile(Node));
-        await RestartAsync(client, static kept => kept["ValidAfter"] = "2001-01-01T00:00:00Z");
-        await Until.True(() => KeptCertificate != first, "the next certificate in the file");
-        Assert.Equal(token, KeptToken);
+        await RestartAsync(client, static persisted => persisted["ValidAfter"] = "2001-01-01T00:00:00Z");
+        await Until.True(() => PersistedCertificate != first, "the next certificate in the file");
+        Assert.Equal(token, PersistedToken);
 
         await File.WriteAllTextAsync(_cluster.IntroFile(Node), intro);
         string accessor = (await server.Api.Get($"/v1/acl/token/self?token={token}")).Json.GetProperty("AccessorID").GetString()!;
         (await server.Api.Delete($"/v1/acl/token/{accessor}?{ClosedCluster.Manager}")).Expect(200);
         await File.WriteAllTextAsync(own, "node_meta { life = \"third\" }");
-        using X509Certificate2 ended = _cluster.Authority.Issue("ended", [], fromDays: -2, toDays: -1);
-        await RestartAsync(client, kept =>
+        using X509Certificate2 ended = _cluster.Ca.Issue("ended", [], fromDays: -2, toDays: -1);
+        await RestartAsync(client, persisted =>
         {
-            kept["CertPEM"] = ended.ExportCertificatePem();
-            kept["PrivateKeyPEM"] = ended.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
+            persisted["CertPEM"] = ended.ExportCertificatePem();
+            persisted["PrivateKeyPEM"] = ended.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
         });
-        Assert.NotEqual(token, KeptToken);
+        Assert.NotEqual(token, PersistedToken);
         await Until.True(
             async () => (await server.Api.Get($"/v1/catalog/node/{Node}?{ClosedCluster.Manager}")).Text.Contains("third", StringComparison.Ordinal),
             "a sync with the new token", 2 * Until.Deadline);
@@ -74,17 +74,17 @@ public sealed class EnrollmentTests : IDisposable
     public async Task Client_that_cannot_start_says_why()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
-        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.TokenOf("another"));
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.GetToken("another"));
         using Agent client = ClosedCluster.Launch(Node, _cluster.ClientFlags(Node, server.ServerPort));
         await Until.True(() => client.Output.Contains("Permission denied: Failed JWT claim assertion"), "the refusal");
         client.Send(Signal.Interrupt);
         Assert.Equal(1, await client.WaitForExit());
-        Assert.False(File.Exists(_cluster.KeptFile(Node)));
+        Assert.False(File.Exists(_cluster.GetPersistedFile(Node)));
 
-        await File.WriteAllTextAsync(_cluster.KeptFile(Node), "{}");
+        await File.WriteAllTextAsync(_cluster.GetPersistedFile(Node), "{}");
         client.Start();
         Assert.Equal(1, await client.WaitForExit());
-        Assert.Contains($"remove {_cluster.KeptFile(Node)} to ask the servers again", client.Output.Text, StringComparison.Ordinal);
+        Assert.Contains($"remove {_cluster.GetPersistedFile(Node)} to ask the servers again", client.Output.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class EnrollmentTests : IDisposable
         // Even an expired certificate must not delay the start.
         string valid = await File.ReadAllTextAsync(file);
         JsonNode expired = JsonNode.Parse(valid)!;
-        using X509Certificate2 certificate = _cluster.Authority.Issue("expired", [], fromDays: -2, toDays: -1);
+        using X509Certificate2 certificate = _cluster.Ca.Issue("expired", [], fromDays: -2, toDays: -1);
         expired["Certificate"]!["CertPEM"] = certificate.ExportCertificatePem();
         expired["Certificate"]!["PrivateKeyPEM"] = certificate.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
         await StartWithoutServersAsync(expired.ToJsonString());
@@ -161,7 +161,7 @@ public sealed class EnrollmentTests : IDisposable
     {
         using Agent first = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
         string addresses = Path.Combine(first.Folder, "addresses.hcl");
-        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.TokenOf(Node));
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.GetToken(Node));
         await PointAtAsync(first);
         using Agent client = ClosedCluster.Launch(Node, _cluster.TrustFlag, "-retry-interval=1s", $"-config-file={addresses}");
         await ClosedCluster.WritesAsync(client.Api, client.Output);
@@ -182,9 +182,9 @@ public sealed class EnrollmentTests : IDisposable
     private async Task RestartAsync(Agent client, Action<JsonNode> changeCertificate)
     {
         await client.KillAsync();
-        JsonNode kept = _cluster.Kept(Node);
-        changeCertificate(kept["Certificate"]!);
-        await File.WriteAllTextAsync(_cluster.KeptFile(Node), kept.ToJsonString());
+        JsonNode persisted = _cluster.ReadPersisted(Node);
+        changeCertificate(persisted["Certificate"]!);
+        await File.WriteAllTextAsync(_cluster.GetPersistedFile(Node), persisted.ToJsonString());
         client.Start();
         await ClosedCluster.WritesAsync(client.Api, client.Output);
     }

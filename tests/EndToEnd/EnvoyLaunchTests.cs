@@ -70,7 +70,7 @@ public sealed class EnvoyLaunchTests(SharedAgent shared) : IClassFixture<SharedA
         Assert.Contains(message, run.Error, StringComparison.Ordinal);
     }
 
-    private Task<CommandResult> RunAsync(string path, string[] arguments) => CommandResult.Of(
+    private Task<CommandResult> RunAsync(string path, string[] arguments) => CommandResult.Create(
         [
             "connect", "envoy", "-gateway=mesh", "-register", "-service=edge", $"-address=127.0.0.1:{Loopback.ClosedPort().Port}",
             "-bind-address=lan=127.0.0.1", "-grpc-addr=http://127.0.0.1:8502", $"-token={Token}", .. arguments,

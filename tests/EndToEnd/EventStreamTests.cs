@@ -147,7 +147,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         await PutAsync("kv/restored/later", "3");
         Assert.Equal(["restored/later=3"], KeyChanges(await keys.ExpectAsync("change")));
 
-        Task<Answer> RegisterAsync(string node) =>
+        Task<AgentResponse> RegisterAsync(string node) =>
             PutAsync("catalog/register", $$"""{"Node":"{{node}}","Address":"10.0.0.1","Service":{"Service":"restored"} }""");
     }
 
@@ -160,7 +160,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         select change.GetProperty("Key").GetString()
             + (entry.ValueKind == JsonValueKind.Null ? " deleted" : $"={(char)entry.GetProperty("Value").GetBytesFromBase64()[0]}");
 
-    private async Task<Answer> PutAsync(string path, string body) =>
+    private async Task<AgentResponse> PutAsync(string path, string body) =>
         (await agents.Server.Api.Put($"/v1/{path}?token={Root}", body)).Expect(200);
 
     private async Task<(string Secret, string Accessor)> GrantAsync(string rules)
@@ -174,7 +174,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
     /// <summary>A server and a client agent that all tests share.</summary>
     public sealed class Agents : IAsyncLifetime, IDisposable
     {
-        private readonly TestAuthority _authority = new();
+        private readonly TestCa _ca = new();
         private readonly string _folder = Leftovers.NewFolder("streams");
         private readonly int _httpsPort = Ports.Free();
         private readonly HttpClient _http1;
@@ -187,8 +187,8 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
 
         public async Task InitializeAsync()
         {
-            using X509Certificate2 certificate = _authority.Server();
-            await File.WriteAllTextAsync($"{_folder}/ca.pem", _authority.Pem);
+            using X509Certificate2 certificate = _ca.Server();
+            await File.WriteAllTextAsync($"{_folder}/ca.pem", _ca.Pem);
             await File.WriteAllTextAsync($"{_folder}/cert.pem", certificate.ExportCertificatePem());
             await File.WriteAllTextAsync($"{_folder}/key.pem", certificate.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
             string config = $$"""
@@ -211,7 +211,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
             _http2.Dispose();
             _client?.Dispose();
             Server?.Dispose();
-            _authority.Dispose();
+            _ca.Dispose();
             Directory.Delete(_folder, recursive: true);
         }
 
@@ -223,7 +223,7 @@ public sealed class EventStreamTests(EventStreamTests.Agents agents) : IClassFix
         private HttpClient CreateClient(Version version)
         {
             var handler = new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 };
-            handler.SslOptions.CertificateChainPolicy = ChainPolicies.Of([_authority.Certificate]);
+            handler.SslOptions.CertificateChainPolicy = ChainPolicies.Create([_ca.Certificate]);
             return new HttpClient(handler) { DefaultRequestVersion = version, DefaultRequestHeaders = { Host = "localhost" } };
         }
     }

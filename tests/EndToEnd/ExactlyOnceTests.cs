@@ -16,7 +16,7 @@ public sealed class ExactlyOnceTests
     {
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
-        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
+        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.GetToken("c1"));
         using Agent client = ClosedCluster.Launch("c1", cluster.ClientFlags("c1", server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         const string Rules =
@@ -28,13 +28,13 @@ public sealed class ExactlyOnceTests
         (await server.Api.Put($"/v1/catalog/register?{Manager}", Service)).Expect(200);
 
         (await PutAsync(client, "/v1/session/create", Session, "key-1")).Expect(403);
-        Answer raft = await server.Api.Get($"/v1/operator/raft/configuration?{Manager}");
+        AgentResponse raft = await server.Api.Get($"/v1/operator/raft/configuration?{Manager}");
         Assert.NotEqual(2, raft.Expect(200).Json.GetProperty("StateLevel").GetInt32());
 
-        Answer[] racing = await Task.WhenAll(
+        AgentResponse[] racing = await Task.WhenAll(
             Enumerable.Range(0, 8).Select(n => PutAsync(n % 2 == 0 ? client : server, $"/v1/session/create?{app}", Session, "key-1")));
-        string session = Assert.Single(racing.Select(static answer => Text(answer, "ID")).Distinct());
-        Assert.Single(racing, static answer => !answer.Headers.ContainsKey(Replayed));
+        string session = Assert.Single(racing.Select(static response => Text(response, "ID")).Distinct());
+        Assert.Single(racing, static response => !response.Headers.ContainsKey(Replayed));
         Assert.NotEqual(session, Text(await PutAsync(client, $"/v1/session/create?{Manager}", Session, "key-1"), "ID"));
 
         // Without permission on the node, the retry names a service that no longer exists.
@@ -60,11 +60,11 @@ public sealed class ExactlyOnceTests
         string session = Text(await agent.Api.Put("/v1/session/create", """{"TTL":"1m"}"""), "ID");
         foreach (string path in (string[])[$"session/renew/{session}", "agent/service/register", "agent/check/pass/service:web"])
         {
-            Answer answer = await PutAsync(agent, $"/v1/{path}", """{"Name":"web","Check":{"TTL":"1m"}}""", "\"key-1\"");
-            Assert.DoesNotContain(Warning, answer.Expect(200).Headers.Keys);
+            AgentResponse response = await PutAsync(agent, $"/v1/{path}", """{"Name":"web","Check":{"TTL":"1m"}}""", "\"key-1\"");
+            Assert.DoesNotContain(Warning, response.Expect(200).Headers.Keys);
         }
 
-        Answer fired = await PutAsync(agent, "/v1/event/fire/deploy", "", "key-1");
+        AgentResponse fired = await PutAsync(agent, "/v1/event/fire/deploy", "", "key-1");
         Assert.Contains("a retry is applied again", fired.Expect(200).Headers[Warning], StringComparison.Ordinal);
         await Until.True(() => agent.Output.Text.Contains("route=/v1/event/fire/", StringComparison.Ordinal), "the logged warning");
     }
@@ -103,9 +103,9 @@ public sealed class ExactlyOnceTests
         }
     }
 
-    private static string Text(Answer answer, string property) => answer.Expect(200).Json.GetProperty(property).GetString()!;
+    private static string Text(AgentResponse response, string property) => response.Expect(200).Json.GetProperty(property).GetString()!;
 
-    private static async Task<Answer> PutAsync(Agent agent, string path, string body, string key)
+    private static async Task<AgentResponse> PutAsync(Agent agent, string path, string body, string key)
     {
         using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
         content.Headers.Add("Idempotency-Key", key);

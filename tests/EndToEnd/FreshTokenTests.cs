@@ -23,25 +23,25 @@ public sealed class FreshTokenTests
                 async () => (await agent.Api.Put($"/v1/kv/{agent.Name}?token={Master}", "v")).Status == 200, $"{agent.Name} takes writes");
         }
 
-        var refused = new List<string>();
+        var rejected = new List<string>();
         for (int i = 0; i < 20; i++)
         {
-            Answer made = await agents[i % agents.Length].Api.Put(
+            AgentResponse made = await agents[i % agents.Length].Api.Put(
                 $"/v1/acl/token?token={Master}", """{"Policies":[{"Name":"global-management"}]}""");
             string secret = made.Expect(200).Json.GetProperty("SecretID").GetString()!;
             string[] results = await Task.WhenAll(agents.SelectMany(agent => new[] { "/v1/agent/self", "/v1/kv/s1?stale" }
                 .Select(path => UseAsync(agent, path, secret))));
-            refused.AddRange(results.Where(static result => result.Length > 0));
+            rejected.AddRange(results.Where(static result => result.Length > 0));
         }
 
-        Assert.Empty(refused);
-        Answer unknown = await client.Api.Get("/v1/agent/self?token=aaaaaaaa-2222-3333-4444-555555555555");
+        Assert.Empty(rejected);
+        AgentResponse unknown = await client.Api.Get("/v1/agent/self?token=aaaaaaaa-2222-3333-4444-555555555555");
         Assert.Equal((403, "ACL not found"), (unknown.Status, unknown.Text));
     }
 
     private static async Task<string> UseAsync(Agent agent, string path, string secret)
     {
-        Answer answer = await agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={secret}");
-        return answer.Status == 200 ? "" : $"{agent.Name} {path}: {answer.Status} {answer.Text}";
+        AgentResponse response = await agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={secret}");
+        return response.Status == 200 ? "" : $"{agent.Name} {path}: {response.Status} {response.Text}";
     }
 }

@@ -30,26 +30,26 @@ public sealed class FreshnessTests
     private static async Task WatchAsync(Agent agent, string mode)
     {
         ulong newest = 0;
-        int answers = 0;
+        int responses = 0;
         await Until.True(
             async () =>
             {
-                Answer answer;
+                AgentResponse response;
                 try
                 {
-                    answer = await agent.Api.Get($"/v1/kv/k/?keys&{mode}");
+                    response = await agent.Api.Get($"/v1/kv/k/?keys&{mode}");
                 }
                 catch (HttpRequestException)
                 {
                     return false;
                 }
 
-                if (answer.Status == 500) return false;
-                Assert.Equal(Keys + 1, answer.Status == 200 ? answer.Json.GetArrayLength() : 0);
-                Assert.True(answer.Index >= newest, $"{agent.Name} went back from {newest} to {answer.Index}");
-                newest = answer.Index;
+                if (response.Status == 500) return false;
+                Assert.Equal(Keys + 1, response.Status == 200 ? response.Json.GetArrayLength() : 0);
+                Assert.True(response.Index >= newest, $"{agent.Name} went back from {newest} to {response.Index}");
+                newest = response.Index;
                 // A nonzero last contact means that the server served the read locally instead of forwarding it.
-                return ++answers > 20 && (mode != "stale" || answer.Headers["X-Consul-Lastcontact"] != "0");
+                return ++responses > 20 && (mode != "stale" || response.Headers["X-Consul-Lastcontact"] != "0");
             },
             $"{agent.Name} answers {mode} reads itself",
             TimeSpan.FromSeconds(60));

@@ -75,17 +75,17 @@ public sealed class GatewayTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
     private static int[] FindPorts(DeltaClient envoy, string prefix) =>
     [
         .. envoy[DeltaClient.Endpoints].Values.Where(endpoints => endpoints.Name.StartsWith($"{prefix}.", StringComparison.Ordinal))
-            .SelectMany(DeltaClient.PortsOf),
+            .SelectMany(DeltaClient.GetPorts),
     ];
 
     /// <summary>The certificates in a resource are preceded by binary data, but must start on a new line to be parsed.</summary>
     private static string AsText(DeltaResource resource) =>
         Encoding.Latin1.GetString(resource.Encoded).Replace("-----BEGIN", "\n-----BEGIN", StringComparison.Ordinal);
 
-    private async Task<Answer> WriteAsync(string path, string body) =>
+    private async Task<AgentResponse> WriteAsync(string path, string body) =>
         (await mesh.Server.Api.Put($"/v1/{path}?{ClosedCluster.Manager}", body)).Expect(200);
 
-    private Task<Answer> RegisterAsync(string service, int port, string fields = """ "Tags":[] """) => WriteAsync(
+    private Task<AgentResponse> RegisterAsync(string service, int port, string fields = """ "Tags":[] """) => WriteAsync(
         "catalog/register", $$"""{"Node":"external","Address":"127.0.0.9","Service":{"Service":"{{service}}","Port":{{port}},{{fields}} } }""");
 
     /// <summary>Registers a gateway with <c>connect envoy</c>, which must find the agent's TLS port, and connects as that gateway.</summary>

@@ -45,7 +45,7 @@ internal sealed class GrpcClient(int port, SslClientAuthenticationOptions? tls =
     }
 
     /// <summary>Returns the status code of a response that has ended.</summary>
-    public static string StatusOf(HttpResponseMessage response) =>
+    public static string GetStatus(HttpResponseMessage response) =>
         response.Headers.Concat(response.TrailingHeaders).Single(static header => header.Key == "grpc-status").Value.Single();
 
     /// <param name="method">The path after <c>/hashicorp.consul.</c>.</param>
@@ -69,7 +69,7 @@ internal sealed class GrpcClient(int port, SslClientAuthenticationOptions? tls =
         using HttpResponseMessage response = await StartAsync(method, message, ("x-consul-token", token));
         byte[]? reply = await NextAsync(response);
         if (reply is not null) Assert.Null(await NextAsync(response));
-        return (StatusOf(response), reply);
+        return (GetStatus(response), reply);
     }
 
     public void Dispose() => _http.Dispose();

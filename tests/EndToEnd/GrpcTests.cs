@@ -49,7 +49,7 @@ public sealed class GrpcTests
         Assert.Equal("0", (await grpc.CallAsync(Logout, GrpcClient.Field(1, secret))).Status);
         Assert.Equal("0", (await grpc.CallAsync(Logout, GrpcClient.Field(1, secret))).Status);
         Assert.Null(await GrpcClient.NextAsync(watch));
-        Assert.Equal("16", GrpcClient.StatusOf(watch));
+        Assert.Equal("16", GrpcClient.GetStatus(watch));
         Assert.Contains($"\"grpc_port\":\"{_port}\"", (await server.Api.Get("/v1/catalog/service/consul?token=root")).Text);
     }
 

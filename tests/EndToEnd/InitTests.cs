@@ -39,10 +39,10 @@ public sealed partial class InitTests : IDisposable
         await RunAsync("keyring", $"-install={next}");
         await RunAsync("keyring", $"-use={next}");
         await RunAsync("keyring", $"-remove={GossipKey().Match(first).Value}");
-        CommandResult conflict = await CommandResult.Of(["init", "add", $"-client=c3={_addresses["c1"]}"], folder: _folder);
+        CommandResult conflict = await CommandResult.Create(["init", "add", $"-client=c3={_addresses["c1"]}"], folder: _folder);
         Assert.Contains("conflicts with the running member c1", conflict.Error);
         await RunAsync("init", "add", Flag("client", "c2"));
-        CommandResult reused = await CommandResult.Of(["init", "add", $"-client=c4={_addresses["c2"]}"], folder: _folder);
+        CommandResult reused = await CommandResult.Create(["init", "add", $"-client=c4={_addresses["c2"]}"], folder: _folder);
         Assert.Contains("Warning: c2 also has the address", reused.Error);
         Start("c2");
         await WaitForNodesAsync(5);
@@ -111,7 +111,7 @@ public sealed partial class InitTests : IDisposable
         byte[] question = DnsMessage.Query($"{service}.service.consul", "A");
         string expected = $"{service}.service.consul. 0 IN A {_addresses[host]}";
         foreach (string name in (string[])[host, resolver])
-            await Until.True(async () => (await DnsClient.Ask(8600, question, address: _addresses[name])).Answers.Contains(expected), expected);
+            await Until.True(async () => (await DnsClient.QueryAsync(8600, question, address: _addresses[name])).Answers.Contains(expected), expected);
     }
 
     private async Task AssertRequestsNeedTlsAndATokenAsync()
@@ -119,7 +119,7 @@ public sealed partial class InitTests : IDisposable
         using var anonymous = new Api($"http://{_addresses["c1"]}:8500");
         Assert.Equal(403, (await anonymous.Put("/v1/kv/k", "v")).Status);
         Assert.Equal("[]", (await anonymous.Get("/v1/catalog/service/web-c1")).Text.Trim());
-        CommandResult withoutCa = await CommandResult.Of(["members"], new(_admin) { ["CONSUL_CACERT"] = "" });
+        CommandResult withoutCa = await CommandResult.Create(["members"], new(_admin) { ["CONSUL_CACERT"] = "" });
         Assert.Contains("x509", withoutCa.Error);
 
         // The RPC port closes a connection that does not start with TLS.
@@ -132,7 +132,7 @@ public sealed partial class InitTests : IDisposable
 
     private async Task<string> RunAsync(params string[] words)
     {
-        CommandResult result = await CommandResult.Of(words, _admin, _folder);
+        CommandResult result = await CommandResult.Create(words, _admin, _folder);
         Assert.True(result.Exit == 0, $"{string.Join(' ', words)}: {result.Out}{result.Error}");
         return result.Out;
     }

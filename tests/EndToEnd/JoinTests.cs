@@ -69,14 +69,14 @@ public sealed class JoinTests
         using Agent server = await Agent.StartAsync();
         using Agent client = Client("c1", "{}");
         await Until.True(() => client.Output.Contains("Consul agent running!"), "the end of the start");
-        foreach ((string address, string fault) in ((string, string)[])[
+        foreach ((string address, string error) in ((string, string)[])[
             ("nonsense:x", "Failed to resolve nonsense:x: strconv.ParseUint: parsing \"x\": invalid syntax"),
             ("127.1:1", "Failed to resolve 127.1:1: lookup 127.1: no such host"),
             ("n9/a]:1", "Failed to resolve n9/a]:1: address a]:1: unexpected ']' in address"),
             ("127.0.0.1:1", "Failed to join 127.0.0.1:1: dial tcp 127.0.0.1:1: connect: connection refused")])
         {
-            Answer answer = await client.Api.Put($"/v1/agent/join/{address}");
-            Assert.Equal((500, $"1 error occurred:\n\t* {fault}\n\n"), (answer.Status, answer.Text));
+            AgentResponse response = await client.Api.Put($"/v1/agent/join/{address}");
+            Assert.Equal((500, $"1 error occurred:\n\t* {error}\n\n"), (response.Status, response.Text));
         }
 
         Assert.Equal((500, "Must be a server to join WAN cluster"), Both(await client.Api.Put("/v1/agent/join/127.0.0.1?wan=1")));
@@ -225,9 +225,9 @@ public sealed class JoinTests
         {
             await Until.True(() => Knows(agent, names), what);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
-            throw new TimeoutException($"{fault.Message}\n{(await agent.Run("members")).Out}\n{agent.Output.Text}", fault);
+            throw new TimeoutException($"{ex.Message}\n{(await agent.Run("members")).Out}\n{agent.Output.Text}", ex);
         }
     }
 
@@ -241,7 +241,7 @@ public sealed class JoinTests
             && members.EnumerateArray().Select(static member => member.GetProperty("Name").GetString()!).Order().SequenceEqual(names);
     }
 
-    private static (int Status, string Text) Both(Answer answer) => (answer.Status, answer.Text);
+    private static (int Status, string Text) Both(AgentResponse response) => (response.Status, response.Text);
 
     private static string Text(int port) => port.ToString(CultureInfo.InvariantCulture);
 }

@@ -12,21 +12,21 @@ public sealed class KvChangeTests
         const string Manager = ClosedCluster.Manager;
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
-        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
+        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.GetToken("c1"));
         using Agent client = ClosedCluster.Launch("c1", cluster.ClientFlags("c1", server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         (await server.Api.Put($"/v1/acl/policy?{Manager}", """{"Name":"p","Rules":"key_prefix \"a/open\" { policy = \"read\" }"}""")).Expect(200);
         JsonElement token = (await server.Api.Put($"/v1/acl/token?{Manager}", """{"Policies":[{"Name":"p"}]}""")).Expect(200).Json;
         string target = $"/v1/kv/a/?recurse&changes&token={token.GetProperty("SecretID")}";
 
-        Answer first = (await client.Api.Get(target)).Expect(200);
-        Task<Answer>[] waiting = [.. Enumerable.Range(0, 20).Select(_ => client.Api.Get(After(target, first)))];
+        AgentResponse first = (await client.Api.Get(target)).Expect(200);
+        Task<AgentResponse>[] waiting = [.. Enumerable.Range(0, 20).Select(_ => client.Api.Get(After(target, first)))];
         (await client.Api.Put($"/v1/kv/a/secret?{Manager}", "1")).Expect(200);
         (await client.Api.Put($"/v1/kv/a/open?{Manager}", "1")).Expect(200);
-        Answer[] deltas = await Task.WhenAll(waiting);
-        Assert.All(deltas, static delta => Assert.Equal(["a/open"], KeysOf(delta)));
+        AgentResponse[] deltas = await Task.WhenAll(waiting);
+        Assert.All(deltas, static delta => Assert.Equal(["a/open"], GetKeys(delta)));
 
-        Task<Answer> revoked = client.Api.Get(After(target, deltas[0]));
+        Task<AgentResponse> revoked = client.Api.Get(After(target, deltas[0]));
         (await server.Api.Delete($"/v1/acl/token/{token.GetProperty("AccessorID")}?{Manager}")).Expect(200);
         (await client.Api.Put($"/v1/kv/a/open?{Manager}", "2")).Expect(200);
         (await revoked).Expect(403);
@@ -39,7 +39,7 @@ public sealed class KvChangeTests
         Agent[] servers = await cluster.ServersAsync(3);
         Agent client = await cluster.JoinedClientAsync("c1", servers[0]);
         await ServerGroup.PutAsync(client, "start", "1");
-        Answer start = (await client.Api.Get("/v1/kv/a/?recurse&changes")).Expect(200);
+        AgentResponse start = (await client.Api.Get("/v1/kv/a/?recurse&changes")).Expect(200);
         string[] keys = [.. Enumerable.Range(0, 40).Select(static number => $"a/{number}")];
         Task<List<string>>[] followers = [FollowAsync(""), FollowAsync(""), FollowAsync("&stale")];
         foreach (string key in keys)
@@ -56,21 +56,21 @@ public sealed class KvChangeTests
         async Task<List<string>> FollowAsync(string mode)
         {
             var received = new List<string>();
-            for (Answer last = start; !received.Contains(keys[^1]);)
+            for (AgentResponse last = start; !received.Contains(keys[^1]);)
             {
-                Answer next = await client.Api.Get(After($"/v1/kv/a/?recurse&changes&wait=10s{mode}", last));
+                AgentResponse next = await client.Api.Get(After($"/v1/kv/a/?recurse&changes&wait=10s{mode}", last));
                 // An election may outlast the retries, in which case a client repeats its request.
                 if (next.Status == 500) continue;
-                received.AddRange(KeysOf(last = next));
+                received.AddRange(GetKeys(last = next));
             }
 
             return received;
         }
     }
 
-    private static string After(string target, Answer last) => $"{target}&index={last.Index}&view={last.Json.GetProperty("View")}";
+    private static string After(string target, AgentResponse last) => $"{target}&index={last.Index}&view={last.Json.GetProperty("View")}";
 
-    private static string[] KeysOf(Answer delta)
+    private static string[] GetKeys(AgentResponse delta)
     {
         Assert.False(delta.Expect(200).Json.GetProperty("Resync").GetBoolean());
         return

@@ -13,7 +13,7 @@ public sealed class KvHistoryTests
     {
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
-        await File.WriteAllTextAsync(cluster.IntroFile(Node), cluster.Issuer.TokenOf(Node));
+        await File.WriteAllTextAsync(cluster.IntroFile(Node), cluster.Issuer.GetToken(Node));
         using Agent client = ClosedCluster.Launch(Node, cluster.ClientFlags(Node, server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
         string accessor = (await client.Api.Get($"/v1/acl/token/self?{ClosedCluster.Manager}")).Json.GetProperty("AccessorID").ToString();

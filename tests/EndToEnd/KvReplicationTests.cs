@@ -62,7 +62,7 @@ public sealed class KvReplicationTests
         {
             string policy = $$"""{"Name":"{{prefix[..^1]}}","Rules":"key_prefix \"{{prefix}}\" { policy = \"read\" }"}""";
             await Until.True(async () => (await second.Api.Put($"/v1/acl/policy?{Token}", policy)).Status == 200, "the policy");
-            string token = $$"""{"SecretID":"{{ReaderOf(prefix)}}","Policies":[{"Name":"{{prefix[..^1]}}"}]}""";
+            string token = $$"""{"SecretID":"{{GetReader(prefix)}}","Policies":[{"Name":"{{prefix[..^1]}}"}]}""";
             (await second.Api.Put($"/v1/acl/token?{Token}", token)).Expect(200);
         }
 
@@ -88,12 +88,12 @@ public sealed class KvReplicationTests
         await Until.True(async () => !await IsInCycleAsync(second), "the end of the cycle");
     }
 
-    private static string ReaderOf(string prefix) => $"22222222-2222-2222-2222-{prefix.Length:d12}";
+    private static string GetReader(string prefix) => $"22222222-2222-2222-2222-{prefix.Length:d12}";
 
     private static string Configure(string datacenter, (string Source, string Prefix, string Destination) rule, Agent? join) => $$"""
         { {{Common}},"datacenter":"{{datacenter}}","retry_join_wan":[{{(join is null ? "" : $"\"127.0.0.1:{join.WanPort}\"")}}],
           "kv_replication":[{"source_datacenter":"{{rule.Source}}","prefix":"{{rule.Prefix}}","destination_prefix":"{{rule.Destination}}",
-            "token":"{{ReaderOf(rule.Prefix)}}"}] }
+            "token":"{{GetReader(rule.Prefix)}}"}] }
         """;
 
     private static async Task<bool> IsInCycleAsync(Agent agent) =>
@@ -109,8 +109,8 @@ public sealed class KvReplicationTests
     private static Task ExpectAsync(Agent destination, string keys, int retained = 0) => Until.True(
         async () =>
         {
-            Answer list = await destination.Api.Get($"/v1/kv/global/?keys&{Token}");
-            Answer status = await destination.Api.Get($"/v1/operator/kv-replication?{Token}");
+            AgentResponse list = await destination.Api.Get($"/v1/kv/global/?keys&{Token}");
+            AgentResponse status = await destination.Api.Get($"/v1/operator/kv-replication?{Token}");
             if (list.Status != 200 || status.Status != 200 || status.Json.GetArrayLength() == 0) return false;
             JsonElement rule = status.Json[0];
             return string.Join(' ', list.Json.EnumerateArray().Select(static key => key.GetString()!["global/".Length..])) == keys

@@ -13,19 +13,19 @@ public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
     public async Task Value_is_written_read_and_deleted()
     {
         Assert.Equal("true", (await _api.Put("/v1/kv/a/b?flags=42", "hello")).Expect(200).Text);
-        Answer answer = (await _api.Get("/v1/kv/a/b")).Expect(200);
-        JsonElement entry = answer.Json[0];
-        Assert.Equal("application/json", answer.ContentType);
+        AgentResponse response = (await _api.Get("/v1/kv/a/b")).Expect(200);
+        JsonElement entry = response.Json[0];
+        Assert.Equal("application/json", response.ContentType);
         Assert.Equal(["LockIndex", "Key", "Flags", "Value", "CreateIndex", "ModifyIndex"], entry.EnumerateObject().Select(field => field.Name));
         Assert.Equal("aGVsbG8=", entry.GetProperty("Value").GetString());
         Assert.Equal(42, entry.GetProperty("Flags").GetInt32());
-        Assert.Equal(answer.Index, entry.GetProperty("ModifyIndex").GetUInt64());
-        Assert.Equal("true", answer.Headers["X-Consul-KnownLeader"]);
+        Assert.Equal(response.Index, entry.GetProperty("ModifyIndex").GetUInt64());
+        Assert.Equal("true", response.Headers["X-Consul-KnownLeader"]);
         Assert.Equal("hello", (await _api.Get("/v1/kv/a/b?raw")).Text);
         Assert.Equal("true", (await _api.Delete("/v1/kv/a/b")).Text);
-        Answer gone = (await _api.Get("/v1/kv/a/b")).Expect(404);
-        Assert.Empty(gone.Body);
-        Assert.True(gone.Index >= answer.Index);
+        AgentResponse missing = (await _api.Get("/v1/kv/a/b")).Expect(404);
+        Assert.Empty(missing.Body);
+        Assert.True(missing.Index >= response.Index);
     }
 
     [Fact]
@@ -73,13 +73,13 @@ public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
     [Fact]
     public async Task Transaction_is_all_or_nothing()
     {
-        Answer good = await _api.Put("/v1/txn", """
+        AgentResponse good = await _api.Put("/v1/txn", """
             [{"KV":{"Verb":"set","Key":"txn/a","Value":"MQ=="}},{"KV":{"Verb":"get","Key":"txn/a"}}]
             """);
         Assert.Equal(JsonValueKind.Null, good.Expect(200).Json.GetProperty("Errors").ValueKind);
         Assert.Equal("MQ==", good.Json.GetProperty("Results")[1].GetProperty("KV").GetProperty("Value").GetString());
 
-        Answer bad = await _api.Put("/v1/txn", """
+        AgentResponse bad = await _api.Put("/v1/txn", """
             [{"KV":{"Verb":"set","Key":"txn/b","Value":"MQ=="}},{"KV":{"Verb":"check-not-exists","Key":"txn/a"}}]
             """);
         Assert.Equal("""{"Results":null,"Errors":[{"OpIndex":1,"What":"key \"txn/a\" exists"}]}""", bad.Expect(409).Text);

@@ -12,7 +12,7 @@ public sealed class KvTtlTests
     {
         using var cluster = new ClosedCluster();
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [cluster.ServerFlag] });
-        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
+        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.GetToken("c1"));
         using Agent client = ClosedCluster.Launch("c1", cluster.ClientFlags("c1", server.ServerPort));
         await ClosedCluster.WritesAsync(client.Api, client.Output);
 

@@ -51,8 +51,8 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         await File.WriteAllTextAsync(
             file, $$"""service { name = "h2" check { h2ping = "{{_agent.HttpAddress}}" h2ping_use_tls = false interval = "1h" } }""");
         Assert.Equal("", (await _agent.Run("services", "register", file)).Error);
-        string kept = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(Path.Combine(_agent.DataDir, "checks"))));
-        Assert.Contains("\"H2PingUseTLS\":false", kept, StringComparison.Ordinal);
+        string retained = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(Path.Combine(_agent.DataDir, "checks"))));
+        Assert.Contains("\"H2PingUseTLS\":false", retained, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
             raft_logstore { backend = "wal" }
             xds { update_max_per_second = 1 }
             """);
-        CommandResult result = await CommandResult.Of(["validate", file]);
+        CommandResult result = await CommandResult.Create(["validate", file]);
         Assert.Equal(
             """
             peering.enabled has no effect: cluster peering is not supported
@@ -93,16 +93,17 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
             default_intention_policy = "{{intentions}}"
             acl { enabled = true default_policy = "{{access}}" }
             """);
-        Assert.Equal(exit, (await CommandResult.Of(["validate", file])).Exit);
+        Assert.Equal(exit, (await CommandResult.Create(["validate", file])).Exit);
     }
 
     [Fact]
     public async Task Commands_accept_a_path_prefix_and_reject_a_partition()
     {
         (await _agent.Api.Put("/v1/kv/proxy/v1/kv/k", "behind")).Expect(200);
-        Assert.Equal("behind\n", (await CommandResult.Of(["kv", "get", $"-http-addr=http://{_agent.HttpAddress}/v1/kv/proxy/", "k"])).Out);
-        CommandResult refused = await CommandResult.Of(["members", $"-http-addr={_agent.HttpAddress}"], new() { ["CONSUL_PARTITION"] = "a" });
-        Assert.EndsWith("CONSUL_PARTITION=a: Partitions are a Consul Enterprise feature\n", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(
+            "behind\n", (await CommandResult.Create(["kv", "get", $"-http-addr=http://{_agent.HttpAddress}/v1/kv/proxy/", "k"])).Out);
+        CommandResult rejected = await CommandResult.Create(["members", $"-http-addr={_agent.HttpAddress}"], new() { ["CONSUL_PARTITION"] = "a" });
+        Assert.EndsWith("CONSUL_PARTITION=a: Partitions are a Consul Enterprise feature\n", rejected.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -112,14 +113,14 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { { "X-Consul-Partition", "a" } } };
         using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{_agent.HttpAddress}/v1/{path}"));
-        Assert.Contains("Invalid header", (await Answer.Read(response)).Expect(400).Text, StringComparison.Ordinal);
+        Assert.Contains("Invalid header", (await AgentResponse.Read(response)).Expect(400).Text, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task CA_root_uses_the_configured_TTL()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true,"ca_config":{"root_cert_ttl":"9000h"}}}""" });
-        Answer roots = null!;
+        AgentResponse roots = null!;
         await Until.True(async () => (roots = await agent.Api.Get("/v1/connect/ca/roots")).Text.Contains("NotAfter", StringComparison.Ordinal), "a root");
         DateTimeOffset Time(string name) => roots.Json.GetProperty("Roots")[0].GetProperty(name).GetDateTimeOffset();
         Assert.Equal(TimeSpan.FromHours(9000), Time("NotAfter") - Time("NotBefore"));

@@ -65,7 +65,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         var method = new HttpMethod(input.Body is null ? "GET" : input.Method);
         long start = Stopwatch.GetTimestamp();
 
-        Answer response = await _agent.Api.Send(method, AsRoot(input.Target), input.Body is null ? null : Encoding.ASCII.GetBytes(input.Body));
+        AgentResponse response = await _agent.Api.Send(method, AsRoot(input.Target), input.Body is null ? null : Encoding.ASCII.GetBytes(input.Body));
 
         Assert.InRange(Stopwatch.GetElapsedTime(start), TimeSpan.Zero, s_quick);
         Assert.Contains(input.Error, response.Text, StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         target = target.Replace("reader", CappedAgent.Reader, StringComparison.Ordinal).Replace("writer", CappedAgent.Writer, StringComparison.Ordinal);
 
         // A decoded body would fail with 413.
-        Answer[] responses = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => _agent.Api.Put(target, EmptyChecks())));
+        AgentResponse[] responses = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => _agent.Api.Put(target, EmptyChecks())));
 
         Assert.All(responses, response => Assert.Contains(error, response.Expect(status).Text, StringComparison.Ordinal));
     }
@@ -106,7 +106,8 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
     [Fact]
     public async Task Large_body_for_another_datacenter_is_left_to_that_datacenter()
     {
-        Answer response = await _agent.Api.Put(Register, $$"""{"Node":"n","Address":"{{Repeat("a", 200_000)}}","datacenter":"other"}""");
+        AgentResponse response = await _agent.Api.Put(
+            Register, $$"""{"Node":"n","Address":"{{Repeat("a", 200_000)}}","datacenter":"other"}""");
 
         Assert.Contains("No path to datacenter", response.Text, StringComparison.Ordinal);
     }
@@ -116,7 +117,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
     {
         string names = string.Join('|', Enumerable.Range(0, 1000).Select(static i => Guid.NewGuid().ToString()).Append("slow"));
 
-        Answer response = await _agent.Api.Get(AsRoot(Nodes + Uri.EscapeDataString($"Node matches `^({names})$`")));
+        AgentResponse response = await _agent.Api.Get(AsRoot(Nodes + Uri.EscapeDataString($"Node matches `^({names})$`")));
 
         Assert.Equal("slow", response.Expect(200).Json.EnumerateArray().Single().GetProperty("Node").GetString());
     }
@@ -127,7 +128,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
     [InlineData("/v1/health/node/slow?index=1&filter=")]
     public async Task Slow_pattern_times_out_while_other_requests_are_served(string target)
     {
-        Task<Answer> slow = _agent.Api.Get(AsRoot(target + Uri.EscapeDataString(@"Output matches `(\w+\s*){1,1000}error`")));
+        Task<AgentResponse> slow = _agent.Api.Get(AsRoot(target + Uri.EscapeDataString(@"Output matches `(\w+\s*){1,1000}error`")));
 
         await AssertServesDuringAsync(slow);
 
@@ -147,7 +148,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         await AssertServesDuringAsync(head);
 
         using HttpResponseMessage response = await head;
-        Assert.Equal(50, (await Answer.Read(response)).Expect(200).Json.GetArrayLength());
+        Assert.Equal(50, (await AgentResponse.Read(response)).Expect(200).Json.GetArrayLength());
     }
 
     private async Task AssertServesAsync() =>

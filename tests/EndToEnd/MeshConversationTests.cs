@@ -68,7 +68,7 @@ public sealed class MeshConversationTests
             await Until.True(
                 async () => (await agent.Api.Get("/v1/agent/connect/ca/roots")).Index == (await agent.Api.Get("/v1/connect/ca/roots")).Index,
                 "the last roots in the agent's cache");
-            var before = new Dictionary<string, Answer>();
+            var before = new Dictionary<string, AgentResponse>();
             foreach (string path in reads) before[path] = await agent.Api.Get(path);
             using var waiter = new Api($"http://{agent.HttpAddress}");
             var waiting = write.Woke.ToDictionary(static path => path, path => waiter.Get(RecordedWrite.Waiting(path, before[path].Index)));
@@ -77,7 +77,7 @@ public sealed class MeshConversationTests
             foreach (string path in reads)
             {
                 string now = (await agent.Api.Get(path)).Text;
-                if (!waiting.TryGetValue(path, out Task<Answer>? read))
+                if (!waiting.TryGetValue(path, out Task<AgentResponse>? read))
                 {
                     Assert.Equal($"{write.Name}: {path} {before[path].Text}", $"{write.Name}: {path} {now}");
                 }
@@ -124,35 +124,36 @@ public sealed class MeshConversationTests
     private static async Task<int> ReplayAsync(Agent agent, string file)
     {
         var secrets = new Dictionary<string, string>();
-        int asked = 0;
+        int requestCount = 0;
         foreach (MeshExchange recorded in MeshExchange.Read(file))
         {
             string target = recorded.Token is not { } token ? recorded.Target
                 : $"{recorded.Target}{(recorded.Target.Contains('?') ? '&' : '?')}token={secrets.GetValueOrDefault(token, token)}";
-            Answer answer = null!;
+            AgentResponse response = null!;
             try
             {
                 await Until.True(
                     async () =>
                     {
-                        answer = await agent.Api.Send(new HttpMethod(recorded.Method), target, Encoding.UTF8.GetBytes(recorded.Body ?? ""));
+                        response = await agent.Api.Send(
+                            new HttpMethod(recorded.Method), target, Encoding.UTF8.GetBytes(recorded.Body ?? ""));
                         // Policies and tokens are only setup, so their response bodies are not compared.
-                        return answer.Status == recorded.Status && (target.StartsWith("/v1/acl/", StringComparison.Ordinal)
-                            || MeshAnswer.Constant(answer.Text) == MeshAnswer.Constant(recorded.Answer));
+                        return response.Status == recorded.Status && (target.StartsWith("/v1/acl/", StringComparison.Ordinal)
+                            || MeshResponse.Constant(response.Text) == MeshResponse.Constant(recorded.Response));
                     },
-                    recorded.Place);
+                    recorded.Location);
             }
             catch (TimeoutException)
             {
-                Assert.Fail($"{recorded.Place} {target}\n{recorded.Status} {MeshAnswer.Constant(recorded.Answer)}\n{answer.Status} {MeshAnswer.Constant(answer.Text)}");
+                Assert.Fail($"{recorded.Location} {target}\n{recorded.Status} {MeshResponse.Constant(recorded.Response)}\n{response.Status} {MeshResponse.Constant(response.Text)}");
             }
 
-            if (recorded.Target == "/v1/acl/token") secrets.Add(SecretOf(recorded.Answer), SecretOf(answer.Text));
-            asked++;
+            if (recorded.Target == "/v1/acl/token") secrets.Add(GetSecret(recorded.Response), GetSecret(response.Text));
+            requestCount++;
         }
 
-        return asked;
+        return requestCount;
     }
 
-    private static string SecretOf(string token) => JsonDocument.Parse(token).RootElement.GetProperty("SecretID").GetString()!;
+    private static string GetSecret(string token) => JsonDocument.Parse(token).RootElement.GetProperty("SecretID").GetString()!;
 }

@@ -44,9 +44,9 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
         ProcessOutput outbound = Start("connect", "proxy", "-service", "web", "-upstream", $"db:{local}");
         await Until.True(() => inbound.Contains("Starting listener: listener=\"public listener\""), "the proxy of db");
         await Until.True(() => outbound.Contains("Starting listener"), "the proxy of web");
-        await Until.True(async () => await AskAsync(local) == "hello", "an answer through both proxies");
+        await Until.True(async () => await QueryAsync(local) == "hello", "an answer through both proxies");
         (await _agent.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"deny"}""")).Expect(200);
-        await Until.True(async () => await AskAsync(local) == "", "the intention to count");
+        await Until.True(async () => await QueryAsync(local) == "", "the intention to count");
         await Until.True(() => inbound.Contains("authz call denied: service=db"), "the reason in the log");
         foreach ((Process process, _) in _proxies)
         {
@@ -68,7 +68,7 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Sends a message and returns the response, or an empty string if the connection closes without one.</summary>
-    private static async Task<string> AskAsync(int port)
+    private static async Task<string> QueryAsync(int port)
     {
         try
         {
@@ -80,7 +80,7 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
             using var reader = new StreamReader(stream);
             return await reader.ReadToEndAsync();
         }
-        catch (Exception fault) when (fault is IOException or SocketException)
+        catch (Exception ex) when (ex is IOException or SocketException)
         {
             return "";
         }
@@ -97,7 +97,7 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
                 await stream.CopyToAsync(stream);
             }
         }
-        catch (Exception fault) when (fault is SocketException or ObjectDisposedException or IOException)
+        catch (Exception ex) when (ex is SocketException or ObjectDisposedException or IOException)
         {
             // The test has ended.
         }

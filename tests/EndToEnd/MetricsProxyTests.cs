@@ -12,14 +12,14 @@ public sealed class MetricsProxyTests : IDisposable
     private const string Master = "11111111-2222-3333-4444-555555555555";
 
     private readonly HttpListener _server = new();
-    private readonly ConcurrentQueue<HttpListenerRequest> _asked = new();
+    private readonly ConcurrentQueue<HttpListenerRequest> _requests = new();
     private readonly string _address = $"127.0.0.1:{Ports.Free()}";
 
     public MetricsProxyTests()
     {
         _server.Prefixes.Add($"http://{_address}/");
         _server.Start();
-        _ = AnswerAllAsync();
+        _ = RespondToAllAsync();
     }
 
     public void Dispose() => _server.Close();
@@ -29,18 +29,18 @@ public sealed class MetricsProxyTests : IDisposable
     {
         using Agent agent = await StartAsync($$""" "base_url":"http://{{_address}}/prom/","add_headers":[{"name":"X-Key","value":"secret"}] """);
 
-        using HttpResponseMessage answer = await GetAsync(
+        using HttpResponseMessage response = await GetAsync(
             agent, "/api/a%20b%3F%2525?query=up%7Bx%3D%22y%22%7D&token=theirs", ("X-Consul-Token", Master), ("Authorization", $"Bearer {Master}"),
             ("X-Key", "forged"), ("X-Own", "kept"));
 
-        HttpListenerRequest asked = Assert.Single(_asked);
-        Assert.Equal("/prom/api/a%20b%3F%2525?query=up%7Bx%3D%22y%22%7D&token=theirs", asked.RawUrl);
-        Assert.Equal(("secret", "kept"), (asked.Headers["X-Key"], asked.Headers["X-Own"]));
-        Assert.DoesNotContain(Master, asked.Headers.ToString(), StringComparison.Ordinal);
+        HttpListenerRequest request = Assert.Single(_requests);
+        Assert.Equal("/prom/api/a%20b%3F%2525?query=up%7Bx%3D%22y%22%7D&token=theirs", request.RawUrl);
+        Assert.Equal(("secret", "kept"), (request.Headers["X-Key"], request.Headers["X-Own"]));
+        Assert.DoesNotContain(Master, request.Headers.ToString(), StringComparison.Ordinal);
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, "text/html", "<p>figures", "sandbox"),
-            (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType, await answer.Content.ReadAsStringAsync(),
-                answer.Headers.GetValues("Content-Security-Policy").Single()));
+            (response.StatusCode, response.Content.Headers.ContentType?.MediaType, await response.Content.ReadAsStringAsync(),
+                response.Headers.GetValues("Content-Security-Policy").Single()));
         Assert.DoesNotContain("secret", await (await GetAsync(agent, "/../../../agent/self", ("X-Consul-Token", Master))).Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
@@ -55,7 +55,7 @@ public sealed class MetricsProxyTests : IDisposable
         Assert.Equal(403, await StatusAsync(agent, $"/api/v1/query?token={Master}", ""));
         Assert.Equal(403, await StatusAsync(agent, "/api/v1/status/config", Master));
         Assert.Equal(301, await StatusAsync(agent, "/api/v1/query%2F..%2Fstatus/config", Master));
-        Assert.Empty(_asked);
+        Assert.Empty(_requests);
         Assert.Equal(422, await StatusAsync(agent, "/api/v1/query_range", reader));
     }
 
@@ -86,14 +86,14 @@ public sealed class MetricsProxyTests : IDisposable
     private static async Task<string> TokenAsync(Agent agent, string name, string rules)
     {
         (await agent.Api.Put($"/v1/acl/policy?token={Master}", $$"""{"Name":"{{name}}","Rules":"{{rules.Replace("\"", "\\\"")}}"}""")).Expect(200);
-        Answer token = await agent.Api.Put($"/v1/acl/token?token={Master}", $$"""{"Policies":[{"Name":"{{name}}"}]}""");
+        AgentResponse token = await agent.Api.Put($"/v1/acl/token?token={Master}", $$"""{"Policies":[{"Name":"{{name}}"}]}""");
         return token.Expect(200).Json.GetProperty("SecretID").GetString()!;
     }
 
     private static async Task<int> StatusAsync(Agent agent, string path, string token)
     {
-        using HttpResponseMessage answer = await GetAsync(agent, path, ("X-Consul-Token", token));
-        return (int)answer.StatusCode;
+        using HttpResponseMessage response = await GetAsync(agent, path, ("X-Consul-Token", token));
+        return (int)response.StatusCode;
     }
 
     private static async Task<HttpResponseMessage> GetAsync(Agent agent, string path, params (string Name, string Value)[] headers)
@@ -103,12 +103,12 @@ public sealed class MetricsProxyTests : IDisposable
         return await client.GetAsync(new Uri($"http://{agent.HttpAddress}{Proxy}{path}"));
     }
 
-    private async Task AnswerAllAsync()
+    private async Task RespondToAllAsync()
     {
         while (_server.IsListening)
         {
             HttpListenerContext call = await _server.GetContextAsync();
-            _asked.Enqueue(call.Request);
+            _requests.Enqueue(call.Request);
             call.Response.StatusCode = 422;
             call.Response.ContentType = "text/html";
             call.Response.Close(Encoding.ASCII.GetBytes("<p>figures"), willBlock: false);

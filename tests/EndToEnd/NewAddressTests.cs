@@ -41,9 +41,9 @@ public sealed class NewAddressTests
         await Until.True(async () => (await client.Api.Get("/v1/kv/kept?raw")).Text == "x", "the client finds them");
     }
 
-    private static async Task<bool> IsVoterAsync(Agent asked, Agent server) =>
-        (await asked.Api.Get("/v1/operator/raft/configuration")) is { Status: 200 } answer
-        && answer.Json.GetProperty("Servers").EnumerateArray().Any(entry => IsAt(entry, $"127.0.0.1:{server.ServerPort}"));
+    private static async Task<bool> IsVoterAsync(Agent via, Agent server) =>
+        (await via.Api.Get("/v1/operator/raft/configuration")) is { Status: 200 } response
+        && response.Json.GetProperty("Servers").EnumerateArray().Any(entry => IsAt(entry, $"127.0.0.1:{server.ServerPort}"));
 
     private static bool IsAt(JsonElement entry, string address) =>
         entry.GetProperty("Address").GetString() == address && entry.GetProperty("Voter").GetBoolean();

@@ -55,7 +55,7 @@ public sealed class NewerMeshTests
         await Until.True(async () => (await agent.Api.Get("/v1/discovery-chain/web")).Status == 200, "the CA is configured");
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""")).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"service-splitter","Name":"web","Splits":[{"Weight":100,"RequestHeaders":{}}]}""")).Expect(200);
-        Answer authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize", """
+        AgentResponse authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize", """
             {"Target":"b","ClientCertURI":"spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/a"}
             """u8.ToArray());
         Assert.Equal(isNewer, authorized.Text.Contains("Default behavior configured by ACLs", StringComparison.Ordinal));
@@ -79,11 +79,11 @@ public sealed class NewerMeshTests
                 "acl":{"enabled":true,"default_policy":"{{acls}}","tokens":{"master":"root"} } }
                 """,
         });
-        Answer check = null!;
+        AgentResponse check = null!;
         await Until.True(
             async () => (check = await agent.Api.Get("/v1/connect/intentions/check?source=a&destination=b&token=root")).Status == 200, "the token exists");
         Assert.Equal(isAllowed, check.Json.GetProperty("Allowed").GetBoolean());
-        Answer authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize?token=root", """
+        AgentResponse authorized = await agent.Api.Send(HttpMethod.Post, "/v1/agent/connect/authorize?token=root", """
             {"Target":"b","ClientCertURI":"spiffe://11111111-2222-3333-4444-555555555555.consul/ns/default/dc/dc1/svc/a"}
             """u8.ToArray());
         Assert.Equal(isAllowed, authorized.Json.GetProperty("Authorized").GetBoolean());

@@ -10,7 +10,7 @@ public sealed class OverloadBurstTests
     {
         using Agent agent = await Agent.StartAsync(OverloadSetup.Options);
         await OverloadSetup.WriteKeysAsync(agent.Api);
-        Answer first = (await agent.Api.Get(OverloadSetup.LargeList)).Expect(200);
+        AgentResponse first = (await agent.Api.Get(OverloadSetup.LargeList)).Expect(200);
         Assert.Equal(OverloadSetup.Keys, first.Json.GetArrayLength());
         await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ =>
         {
@@ -31,10 +31,10 @@ public sealed class OverloadBurstTests
     [SyncFaultFact]
     public async Task Writes_that_wait_for_a_slow_disk_are_not_queued_by_the_server_or_the_client_agent()
     {
-        var faults = new SyncFaults();
+        var syncFaults = new SyncFaults();
         using Agent server = await Agent.StartAsync(OverloadSetup.Options with
         {
-            Environment = new(faults.Environment) { ["DOTNET_PROCESSOR_COUNT"] = "2" },
+            Environment = new(syncFaults.Environment) { ["DOTNET_PROCESSOR_COUNT"] = "2" },
         });
         using Agent client = await Agent.StartAsync(OverloadSetup.Options with
         {
@@ -42,7 +42,7 @@ public sealed class OverloadBurstTests
             Server = false,
             Flags = ["-node=c1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", $"-retry-join={server.LanAddress}"],
         });
-        faults.Delay(200);
+        syncFaults.Delay(200);
         foreach (Agent agent in new[] { server, client })
         {
             string value = agent.Name + new string('v', 150_000);
@@ -56,12 +56,12 @@ public sealed class OverloadBurstTests
     {
         using Agent agent = await Agent.StartAsync(OverloadSetup.Options);
         await OverloadSetup.WriteKeysAsync(agent.Api);
-        Func<Task<Answer>>[] reads =
+        Func<Task<AgentResponse>>[] reads =
         [
             () => agent.Api.Get("/v1/kv/app/?recurse&changes&pretty"),
             () => agent.Api.Put("/v1/txn?pretty", """[{"KV":{"Verb":"get-tree","Key":"app/"}}]"""),
         ];
-        foreach (Func<Task<Answer>> read in reads)
+        foreach (Func<Task<AgentResponse>> read in reads)
         {
             int before = await OverloadSetup.CountQueuedAsync(agent.Api);
             await Until.True(

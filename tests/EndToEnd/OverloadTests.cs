@@ -20,7 +20,7 @@ public sealed class OverloadTests : IDisposable
     public async Task Flooding_token_gets_429_and_is_named_while_other_requests_succeed()
     {
         using Agent server = await Agent.StartAsync(OverloadSetup.Options with { Flags = [_cluster.ServerFlag] });
-        await File.WriteAllTextAsync(_cluster.IntroFile("c1"), _cluster.Issuer.TokenOf("c1"));
+        await File.WriteAllTextAsync(_cluster.IntroFile("c1"), _cluster.Issuer.GetToken("c1"));
         using Agent client = Agent.Launch(OverloadSetup.Options with
         {
             NodeName = "c1",
@@ -38,14 +38,14 @@ public sealed class OverloadTests : IDisposable
         string list = $"{OverloadSetup.LargeList}&token={secret}";
         string filter = $"/v1/health/state/any?token={secret}&filter={Uri.EscapeDataString(@"Output matches `(\w+\s*){1,300}error`")}";
         string value = new('v', 256 * 1024);
-        (Func<Task<Answer>> Send, Agent[] Limiting)[] floods =
+        (Func<Task<AgentResponse>> Send, Agent[] Limiting)[] floods =
         [
             (() => client.Api.Get(list), [client]),
             (() => client.Api.Get(filter), [server]),
             (() => client.Api.Get($"{list}&index=1"), [client]),
             (() => client.Api.Put($"/v1/kv/large?token={secret}", value), [client, server]),
         ];
-        foreach ((Func<Task<Answer>> send, Agent[] limiting) in floods)
+        foreach ((Func<Task<AgentResponse>> send, Agent[] limiting) in floods)
         {
             await FloodAsync(client.Api, send, session, async rejections =>
             {
@@ -78,10 +78,11 @@ public sealed class OverloadTests : IDisposable
     }
 
     /// <summary>Repeats a request on many connections until the check ends. Another token's requests must all succeed.</summary>
-    private static async Task FloodAsync(Api agent, Func<Task<Answer>> send, string session, Func<ConcurrentQueue<Answer>, Task> check)
+    private static async Task FloodAsync(
+        Api agent, Func<Task<AgentResponse>> send, string session, Func<ConcurrentQueue<AgentResponse>, Task> check)
     {
         await Until.True(async () => (await send()).Status == 200, "the first request");
-        var rejections = new ConcurrentQueue<Answer>();
+        var rejections = new ConcurrentQueue<AgentResponse>();
         Task checking = check(rejections);
         IEnumerable<Task> flood = Enumerable.Range(0, FloodConnections).Select(_ => RepeatAsync(async () =>
         {

@@ -13,13 +13,13 @@ public sealed class OversizeTests
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
-        foreach (Agent asked in (Agent[])[leader, group.Follower(leader)])
+        foreach (Agent via in (Agent[])[leader, group.Follower(leader)])
         {
-            Answer answer = await asked.Api.Send(HttpMethod.Put, "/v1/catalog/register", new Registration());
-            Assert.True(answer.Status >= 400, $"{answer.Status} {answer.Text}");
-            Assert.Contains("too large", answer.Text, StringComparison.Ordinal);
-            await ServerGroup.PutAsync(asked, "after", asked.Name);
-            await group.HaveAsync("after", asked.Name);
+            AgentResponse response = await via.Api.Send(HttpMethod.Put, "/v1/catalog/register", new Registration());
+            Assert.True(response.Status >= 400, $"{response.Status} {response.Text}");
+            Assert.Contains("too large", response.Text, StringComparison.Ordinal);
+            await ServerGroup.PutAsync(via, "after", via.Name);
+            await group.HaveAsync("after", via.Name);
         }
     }
 

@@ -14,16 +14,16 @@ public sealed class PoolOperationTests
     public async Task Events_reach_the_agents_that_match_their_filters()
     {
         using Agent server = await Agent.StartAsync();
-        using Agent client = await ClientOf(server);
+        using Agent client = await GetClient(server);
         await client.Api.Put("/v1/agent/service/register", """{"Name":"web","Tags":["v1"]}""");
-        Answer before = await client.Api.Get("/v1/event/list");
+        AgentResponse before = await client.Api.Get("/v1/event/list");
         Assert.Equal((1UL, "[]"), (before.Index, before.Text));
-        Task<Answer> waiting = client.Api.Get("/v1/event/list?name=deploy&index=1&wait=60s");
+        Task<AgentResponse> waiting = client.Api.Get("/v1/event/list?name=deploy&index=1&wait=60s");
 
         // An event fired on a client agent is sent through a server.
-        Answer fired = (await client.Api.Put("/v1/event/fire/deploy?service=web&tag=v1", "rev-42")).Expect(200);
+        AgentResponse fired = (await client.Api.Put("/v1/event/fire/deploy?service=web&tag=v1", "rev-42")).Expect(200);
         string id = fired.Json.GetProperty("ID").GetString()!;
-        Answer seen = await waiting.WaitAsync(Until.Deadline);
+        AgentResponse seen = await waiting.WaitAsync(Until.Deadline);
         JsonElement received = Assert.Single(seen.Json.EnumerateArray());
         Assert.Equal(id, received.GetProperty("ID").GetString());
         Assert.Equal("rev-42"u8.ToArray(), received.GetProperty("Payload").GetBytesFromBase64());
@@ -43,7 +43,7 @@ public sealed class PoolOperationTests
     public async Task Event_errors_from_the_server_reach_the_client()
     {
         using Agent server = await Agent.StartAsync();
-        using Agent client = await ClientOf(server);
+        using Agent client = await GetClient(server);
         const string TooLarge = "1 error occurred:\n\t* error broadcasting event to segment \"\": "
             + "user event exceeds configured limit of 512 bytes before encoding\n\n";
         string payload = new('x', 513);
@@ -59,18 +59,18 @@ public sealed class PoolOperationTests
     public async Task Keys_are_rotated_and_outlive_a_restart()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [$"-encrypt={Old}"] });
-        using Agent client = await ClientOf(server, $"-encrypt={Old}");
+        using Agent client = await GetClient(server, $"-encrypt={Old}");
         Assert.Equal(Pools("installed", ("WAN", 1), ("dc1 (LAN)", 2))(Old), (await server.Run("keyring", "-list")).Out);
         Assert.Equal(Pools("installed", ("WAN", 1), ("dc1 (LAN)", 2))(Old), (await client.Run("keyring", "-list")).Out);
         await Done(client, "-install", New, "Installing new");
         await Done(client, "-use", New, "Changing primary");
-        CommandResult refused = await server.Run("keyring", $"-remove={New}");
-        Assert.Equal(1, refused.Exit);
+        CommandResult rejected = await server.Run("keyring", $"-remove={New}");
+        Assert.Equal(1, rejected.Exit);
         Assert.Equal(
             "error: Unexpected response code: 500 (5 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n"
                 + "\t* n1.dc1: Removing the primary key is not allowed\n\t* dc1 (LAN) error: 2/2 nodes reported failure\n"
                 + "\t* c1: Removing the primary key is not allowed\n\t* n1: Removing the primary key is not allowed\n\n)\n",
-            refused.Error);
+            rejected.Error);
         await Done(client, "-remove", Old, "Removing");
         string expected = Pools("installed primary", ("WAN", 1), ("dc1 (LAN)", 2))(New);
         Assert.Equal(expected, (await server.Run("keyring", "-list-primary", "-relay-factor=2")).Out);
@@ -85,7 +85,7 @@ public sealed class PoolOperationTests
     public async Task Keyring_operations_require_encryption()
     {
         using Agent server = await Agent.StartAsync();
-        using Agent client = await ClientOf(server);
+        using Agent client = await GetClient(server);
         const string Empty = "Keyring is empty (encryption not enabled)";
         Assert.Equal(
             $"5 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n\t* n1.dc1: {Empty}\n"
@@ -116,7 +116,7 @@ public sealed class PoolOperationTests
         }
     }
 
-    private static async Task<Agent> ClientOf(Agent server, params string[] flags)
+    private static async Task<Agent> GetClient(Agent server, params string[] flags)
     {
         Agent client = Agent.Launch(new AgentOptions
         {

@@ -14,7 +14,7 @@ public sealed class ReadReplicaTests
         using var cluster = new ClosedCluster();
         using Agent voter = await Agent.StartAsync(new AgentOptions { NodeName = "s1", Flags = [cluster.ServerFlag, QuickVotes] });
         using Agent replica = ClosedCluster.Launch("r1", cluster.ServerFlag, "-server", "-read-replica", $"-retry-join={voter.LanAddress}");
-        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.TokenOf("c1"));
+        await File.WriteAllTextAsync(cluster.IntroFile("c1"), cluster.Issuer.GetToken("c1"));
         using Agent client = ClosedCluster.Launch(
             "c1", [.. cluster.ClientFlags("c1", voter.ServerPort), $$"""-hcl=acl { tokens { dns = "{{Token[6..]}}" } }"""]);
         await ClosedCluster.WritesAsync(client.Api, client.Output);
@@ -31,12 +31,13 @@ public sealed class ReadReplicaTests
         Assert.Equal(("non-voter", 1), (listed.Value.GetProperty("Status").GetString(), state.GetProperty("Voters").GetArrayLength()));
         Assert.Matches("r1 .* read-replica +false", (await client.Run("operator", "raft", "list-peers", $"-{Token}")).Out);
         Assert.DoesNotContain("non-voter", (await client.Run("doctor", $"-{Token}")).Out, StringComparison.Ordinal);
-        Answer transfer = await voter.Api.Send(HttpMethod.Post, $"/v1/operator/raft/transfer-leader?id={listed.Name}&{Token}");
+        AgentResponse transfer = await voter.Api.Send(HttpMethod.Post, $"/v1/operator/raft/transfer-leader?id={listed.Name}&{Token}");
         Assert.Contains("is not a voter", transfer.Text, StringComparison.Ordinal);
 
         await replica.KillAsync();
         Assert.Equal("0", await LastContactAsync(client, "stale"));
-        await Until.True(async () => (await DnsClient.Ask(client.DnsPort, "s1.node.consul", "A")).Answers.Length == 1, "a DNS answer");
+        await Until.True(
+            async () => (await DnsClient.QueryAsync(client.DnsPort, "s1.node.consul", "A")).Answers.Length == 1, "a DNS answer");
         await Until.True(async () => await GaugeAsync(voter, "grpc.server.streams") == 1, "the subscription on the voter");
     }
 
@@ -76,8 +77,8 @@ public sealed class ReadReplicaTests
         server.Start();
     }
 
-    private static async Task<bool> IsVoterAsync(Agent asked, string name) =>
-        (await ServerGroup.ConfigurationAsync(asked)).TryGetValue(name, out JsonElement server) && server.GetProperty("Voter").GetBoolean();
+    private static async Task<bool> IsVoterAsync(Agent via, string name) =>
+        (await ServerGroup.ConfigurationAsync(via)).TryGetValue(name, out JsonElement server) && server.GetProperty("Voter").GetBoolean();
 
     private static async Task<string> LastContactAsync(Agent client, string mode) =>
         (await client.Api.Get($"/v1/kv/k?{Token}&{mode}")).Expect(200).Headers["X-Consul-LastContact"];

@@ -26,9 +26,9 @@ public sealed class RecoverTests
         CommandResult sick = await left.Run("doctor");
         Assert.Equal(2, sick.Exit);
         Assert.Contains("consul-fast operator raft recover", sick.Out, StringComparison.Ordinal);
-        CommandResult asked = await left.Run("operator", "raft", "recover");
-        Assert.Equal((1, "Nothing was changed. The lost servers are: s2 s3\n"), (asked.Exit, asked.Error));
-        Assert.Contains("s1 continues as the only server", asked.Out, StringComparison.Ordinal);
+        CommandResult result = await left.Run("operator", "raft", "recover");
+        Assert.Equal((1, "Nothing was changed. The lost servers are: s2 s3\n"), (result.Exit, result.Error));
+        Assert.Contains("s1 continues as the only server", result.Out, StringComparison.Ordinal);
         Assert.Equal(1, (await left.Run("operator", "raft", "recover", "-give-up=s2")).Exit);
         Assert.Equal("\"\"", (await left.Api.Get("/v1/status/leader")).Text);
 
@@ -83,13 +83,13 @@ public sealed class RecoverTests
         await group.HaveAsync("before", "1");
         Agent[] lost = [.. group.Running.Skip(2)];
         foreach (Agent server in lost) await group.KillAsync(server);
-        Agent asked = group.Running[1];
-        await Until.True(async () => (await asked.Run("members")).Out.Split("failed").Length == 4, "the pool has noticed");
+        Agent via = group.Running[1];
+        await Until.True(async () => (await via.Run("members")).Out.Split("failed").Length == 4, "the pool has noticed");
         await Until.True(
-            async () => (await asked.Run("operator", "raft", "recover", "-give-up=s3,s4,s5")).Exit == 0, "the cluster is recovered");
-        await ServerGroup.PutAsync(asked, "after", "2");
+            async () => (await via.Run("operator", "raft", "recover", "-give-up=s3,s4,s5")).Exit == 0, "the cluster is recovered");
+        await ServerGroup.PutAsync(via, "after", "2");
         await Until.True(
-            async () => (await ServerGroup.ConfigurationAsync(asked)).Values.Count(static each => each.GetProperty("Voter").GetBoolean()) == 2,
+            async () => (await ServerGroup.ConfigurationAsync(via)).Values.Count(static each => each.GetProperty("Voter").GetBoolean()) == 2,
             "both have a vote, if need be after the next exchange of the whole pool",
             4 * Until.Deadline);
         await group.HaveAsync("before", "1");

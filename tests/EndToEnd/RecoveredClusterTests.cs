@@ -47,7 +47,7 @@ public sealed class RecoveredClusterTests
         group.Restart(survivor);
         foreach (Agent caller in callers)
         {
-            Answer read = null!;
+            AgentResponse read = null!;
             await Until.True(async () => (read = await caller.Api.Get("/v1/kv/k?dc=dc1&raw&consistent")).Status == 200, "a read");
             Assert.Equal("after", read.Text);
         }
@@ -91,7 +91,7 @@ public sealed class RecoveredClusterTests
     private static async Task<(string Accessor, string Secret)> CreateTokenAsync(Agent server)
     {
         const string Body = """{"Policies":[{"Name":"global-management"}]}""";
-        Answer token = null!;
+        AgentResponse token = null!;
         await Until.True(async () => (token = await server.Api.Put($"/v1/acl/token?token={Root}", Body)).Status == 200, "a token");
         return (token.Json.GetProperty("AccessorID").GetString()!, token.Json.GetProperty("SecretID").GetString()!);
     }

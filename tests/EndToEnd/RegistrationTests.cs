@@ -15,7 +15,7 @@ public sealed class RegistrationTests
     {
         using Agent agent = await Agent.StartAsync();
         (await agent.Api.Put("/v1/agent/service/register", Service.Replace("NAME", "a", StringComparison.Ordinal))).Expect(200);
-        Answer second = await agent.Api.Put("/v1/agent/service/register", Service.Replace("NAME", "b", StringComparison.Ordinal));
+        AgentResponse second = await agent.Api.Put("/v1/agent/service/register", Service.Replace("NAME", "b", StringComparison.Ordinal));
         Assert.Contains("CheckID \"alive\" of service \"b\" belongs to service \"a\" already", second.Text, StringComparison.Ordinal);
         await AssertCritical(agent, "a");
 

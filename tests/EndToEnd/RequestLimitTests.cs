@@ -16,7 +16,7 @@ public sealed class RequestLimitTests
         await SetModeAsync(server, "permissive", "enforcing");
         (await server.Api.Get("/v1/kv/a")).Expect(429);
         (await server.Api.Put("/v1/kv/a", "2")).Expect(503);
-        Task<Answer> read = client.Api.Get("/v1/catalog/nodes"), write = client.Api.Put("/v1/session/create", """{"Node":"s1"}""");
+        Task<AgentResponse> read = client.Api.Get("/v1/catalog/nodes"), write = client.Api.Put("/v1/session/create", """{"Node":"s1"}""");
         await MetricsAsync(server, "Catalog.ListNodes");
         await MetricsAsync(server, "Session.Apply");
         await SetModeAsync(server, "enforcing", "disabled");

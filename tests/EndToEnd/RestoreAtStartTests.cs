@@ -65,7 +65,7 @@ public sealed class RestoreAtStartTests : IDisposable
         foreach (Agent server in restarted) await _servers.KillAsync(server);
         foreach (Agent server in restarted) _servers.Restart(server);
         await _servers.HaveAsync("later", "1");
-        Assert.Equal(session, HolderOf(await GetAsync(client, "/v1/kv/lock")));
+        Assert.Equal(session, GetHolder(await GetAsync(client, "/v1/kv/lock")));
         await stop.CancelAsync();
         await reading;
     }
@@ -91,7 +91,7 @@ public sealed class RestoreAtStartTests : IDisposable
         await Until.True(async () => (await GetAsync(survivor, $"/v1/health/node/{leader.Name}")).Text is var checks
             && !checks.Contains("passing", StringComparison.Ordinal));
         await ServerGroup.PutAsync(survivor, "later", "1");
-        Assert.Equal(session, HolderOf(await GetAsync(survivor, "/v1/kv/lock")));
+        Assert.Equal(session, GetHolder(await GetAsync(survivor, "/v1/kv/lock")));
 
         // An empty server with the flag joins the running cluster instead of rolling it back.
         Agent late = await LaunchServerAsync("s4", 3, $"-restore={_file}", $"-retry-join={survivor.LanAddress}");
@@ -147,7 +147,7 @@ public sealed class RestoreAtStartTests : IDisposable
     private async Task<ulong> SaveAndKillAsync(Agent leader)
     {
         foreach (Agent follower in _servers.Running.Where(server => server != leader).ToArray()) await _servers.KillAsync(follower);
-        Answer snapshot = await GetAsync(leader, "/v1/snapshot?stale");
+        AgentResponse snapshot = await GetAsync(leader, "/v1/snapshot?stale");
         await File.WriteAllBytesAsync(_file, snapshot.Body);
         await _servers.KillAsync(leader);
         return snapshot.Index;
@@ -167,15 +167,15 @@ public sealed class RestoreAtStartTests : IDisposable
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         while (!stop.IsCancellationRequested && await pace.WaitForNextTickAsync(CancellationToken.None))
         {
-            Answer response = await client.Api.Get($"/v1/kv/lock{query}");
-            if (response.Status != 500) Assert.Equal(session, HolderOf(response.Expect(200)));
+            AgentResponse response = await client.Api.Get($"/v1/kv/lock{query}");
+            if (response.Status != 500) Assert.Equal(session, GetHolder(response.Expect(200)));
         }
     }
 
     /// <summary>Retries a read while there is no leader.</summary>
-    private static async Task<Answer> GetAsync(Agent agent, string path)
+    private static async Task<AgentResponse> GetAsync(Agent agent, string path)
     {
-        Answer? response = null;
+        AgentResponse? response = null;
         await Until.True(async () => (response = await agent.Api.Get(path)).Status != 500, $"{agent.Name} serves {path}");
         return response!.Expect(200);
     }
@@ -183,6 +183,6 @@ public sealed class RestoreAtStartTests : IDisposable
     private static async Task<string> NodesAsync(Agent agent) => string.Join(
         ' ', (await GetAsync(agent, "/v1/catalog/nodes")).Json.EnumerateArray().Select(static node => node.GetProperty("Node").GetString()));
 
-    private static string? HolderOf(Answer response) =>
+    private static string? GetHolder(AgentResponse response) =>
         response.Json[0].TryGetProperty("Session", out JsonElement session) ? session.GetString() : null;
 }

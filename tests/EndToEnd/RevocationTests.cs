@@ -44,7 +44,7 @@ public sealed class RevocationTests : IDisposable
         (await client.Api.Send(HttpMethod.Post, $"/v1/query?token={Root}", """{"Name":"q","Service":{"Service":"web"}}"""u8.ToArray())).Expect(200);
         foreach (string target in s_cached) await SeesAsync(client, target, revoked.Secret, "before");
         await SeesAsync(client, "/v1/agent/connect/ca/leaf/web?stale", revoked.Secret, "PRIVATE KEY");
-        Task<Answer>[] watches = await WatchAllAsync(client, revoked.Secret);
+        Task<AgentResponse>[] watches = await WatchAllAsync(client, revoked.Secret);
 
         await RevokeAsync(server, revoked, revocation);
         await Until.True(async () => (await client.Api.Get($"/v1/agent/self?token={revoked.Secret}")).Status == 403, "the ACL cache expires");
@@ -54,7 +54,8 @@ public sealed class RevocationTests : IDisposable
         await WriteAsync(client, "rotated");
 
         foreach (string target in s_blocking) await SeesAsync(client, target, Root, "rotated");
-        Assert.All(await Task.WhenAll(watches), static answer => Assert.DoesNotContain("rotated", answer.Text, StringComparison.Ordinal));
+        Assert.All(
+            await Task.WhenAll(watches), static response => Assert.DoesNotContain("rotated", response.Text, StringComparison.Ordinal));
     }
 
     /// <summary>The client agent has ACLs off, so only the server can end its subscription.</summary>
@@ -137,13 +138,13 @@ public sealed class RevocationTests : IDisposable
     private static Task SeesAsync(Agent agent, string target, string secret, string text) => Until.True(
         async () => (await agent.Api.Get($"{target}&token={secret}")).Text.Contains(text, StringComparison.Ordinal), $"{target} shows {text}");
 
-    private static async Task<Task<Answer>[]> WatchAllAsync(Agent agent, string secret)
+    private static async Task<Task<AgentResponse>[]> WatchAllAsync(Agent agent, string secret)
     {
-        var watches = new List<Task<Answer>>();
+        var watches = new List<Task<AgentResponse>>();
         foreach (string target in s_blocking)
         {
             await SeesAsync(agent, target, secret, "before");
-            Answer first = await agent.Api.Get($"{target}&token={secret}");
+            AgentResponse first = await agent.Api.Get($"{target}&token={secret}");
             string position = first.Headers.TryGetValue("X-Consul-Contenthash", out string? hash) ? $"hash={hash}" : $"index={first.Index}";
             watches.Add(agent.Api.Get($"{target}&token={secret}&{position}&wait=8s"));
         }

@@ -50,8 +50,8 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     [InlineData("nonsense", "400")]
     public async Task Unusual_request_lines_get_a_response(string line, string status)
     {
-        string answer = await Raw($"{line}\r\nHost: x\r\nConnection: close\r\n\r\n");
-        Assert.StartsWith($"HTTP/1.1 {status} ", answer);
+        string response = await Raw($"{line}\r\nHost: x\r\nConnection: close\r\n\r\n");
+        Assert.StartsWith($"HTTP/1.1 {status} ", response);
         Assert.True(await _agent.Api.HasLeader());
     }
 
@@ -71,9 +71,9 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     [Fact]
     public async Task Pipelined_requests_are_answered_in_order()
     {
-        string answer = await Raw("GET /v1/kv/none-1 HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/status/leader HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-        Assert.StartsWith("HTTP/1.1 404 ", answer);
-        Assert.Contains("HTTP/1.1 200 ", answer);
+        string response = await Raw("GET /v1/kv/none-1 HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/status/leader HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 404 ", response);
+        Assert.Contains("HTTP/1.1 200 ", response);
     }
 
     [Fact]
@@ -125,17 +125,17 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
         var sockets = new List<Socket>();
         try
         {
-            string answer = "";
-            for (int i = 0; i < 25 && answer.Length == 0; i++)
+            string response = "";
+            for (int i = 0; i < 25 && response.Length == 0; i++)
             {
                 var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 300 };
                 sockets.Add(socket);
                 await socket.ConnectAsync("127.0.0.1", agent.HttpPort);
-                answer = await ReadSome(socket);
+                response = await ReadSome(socket);
             }
 
             Assert.Equal("HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 81\r\nConnection: close\r\n\r\n"
-                + "Your IP is issuing too many concurrent connections, please rate limit your calls\n", answer);
+                + "Your IP is issuing too many concurrent connections, please rate limit your calls\n", response);
         }
         finally
         {

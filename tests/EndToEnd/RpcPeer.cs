@@ -61,8 +61,8 @@ internal sealed class RpcPeer : IAsyncDisposable
     /// <summary>Sends a ping on a plain connection or a new yamux stream, and compares the reply byte for byte.</summary>
     public async Task PingAsync(bool multiplexed = true)
     {
-        byte[] answer = multiplexed ? await CallOnNewStreamAsync(RpcBytes.Ping, RpcBytes.Pong.Length) : await CallAsync();
-        Assert.Equal(RpcBytes.Pong, answer);
+        byte[] response = multiplexed ? await CallOnNewStreamAsync(RpcBytes.Ping, RpcBytes.Pong.Length) : await CallAsync();
+        Assert.Equal(RpcBytes.Pong, response);
 
         async Task<byte[]> CallAsync()
         {
@@ -133,20 +133,20 @@ internal sealed class RpcPeer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Stream.DisposeAsync();
 
-    private async Task<byte[]> CallOnNewStreamAsync(byte[] call, int answerLength)
+    private async Task<byte[]> CallOnNewStreamAsync(byte[] call, int responseLength)
     {
         uint id = _nextStream;
         _nextStream += 2;
         await SendAsync([.. RpcBytes.Frame(RpcBytes.WindowUpdate, RpcBytes.Syn, id), .. RpcBytes.Frame(RpcBytes.Data, 0, id, call)]);
-        var answer = new List<byte>();
-        while (answer.Count < answerLength)
+        var response = new List<byte>();
+        while (response.Count < responseLength)
         {
             byte[] header = await ReadAsync(RpcBytes.FrameHeader);
             if (header[1] != RpcBytes.Data) continue;
             byte[] data = await ReadAsync(BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(8)));
-            if (BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4)) == id) answer.AddRange(data);
+            if (BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4)) == id) response.AddRange(data);
         }
 
-        return [.. answer];
+        return [.. response];
     }
 }

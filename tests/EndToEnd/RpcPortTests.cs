@@ -221,8 +221,8 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         var server = new RpcServerAddress("dc1", "n1", new IPEndPoint(IPAddress.Loopback, agent.ServerPort), ProtocolVersion: 2);
         for (int round = 0; round < 3; round++)
         {
-            RpcResponse<RpcNothing> answer = await pool.CallAsync(server, s_ping, default);
-            Assert.True(answer.IsSuccess, answer.Error);
+            RpcResponse<RpcNothing> response = await pool.CallAsync(server, s_ping, default);
+            Assert.True(response.IsSuccess, response.Error);
             await agent.KillAsync();
             await Until.True(() => pool.Connections == 0, "the end of the connection");
             Assert.Equal(RpcOutcome.NotSent, (await pool.CallAsync(server, s_ping, default)).Outcome);

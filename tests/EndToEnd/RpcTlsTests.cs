@@ -21,16 +21,16 @@ public sealed class RpcTlsTests : IDisposable
     private static readonly RpcMethodCall<RpcNothing, RpcNothing> s_ping = new("Status.Ping", RpcCodecs.WriteNothing, RpcCodecs.ReadNothing);
 
     private readonly string _folder = Leftovers.NewFolder("certificates");
-    private readonly TestAuthority _authority = new();
-    private readonly TestAuthority _stranger = new("Other CA");
+    private readonly TestCa _ca = new();
+    private readonly TestCa _stranger = new("Other CA");
     private readonly X509Certificate2 _server;
     private readonly X509Certificate2 _client;
 
     public RpcTlsTests()
     {
-        _server = _authority.Server();
-        _client = _authority.Client();
-        Write("ca.pem", _authority.Pem);
+        _server = _ca.Server();
+        _client = _ca.Client();
+        Write("ca.pem", _ca.Pem);
         WritePair(_server);
     }
 
@@ -38,7 +38,7 @@ public sealed class RpcTlsTests : IDisposable
     {
         _server.Dispose();
         _client.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
         _stranger.Dispose();
     }
 
@@ -157,7 +157,7 @@ public sealed class RpcTlsTests : IDisposable
         await old.SendAsync([RpcBytes.Multiplexed]);
         await old.PingAsync();
 
-        using X509Certificate2 next = _authority.Server();
+        using X509Certificate2 next = _ca.Server();
         WritePair(next);
         agent.Send(Signal.Hangup);
         await Until.True(async () => await ShownAsync(agent) == next.Thumbprint, "the new certificate");
@@ -251,7 +251,7 @@ public sealed class RpcTlsTests : IDisposable
     [Fact]
     public async Task Start_with_a_mismatched_key_says_why()
     {
-        Write("key.pem", KeyOf(_client));
+        Write("key.pem", GetKey(_client));
         using Agent agent = Agent.Launch(new AgentOptions { Config = Config() });
         Assert.Equal(1, await agent.WaitForExit());
         Assert.EndsWith(
@@ -268,9 +268,9 @@ public sealed class RpcTlsTests : IDisposable
     {
         var config = new JsonObject
         {
-            ["ca_file"] = PathOf("ca.pem"),
-            ["cert_file"] = PathOf("cert.pem"),
-            ["key_file"] = PathOf("key.pem"),
+            ["ca_file"] = GetPath("ca.pem"),
+            ["cert_file"] = GetPath("cert.pem"),
+            ["key_file"] = GetPath("key.pem"),
             ["verify_incoming"] = true,
         };
         foreach ((string key, JsonNode value) in changes) config[key] = value;
@@ -285,7 +285,7 @@ public sealed class RpcTlsTests : IDisposable
         {
             return (await peer.UpgradeAsync(_client)).Thumbprint;
         }
-        catch (Exception refused) when (refused is AuthenticationException or IOException)
+        catch (Exception ex) when (ex is AuthenticationException or IOException)
         {
             return null;
         }
@@ -295,12 +295,12 @@ public sealed class RpcTlsTests : IDisposable
     private async Task<string?> CallAsync(Agent agent, string datacenter)
     {
         Write("client.pem", _client.ExportCertificatePem());
-        Write("client-key.pem", KeyOf(_client));
+        Write("client-key.pem", GetKey(_client));
         var settings = new TlsSettings
         {
-            CaFile = PathOf("ca.pem"),
-            CertFile = PathOf("client.pem"),
-            KeyFile = PathOf("client-key.pem"),
+            CaFile = GetPath("ca.pem"),
+            CertFile = GetPath("client.pem"),
+            KeyFile = GetPath("client-key.pem"),
             VerifyServerHostname = true,
         };
         TlsContext tls = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error);
@@ -314,16 +314,16 @@ public sealed class RpcTlsTests : IDisposable
     private void WritePair(X509Certificate2 certificate)
     {
         Write("cert.pem", certificate.ExportCertificatePem());
-        Write("key.pem", KeyOf(certificate));
+        Write("key.pem", GetKey(certificate));
     }
 
-    private static string KeyOf(X509Certificate2 certificate)
+    private static string GetKey(X509Certificate2 certificate)
     {
         using ECDsa key = certificate.GetECDsaPrivateKey()!;
         return key.ExportPkcs8PrivateKeyPem();
     }
 
-    private string PathOf(string name) => Path.Combine(_folder, name);
+    private string GetPath(string name) => Path.Combine(_folder, name);
 
-    private void Write(string name, string text) => File.WriteAllText(PathOf(name), text);
+    private void Write(string name, string text) => File.WriteAllText(GetPath(name), text);
 }

@@ -22,7 +22,7 @@ public sealed class RunningCommandTests : IAsyncLifetime
     {
         Task<CommandResult> holder = _agent.Run("lock", "-verbose", "job", "exec sleep 300");
         string? session = null;
-        await Until.True(async () => (session = await HolderOf("job/.lock")) is not null, "the lock is held");
+        await Until.True(async () => (session = await GetHolder("job/.lock")) is not null, "the lock is held");
         CommandResult late = await _agent.Run("lock", "-timeout=50ms", "job", "true");
         Assert.Equal(new CommandResult(1, "", "Shutdown triggered or timeout during lock acquisition\n"), late);
         (await _agent.Api.Put($"/v1/session/destroy/{session}")).Expect(200);
@@ -52,7 +52,7 @@ public sealed class RunningCommandTests : IAsyncLifetime
         Assert.Equal(0, (await _agent.Api.Get("/v1/session/list")).Json.GetArrayLength());
     }
 
-    private async Task<string?> HolderOf(string key) =>
-        (await _agent.Api.Get($"/v1/kv/{key}")) is { Status: 200 } answer
-        && answer.Json[0].TryGetProperty("Session", out JsonElement session) ? session.GetString() : null;
+    private async Task<string?> GetHolder(string key) =>
+        (await _agent.Api.Get($"/v1/kv/{key}")) is { Status: 200 } response
+        && response.Json[0].TryGetProperty("Session", out JsonElement session) ? session.GetString() : null;
 }

@@ -28,7 +28,7 @@ public sealed class SecretExposureTests
         await Until.True(
             async () =>
             {
-                Task<Answer> top = agent.Api.Get($"/v1/agent/top?seconds=1&token={viewer}");
+                Task<AgentResponse> top = agent.Api.Get($"/v1/agent/top?seconds=1&token={viewer}");
                 while (!top.IsCompleted) await SendRequestsAsync();
                 report = string.Join('\n', (await top).Expect(200).Json.GetProperty("Paths").EnumerateArray().Select(static row => row.GetProperty("Name").GetString()));
                 return report.Split('\n').Length >= 7;

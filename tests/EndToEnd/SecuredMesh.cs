@@ -49,7 +49,8 @@ public sealed class SecuredMesh : IAsyncLifetime, IDisposable
     /// <summary>Creates a token with the identity of a service, and returns its secret.</summary>
     internal async Task<string> CreateTokenAsync(string service)
     {
-        Answer token = await Server.Api.Put($"/v1/acl/token?{Manager}", $$"""{"ServiceIdentities":[{"ServiceName":"{{service}}"}]}""");
+        AgentResponse token = await Server.Api.Put(
+            $"/v1/acl/token?{Manager}", $$"""{"ServiceIdentities":[{"ServiceName":"{{service}}"}]}""");
         return token.Json.GetProperty("SecretID").GetString()!;
     }
 

@@ -68,7 +68,7 @@ public sealed class ServerClusterTests
     private static async Task<bool> VotesAsync(Agent agent, string name) =>
         (await ServerGroup.ConfigurationAsync(agent)).TryGetValue(name, out JsonElement server) && server.GetProperty("Voter").GetBoolean();
 
-    private static async Task<Answer> JoinAsync(Agent agent, Agent other)
+    private static async Task<AgentResponse> JoinAsync(Agent agent, Agent other)
     {
         await Cluster.Running(agent);
         return await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");

@@ -26,7 +26,7 @@ public sealed class ServerFailureTests
         for (int round = 0; round < 12; round++)
         {
             long start = Stopwatch.GetTimestamp();
-            if (round % 2 == 0) Assert.Single((await DnsClient.Ask(client.DnsPort, "web.service.consul", "A")).Answers);
+            if (round % 2 == 0) Assert.Single((await DnsClient.QueryAsync(client.DnsPort, "web.service.consul", "A")).Answers);
             else (await client.Api.Get("/v1/health/service/web?stale")).Expect(200);
             durations.Add(Stopwatch.GetElapsedTime(start));
             (await client.Api.Get("/v1/query/missing/execute?stale")).Expect(404);
@@ -45,18 +45,19 @@ public sealed class ServerFailureTests
         Agent server = await cluster.ServerAsync("s1");
         Agent client = await JoinAsync(cluster, server, """-hcl=dns_config { use_cache = true } performance { rpc_hold_timeout = "1m" }""");
         (await client.Api.Send(HttpMethod.Post, "/v1/query", """{"Name":"q","Service":{"Service":"web"}}"""u8.ToArray())).Expect(200);
-        Assert.Single((await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers);
+        Assert.Single((await DnsClient.QueryAsync(client.DnsPort, "q.query.consul", "A")).Answers);
         (await client.Api.Put("/v1/catalog/register", Web.Replace("1", "2", StringComparison.Ordinal))).Expect(200);
-        await Until.True(async () => (await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers.Length == 2, "a fresh result");
+        await Until.True(
+            async () => (await DnsClient.QueryAsync(client.DnsPort, "q.query.consul", "A")).Answers.Length == 2, "a fresh result");
         await server.KillAsync();
 
-        Assert.Equal("SERVFAIL", (await DnsClient.Ask(client.DnsPort, "web.service.consul", "A")).Code);
-        Assert.Equal("SERVFAIL", (await DnsClient.Ask(client.DnsPort, "1.0.0.10.in-addr.arpa", "PTR")).Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.QueryAsync(client.DnsPort, "web.service.consul", "A")).Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.QueryAsync(client.DnsPort, "1.0.0.10.in-addr.arpa", "PTR")).Code);
         long killed = Stopwatch.GetTimestamp();
         await Until.True(
             async () =>
             {
-                Assert.Equal(2, (await DnsClient.Ask(client.DnsPort, "q.query.consul", "A")).Answers.Length);
+                Assert.Equal(2, (await DnsClient.QueryAsync(client.DnsPort, "q.query.consul", "A")).Answers.Length);
                 return Stopwatch.GetElapsedTime(killed) > TimeSpan.FromSeconds(1.5);
             },
             "the cached result has expired");

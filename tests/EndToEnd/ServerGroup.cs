@@ -86,7 +86,7 @@ internal sealed class ServerGroup : IDisposable
     public async Task<Agent?> LeaderAsync()
     {
         var seen = new HashSet<string>();
-        foreach (Agent agent in Running) seen.Add(await AskAsync(agent, "/v1/status/leader"));
+        foreach (Agent agent in Running) seen.Add(await QueryAsync(agent, "/v1/status/leader"));
         return seen.Count == 1 ? Running.FirstOrDefault(agent => seen.First().EndsWith($":{agent.ServerPort}\"", StringComparison.Ordinal)) : null;
     }
 
@@ -109,7 +109,7 @@ internal sealed class ServerGroup : IDisposable
     /// <summary>Returns the peer addresses in an agent's Raft configuration, or an empty list if the agent does not respond.</summary>
     public static async Task<List<string>> PeersAsync(Agent agent)
     {
-        string text = await AskAsync(agent, "/v1/status/peers");
+        string text = await QueryAsync(agent, "/v1/status/peers");
         return text.StartsWith('[') ? [.. JsonDocument.Parse(text).RootElement.EnumerateArray().Select(static e => e.GetString()!)] : [];
     }
 
@@ -132,7 +132,7 @@ internal sealed class ServerGroup : IDisposable
         foreach (Agent agent in Running)
         {
             await Until.True(
-                async () => await AskAsync(agent, $"/v1/kv/{key}?raw&stale") == (value ?? ""),
+                async () => await QueryAsync(agent, $"/v1/kv/{key}?raw&stale") == (value ?? ""),
                 $"{key} is {value ?? "gone"} on {agent.Name}");
             // A server that has not caught up forwards stale reads, so the value alone proves nothing.
             await Until.True(
@@ -150,12 +150,12 @@ internal sealed class ServerGroup : IDisposable
     public static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Returns the response body, or an empty string if the request fails.</summary>
-    private static async Task<string> AskAsync(Agent agent, string path)
+    private static async Task<string> QueryAsync(Agent agent, string path)
     {
         try
         {
-            Answer answer = await agent.Api.Get(path);
-            return answer.Status == 200 ? answer.Text : "";
+            AgentResponse response = await agent.Api.Get(path);
+            return response.Status == 200 ? response.Text : "";
         }
         catch (HttpRequestException)
         {

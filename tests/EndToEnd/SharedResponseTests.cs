@@ -17,14 +17,14 @@ public sealed class SharedResponseTests(SharedAgent shared) : IClassFixture<Shar
         for (int round = 0; round < 3; round++)
         {
             ulong index = (await _api.Get("/v1/kv/large/?recurse")).Expect(200).Index;
-            Task<Answer>[] waiting = [.. Enumerable.Range(0, Readers).Select(_ => _api.Get($"/v1/kv/large/?recurse&index={index}&wait=30s"))];
+            Task<AgentResponse>[] waiting = [.. Enumerable.Range(0, Readers).Select(_ => _api.Get($"/v1/kv/large/?recurse&index={index}&wait=30s"))];
             (await _api.Put("/v1/kv/large/0", $"round {round}")).Expect(200);
-            foreach (Answer answer in await Task.WhenAll(waiting))
+            foreach (AgentResponse response in await Task.WhenAll(waiting))
             {
-                JsonElement list = answer.Expect(200).Json;
+                JsonElement list = response.Expect(200).Json;
                 Assert.Equal(Entries, list.GetArrayLength());
                 Assert.Equal($"round {round}", System.Text.Encoding.UTF8.GetString(list[0].GetProperty("Value").GetBytesFromBase64()));
-                Assert.True(answer.Index > index);
+                Assert.True(response.Index > index);
             }
         }
     }

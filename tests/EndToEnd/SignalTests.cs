@@ -48,14 +48,14 @@ public sealed class SignalTests
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"telemetry":{"prometheus_retention_time":"60s"}}""" });
         await agent.Api.Put("/v1/kv/k", "1");
         ulong index = (await agent.Api.Get("/v1/kv/k")).Index;
-        Task<Answer>[] blocked = [.. Enumerable.Range(0, 50).Select(_ => agent.Api.Get($"/v1/kv/k?raw&index={index}&wait=5m"))];
+        Task<AgentResponse>[] blocked = [.. Enumerable.Range(0, 50).Select(_ => agent.Api.Get($"/v1/kv/k?raw&index={index}&wait=5m"))];
         await Until.True(async () => await SnapshotTests.WaitingAsync(agent) >= blocked.Length, "the queries sleep");
         agent.Send(Signal.Terminate);
         await agent.WaitForExit(TimeSpan.FromSeconds(10));
         await Until.True(() => blocked.All(static task => task.IsCompleted), "the queries end");
         // The gauge also counts the server's few internal blocking queries, so that many test queries may have arrived too late.
-        Answer[] answers = await Task.WhenAll(blocked.Where(static task => task.IsCompletedSuccessfully));
-        Assert.InRange(answers.Count(static answer => answer is { Status: 200, Text: "1" }), 40, 50);
+        AgentResponse[] responses = await Task.WhenAll(blocked.Where(static task => task.IsCompletedSuccessfully));
+        Assert.InRange(responses.Count(static response => response is { Status: 200, Text: "1" }), 40, 50);
     }
 
     [Fact]

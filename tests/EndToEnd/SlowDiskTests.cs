@@ -10,14 +10,14 @@ public sealed class SlowDiskTests
     [SyncFaultFact]
     public async Task A_backlog_of_registrations_stalls_neither_other_requests_nor_gossip()
     {
-        var faults = new SyncFaults();
+        var syncFaults = new SyncFaults();
         using Agent server = await Agent.StartAsync();
         using Agent client = await Agent.StartAsync(new AgentOptions
         {
             NodeName = "c1",
             Server = false,
             Flags = ["-node=c1", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", $"-retry-join={server.LanAddress}"],
-            Environment = new(faults.Environment) { ["DOTNET_PROCESSOR_COUNT"] = "1" },
+            Environment = new(syncFaults.Environment) { ["DOTNET_PROCESSOR_COUNT"] = "1" },
         });
         (await client.Api.Put("/v1/kv/a", "1")).Expect(200);
         (await client.Api.Put("/v1/agent/check/register", """{"Name":"ttl","TTL":"1h"}""")).Expect(200);
@@ -27,8 +27,8 @@ public sealed class SlowDiskTests
         await Task.WhenAll(Enumerable.Range(0, Registrations + 1).Select(_ => client.Api.Get($"/v1/kv/a?index={index}&wait=2s")));
 
         // The backlog would last for minutes, so the requests below finish only if they do not wait for it.
-        faults.Delay(1000);
-        Task<Answer>[] backlog =
+        syncFaults.Delay(1000);
+        Task<AgentResponse>[] backlog =
             [.. Enumerable.Range(0, Registrations).Select(i => client.Api.Put("/v1/agent/service/register", $$"""{"Name":"web-{{i}}"}"""))];
         await Task.WhenAny(backlog).WaitAsync(Until.Deadline);
         for (int i = 0; i < 10; i++)
@@ -41,7 +41,7 @@ public sealed class SlowDiskTests
         string[] threads = [.. Directory.GetDirectories($"/proc/{client.ProcessId}/task")];
         Assert.InRange(threads.Length, 1, Registrations / 2);
 
-        faults.Delay(0);
+        syncFaults.Delay(0);
         Assert.All(await Task.WhenAll(backlog), static response => response.Expect(200));
         Assert.DoesNotContain("EventMemberFailed", server.Output.Text, StringComparison.Ordinal);
 

@@ -15,7 +15,7 @@ public sealed class SnapshotTests
         var acknowledged = new ConcurrentDictionary<string, string>();
         using var writers = new Writers(source, 4, "load", acknowledged);
         await Until.True(() => writers.Acknowledged >= 300, "some load");
-        Answer archive = (await source.Api.Get("/v1/snapshot")).Expect(200);
+        AgentResponse archive = (await source.Api.Get("/v1/snapshot")).Expect(200);
         int during = writers.Acknowledged;
         await Until.True(() => writers.Acknowledged >= during + 100, "more load");
         await writers.StopAsync();
@@ -43,14 +43,14 @@ public sealed class SnapshotTests
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"telemetry":{"prometheus_retention_time":"60s"}}""" });
         await agent.Api.Put("/v1/kv/k", "old");
-        Answer archive = await agent.Api.Get("/v1/snapshot");
+        AgentResponse archive = await agent.Api.Get("/v1/snapshot");
         await agent.Api.Put("/v1/kv/k", "new");
         ulong index = (await agent.Api.Get("/v1/kv/k")).Index;
         int others = await WaitingAsync(agent);
-        Task<Answer> blocked = agent.Api.Get($"/v1/kv/k?index={index}&wait=60s");
+        Task<AgentResponse> blocked = agent.Api.Get($"/v1/kv/k?index={index}&wait=60s");
         await Until.True(async () => await WaitingAsync(agent) > others, "the query waits");
         await agent.Api.Put("/v1/snapshot", archive.Body);
-        Answer woken = await blocked.WaitAsync(TimeSpan.FromSeconds(20));
+        AgentResponse woken = await blocked.WaitAsync(TimeSpan.FromSeconds(20));
         Assert.Equal("old", (await agent.Api.Get("/v1/kv/k?raw")).Text);
         Assert.Equal(200, woken.Status);
         await agent.Api.Put("/v1/kv/after", "1");
@@ -62,7 +62,7 @@ public sealed class SnapshotTests
     {
         using Agent agent = await Agent.StartAsync();
         await agent.Api.Put("/v1/kv/k", "saved");
-        Answer archive = await agent.Api.Get("/v1/snapshot");
+        AgentResponse archive = await agent.Api.Get("/v1/snapshot");
         await agent.Api.Delete("/v1/kv/k");
         await agent.Api.Put("/v1/snapshot", archive.Body);
         await agent.KillAsync();
@@ -85,7 +85,7 @@ public sealed class SnapshotTests
         Assert.Equal("kept", (await agent.Api.Get("/v1/kv/k?raw")).Text);
     }
 
-    private static IEnumerable<string> Entries(Answer tree, ulong lastIndex) =>
+    private static IEnumerable<string> Entries(AgentResponse tree, ulong lastIndex) =>
         from entry in tree.Expect(200).Json.EnumerateArray()
         where entry.GetProperty("ModifyIndex").GetUInt64() <= lastIndex
         select Describe(entry);

@@ -113,10 +113,10 @@ public sealed class StartTests
     {
         using Agent agent = Agent.Launch(new AgentOptions { Server = false, Flags = ["-dev", "-node=dev"] });
         await agent.WaitForLeader();
-        Answer self = await agent.Api.Get("/v1/agent/self");
+        AgentResponse self = await agent.Api.Get("/v1/agent/self");
         Assert.Contains("\n    \"Config\": {", self.Text);
         Assert.Equal("dev", self.Json.GetProperty("Config").GetProperty("NodeName").GetString());
     }
 
-    private static string NodeId(Answer self) => self.Expect(200).Json.GetProperty("Config").GetProperty("NodeID").GetString()!;
+    private static string NodeId(AgentResponse self) => self.Expect(200).Json.GetProperty("Config").GetProperty("NodeID").GetString()!;
 }

@@ -5,7 +5,7 @@ namespace Consul.Fast.EndToEnd.Tests;
 /// <summary>A failed fsync is reported, and the data that the unsynced file was meant to replace stays intact.</summary>
 public sealed class SyncFailureTests
 {
-    private readonly SyncFaults _faults = new();
+    private readonly SyncFaults _syncFaults = new();
 
     [SyncFaultFact]
     public async Task Log_is_not_compacted_behind_a_snapshot_that_failed_to_sync()
@@ -13,9 +13,9 @@ public sealed class SyncFailureTests
         using Agent agent = await StartAgentAsync("""{"raft_trailing_logs":5}""");
         for (int i = 0; i < 30; i++) (await agent.Api.Put($"/v1/kv/k{i}", "v")).Expect(200);
 
-        _faults.Fail(SyncFaults.SnapshotFiles);
+        _syncFaults.Fail(SyncFaults.SnapshotFiles);
         Assert.Contains("input/output error", (await agent.Api.Get("/v1/snapshot")).Expect(500).Text);
-        _faults.Heal();
+        _syncFaults.Heal();
 
         (await agent.Api.Put("/v1/kv/last", "v")).Expect(200);
         await agent.KillAsync();
@@ -32,9 +32,9 @@ public sealed class SyncFailureTests
         byte[] snapshot = (await agent.Api.Get("/v1/snapshot")).Expect(200).Body;
         (await agent.Api.Put("/v1/kv/k", "new")).Expect(200);
 
-        _faults.Fail("*/raft/snapshots/");
+        _syncFaults.Fail("*/raft/snapshots/");
         (await agent.Api.Put("/v1/snapshot", snapshot)).Expect(500);
-        _faults.Heal();
+        _syncFaults.Heal();
 
         await agent.KillAsync();
         await agent.RestartAsync();
@@ -50,18 +50,18 @@ public sealed class SyncFailureTests
         string backup = Path.Combine(folder, "backup.snap");
         string[] save = ["snapshot", "save", $"-http-addr={agent.HttpAddress}", backup];
         (await agent.Api.Put("/v1/kv/k", "v")).Expect(200);
-        Assert.Equal(0, (await CommandResult.Of(save)).Exit);
+        Assert.Equal(0, (await CommandResult.Create(save)).Exit);
         byte[] previous = await File.ReadAllBytesAsync(backup);
 
-        _faults.Fail($"{backup}*");
-        CommandResult failed = await CommandResult.Of(save, _faults.Environment);
+        _syncFaults.Fail($"{backup}*");
+        CommandResult failed = await CommandResult.Create(save, _syncFaults.Environment);
         Assert.Equal((1, ""), (failed.Exit, failed.Out));
         Assert.Matches("^Error writing unverified snapshot file: write .*: input/output error\n$", failed.Error);
         Assert.Equal([backup], Directory.GetFiles(folder));
         Assert.Equal(previous, await File.ReadAllBytesAsync(backup));
 
-        _faults.Fail($"{folder}/");
-        failed = await CommandResult.Of(save, _faults.Environment);
+        _syncFaults.Fail($"{folder}/");
+        failed = await CommandResult.Create(save, _syncFaults.Environment);
         Assert.Equal((1, ""), (failed.Exit, failed.Out));
         Assert.Contains($"{backup} may not survive a power failure", failed.Error);
     }
@@ -75,12 +75,12 @@ public sealed class SyncFailureTests
         (await agent.Api.Put("/v1/kv/k", "v")).Expect(200);
         await Until.True(() => Directory.GetFiles(folder, "*.snap").Length > 0, "a scheduled snapshot");
 
-        _faults.Fail($"{folder}/*[!/]");
+        _syncFaults.Fail($"{folder}/*[!/]");
         await WaitForFailuresAsync(1);
         string[] saved = Directory.GetFiles(folder, "*.snap");
-        _faults.Fail($"{folder}/");
+        _syncFaults.Fail($"{folder}/");
         await WaitForFailuresAsync(2);
-        _faults.Fail($"{folder}/*[!/]");
+        _syncFaults.Fail($"{folder}/*[!/]");
         await WaitForFailuresAsync(2);
 
         Assert.Equal(saved, Directory.GetFiles(folder, "*.snap"));
@@ -97,11 +97,11 @@ public sealed class SyncFailureTests
         string service = Assert.Single(Directory.GetFiles(Path.Combine(agent.DataDir, "services")));
         (string, string) before = (File.ReadAllText(tokens), File.ReadAllText(service));
 
-        _faults.Fail($"{agent.DataDir}/*.tmp");
+        _syncFaults.Fail($"{agent.DataDir}/*.tmp");
         Assert.NotEqual(200, (await agent.Api.Put("/v1/agent/service/register", """{"Name":"web","Port":2}""")).Status);
         await agent.Api.Put("/v1/agent/token/replication", """{"Token":"new"}""");
 
-        Assert.Equal(2, _faults.Failures);
+        Assert.Equal(2, _syncFaults.Failures);
         Assert.Equal(before, (File.ReadAllText(tokens), File.ReadAllText(service)));
     }
 
@@ -109,7 +109,7 @@ public sealed class SyncFailureTests
     public async Task Serf_snapshot_error_is_logged()
     {
         using Agent agent = await StartAgentAsync();
-        _faults.Fail("*/serf/local.snapshot");
+        _syncFaults.Fail("*/serf/local.snapshot");
         agent.Send(Signal.Terminate);
         await agent.WaitForExit();
         Assert.Matches("local.snapshot.*input/output error", agent.Output.Text);
@@ -119,19 +119,19 @@ public sealed class SyncFailureTests
     public async Task Certificate_command_leaves_no_files()
     {
         string folder = Leftovers.NewFolder("ca");
-        _faults.Fail("*-key.pem");
-        CommandResult failed = await CommandResult.Of(["tls", "ca", "create"], _faults.Environment, folder);
+        _syncFaults.Fail("*-key.pem");
+        CommandResult failed = await CommandResult.Create(["tls", "ca", "create"], _syncFaults.Environment, folder);
         Assert.Equal(1, failed.Exit);
         Assert.Contains("write consul-agent-ca-key.pem: input/output error", failed.Error);
         Assert.Empty(Directory.GetFiles(folder));
     }
 
     private Task<Agent> StartAgentAsync(string? config = null) =>
-        Agent.StartAsync(new AgentOptions { Config = config, Environment = _faults.Environment });
+        Agent.StartAsync(new AgentOptions { Config = config, Environment = _syncFaults.Environment });
 
     private Task WaitForFailuresAsync(int count)
     {
-        int target = _faults.Failures + count;
-        return Until.True(() => _faults.Failures >= target, $"{count} more failed syncs");
+        int target = _syncFaults.Failures + count;
+        return Until.True(() => _syncFaults.Failures >= target, $"{count} more failed syncs");
     }
 }

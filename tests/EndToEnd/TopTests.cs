@@ -27,12 +27,12 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         (await _agent.Api.Put("/v1/kv/app/a", "1")).Expect(200);
         (await other.Api.Put("/v1/kv/app/a", "2")).Expect(200);
         (await other.Api.Put("/v1/catalog/register", """{"Node":"ext","Address":"10.0.0.1","Service":{"Service":"db","Port":1}}""")).Expect(200);
-        CommandResult differ = await CommandResult.Of(["debug", "answer-diff", _agent.HttpAddress, other.HttpAddress]);
+        CommandResult differ = await CommandResult.Create(["debug", "answer-diff", _agent.HttpAddress, other.HttpAddress]);
         Assert.Equal((2, ""), (differ.Exit, differ.Error));
         Assert.Contains("/v1/kv/?recurse: [app/a].Value is not the same\n", differ.Out, StringComparison.Ordinal);
         Assert.Contains($"/v1/catalog/services: db: only at {other.HttpAddress}\n", differ.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("n1", differ.Out, StringComparison.Ordinal);
-        CommandResult same = await CommandResult.Of(["debug", "answer-diff", other.HttpAddress, other.HttpAddress]);
+        CommandResult same = await CommandResult.Create(["debug", "answer-diff", other.HttpAddress, other.HttpAddress]);
         Assert.Equal((0, ""), (same.Exit, same.Error));
         Assert.EndsWith("answers are the same\n", same.Out, StringComparison.Ordinal);
     }
@@ -44,14 +44,14 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         (await _agent.Api.Put("/v1/catalog/register", """{"Node":"e2","Address":"10.0.0.2","Service":{"ID":"f2","Service":"filtered","Tags":["b"],"Port":2}}""")).Expect(200);
         Assert.Equal("""{"filtered":["a"]}""", (await _agent.Api.Get("/v1/catalog/services?filter=ServicePort==1")).Text);
         Assert.Equal(500, (await _agent.Api.Get("/v1/catalog/services?datacenter=elsewhere")).Status);
-        Assert.Equal((400, "Bad request: query parameter \"peer\": cluster peering is not supported"), await AskAsync("/v1/health/service/filtered?peer=x"));
+        Assert.Equal((400, "Bad request: query parameter \"peer\": cluster peering is not supported"), await QueryAsync("/v1/health/service/filtered?peer=x"));
         Assert.Equal(
             (400, "Bad request: Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature: partition \"x\" does not exist, use \"default\""),
-            await AskAsync("/v1/catalog/nodes?partition=x"));
+            await QueryAsync("/v1/catalog/nodes?partition=x"));
         Assert.Equal(200, (await _agent.Api.Get("/v1/catalog/nodes?partition=default")).Status);
         Assert.Equal("[]", (await _agent.Api.Get("/v1/peerings")).Text);
         Assert.Equal(404, (await _agent.Api.Get("/api/catalog/v2")).Status);
-        Answer read = (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"nowhere"}}]""")).Expect(200);
+        AgentResponse read = (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"nowhere"}}]""")).Expect(200);
         Assert.Contains("\"Key\":\"nowhere\"", read.Text, StringComparison.Ordinal);
         Assert.Equal(200, (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"a"}},{"KV":{"Verb":"set","Key":"b"}}]""")).Status);
         CommandResult peering = await _agent.Run("peering", "list");
@@ -67,9 +67,9 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.True(File.Exists(Path.Combine(_agent.Folder, "named-dc1-n1-leader.snap")));
     }
 
-    private async Task<(int Status, string Text)> AskAsync(string path)
+    private async Task<(int Status, string Text)> QueryAsync(string path)
     {
-        Answer answer = await _agent.Api.Get(path);
-        return (answer.Status, answer.Text);
+        AgentResponse response = await _agent.Api.Get(path);
+        return (response.Status, response.Text);
     }
 }

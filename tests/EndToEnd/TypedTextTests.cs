@@ -12,14 +12,14 @@ public sealed class TypedTextTests
     {
         string file = Path.Combine(Leftovers.NewFolder("typed"), "a.hcl");
         await File.WriteAllTextAsync(file, hcl);
-        CommandResult validate = await CommandResult.Of(["validate", file]);
+        CommandResult validate = await CommandResult.Create(["validate", file]);
         Assert.Equal(new CommandResult(1, "", $"Config validation failed: failed to parse {file}: {expected}\n"), validate);
     }
 
     [Fact]
     public async Task Argument_may_contain_a_lone_surrogate()
     {
-        CommandResult result = await CommandResult.Of(["kv", "get", "-http-addr=zz\ud83d://x", "k"]);
+        CommandResult result = await CommandResult.Create(["kv", "get", "-http-addr=zz\ud83d://x", "k"]);
         Assert.Equal(1, result.Exit);
         Assert.StartsWith("Error connecting to Consul agent: Unknown protocol scheme: zz", result.Error);
     }

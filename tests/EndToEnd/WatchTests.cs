@@ -56,7 +56,7 @@ public sealed class WatchTests
     public async Task Command_gets_data_and_signals()
     {
         using Agent agent = await Agent.StartAsync();
-        Assert.Equal(new CommandResult(0, "null\n", ""), await CommandResult.Of(
+        Assert.Equal(new CommandResult(0, "null\n", ""), await CommandResult.Create(
             ["watch", "-type=key", "-key=k"], new() { ["CONSUL_HTTP_ADDR"] = agent.HttpAddress, ["HTTP_PROXY"] = "http://127.0.0.1:1" }));
         const string Script = "trap 'kill $!; echo bye; exit 3' TERM; cat; sleep 300 & wait";
         var start = new ProcessStartInfo(ProgramFile.FullPath, ["watch", $"-http-addr={agent.HttpAddress}", "-type=key", "-key=k", Script])

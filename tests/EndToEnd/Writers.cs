@@ -32,8 +32,8 @@ internal sealed class Writers : IDisposable
             string value = $"{key} {new string((char)('a' + (number % 26)), number % 700)}";
             try
             {
-                Answer answer = await api.Put("/v1/kv/" + key, value);
-                if (answer.Status != 200) return;
+                AgentResponse response = await api.Put("/v1/kv/" + key, value);
+                if (response.Status != 200) return;
             }
             catch (HttpRequestException)
             {

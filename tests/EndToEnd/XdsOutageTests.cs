@@ -20,11 +20,11 @@ public sealed class XdsOutageTests(SecuredMesh mesh) : IClassFixture<SecuredMesh
         await mesh.Server.RestartAsync();
         await ClosedCluster.WritesAsync(mesh.Client.Api, mesh.Client.Output);
         await mesh.AddEndpointAsync("web", 2);
-        await proxy.FollowAsync(() => PortsOf(proxy) is [1, 2]);
+        await proxy.FollowAsync(() => GetPorts(proxy) is [1, 2]);
         Assert.Empty(proxy.Updates.SelectMany(static update => update.Removed));
         Assert.All(
             proxy.Updates.Where(static update => update.Type == DeltaClient.Endpoints),
-            static update => Assert.Contains(1, DeltaClient.PortsOf(update.Resources.Single())));
+            static update => Assert.Contains(1, DeltaClient.GetPorts(update.Resources.Single())));
 
         mesh.Client.Send(Signal.Interrupt);
         Assert.Equal(0, await mesh.Client.WaitForExit());

@@ -44,8 +44,8 @@ public sealed class XdsPortTests : IDisposable
     [Fact]
     public async Task With_https_a_server_serves_xds_over_tls_and_its_other_methods_also_in_plaintext()
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Server();
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
         await File.WriteAllTextAsync($"{_folder}/cert.pem", certificate.ExportCertificatePem());
         await File.WriteAllTextAsync($"{_folder}/key.pem", certificate.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
         Agent server = await _cluster.ServerAsync(

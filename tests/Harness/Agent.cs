@@ -131,9 +131,9 @@ internal sealed class Agent : IDisposable
             await Until.True(
                 () => _process!.HasExited ? throw new InvalidOperationException("The agent ended.") : Api.HasLeader(), "a leader");
         }
-        catch (Exception fault) when (fault is TimeoutException or InvalidOperationException)
+        catch (Exception ex) when (ex is TimeoutException or InvalidOperationException)
         {
-            throw new InvalidOperationException($"{fault.Message}\n{Output.Text}", fault);
+            throw new InvalidOperationException($"{ex.Message}\n{Output.Text}", ex);
         }
     }
 
@@ -164,7 +164,7 @@ internal sealed class Agent : IDisposable
 
     /// <summary>Runs a CLI command against this agent.</summary>
     public Task<CommandResult> Run(params string[] words) =>
-        CommandResult.Of(words, new() { ["CONSUL_HTTP_ADDR"] = HttpAddress }, _folder);
+        CommandResult.Create(words, new() { ["CONSUL_HTTP_ADDR"] = HttpAddress }, _folder);
 
     public void Dispose()
     {

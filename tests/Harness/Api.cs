@@ -31,25 +31,25 @@ internal sealed class Api : IDisposable
     /// <summary>Takes ownership of a client that has a base address.</summary>
     public Api(HttpClient http) => (_http, _root) = (http, http.BaseAddress!.GetLeftPart(UriPartial.Authority));
 
-    public Task<Answer> Get(string path) => Send(HttpMethod.Get, path);
+    public Task<AgentResponse> Get(string path) => Send(HttpMethod.Get, path);
 
-    public Task<Answer> Put(string path, string body = "") => Send(HttpMethod.Put, path, Encoding.UTF8.GetBytes(body));
+    public Task<AgentResponse> Put(string path, string body = "") => Send(HttpMethod.Put, path, Encoding.UTF8.GetBytes(body));
 
-    public Task<Answer> Put(string path, byte[] body) => Send(HttpMethod.Put, path, body);
+    public Task<AgentResponse> Put(string path, byte[] body) => Send(HttpMethod.Put, path, body);
 
-    public Task<Answer> Delete(string path) => Send(HttpMethod.Delete, path);
+    public Task<AgentResponse> Delete(string path) => Send(HttpMethod.Delete, path);
 
-    public Task<Answer> Send(HttpMethod method, string path, byte[]? body = null) =>
+    public Task<AgentResponse> Send(HttpMethod method, string path, byte[]? body = null) =>
         Send(method, path, body is null ? null : new ByteArrayContent(body));
 
-    public async Task<Answer> Send(HttpMethod method, string path, HttpContent? content)
+    public async Task<AgentResponse> Send(HttpMethod method, string path, HttpContent? content)
     {
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         if (!Uri.TryCreate(_root + path, options, out Uri? address)) throw new ArgumentException($"Not an address: {_root}{path}", nameof(path));
         using var request = new HttpRequestMessage(method, address) { Content = content, Version = _version };
         using HttpResponseMessage response = await _http.SendAsync(request);
         Assert.Equal(_version, response.Version);
-        return await Answer.Read(response);
+        return await AgentResponse.Read(response);
     }
 
     /// <summary>Returns true if the agent responds and knows a leader.</summary>
@@ -57,8 +57,8 @@ internal sealed class Api : IDisposable
     {
         try
         {
-            Answer answer = await Get("/v1/status/leader");
-            return answer.Status == 200 && answer.Text.Length > 2;
+            AgentResponse response = await Get("/v1/status/leader");
+            return response.Status == 200 && response.Text.Length > 2;
         }
         catch (HttpRequestException)
         {

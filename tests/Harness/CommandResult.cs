@@ -5,7 +5,7 @@ namespace Consul.Fast.Tests.Harness;
 /// <summary>The exit code and output of a finished CLI command.</summary>
 internal sealed record CommandResult(int Exit, string Out, string Error)
 {
-    public static async Task<CommandResult> Of(string[] words, Dictionary<string, string>? environment = null, string? folder = null)
+    public static async Task<CommandResult> Create(string[] words, Dictionary<string, string>? environment = null, string? folder = null)
     {
         var start = new ProcessStartInfo(ProgramFile.FullPath, words)
         {

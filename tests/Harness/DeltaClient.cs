@@ -34,13 +34,13 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
 
     /// <summary>Whether this stream has received clusters and listeners, and the client holds all endpoints and routes for them.</summary>
     public bool IsComplete => Updates.Exists(static update => update.Type == Listeners)
-        && ChildrenOf(Clusters).All(_held[Endpoints].ContainsKey) && ChildrenOf(Listeners).All(_held[Routes].ContainsKey);
+        && GetChildren(Clusters).All(_held[Endpoints].ContainsKey) && GetChildren(Listeners).All(_held[Routes].ContainsKey);
 
     /// <summary>The accepted resources of a type, by name.</summary>
     public IReadOnlyDictionary<string, DeltaResource> this[string type] => _held[type];
 
     /// <summary>Returns the ports of the endpoints in an encoded ClusterLoadAssignment, in ascending order.</summary>
-    public static int[] PortsOf(DeltaResource assignment) => [.. Proto.Find(assignment.Encoded, 2, 2, 1, 1, 1, 3).Select(Proto.Number).Order()];
+    public static int[] GetPorts(DeltaResource assignment) => [.. Proto.Find(assignment.Encoded, 2, 2, 1, 1, 1, 3).Select(Proto.Number).Order()];
 
     /// <summary>Sends a request. The first of a stream identifies the proxy, and the first of a type reports the held versions.</summary>
     /// <param name="error">Makes the request a NACK.</param>
@@ -125,20 +125,20 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
     private void SubscribeToChildren(string parent)
     {
         string type = parent == Clusters ? Endpoints : Routes;
-        HashSet<string> wanted = [.. ChildrenOf(parent)], subscribed = _subscribed.GetValueOrDefault(type) ?? [];
+        HashSet<string> wanted = [.. GetChildren(parent)], subscribed = _subscribed.GetValueOrDefault(type) ?? [];
         foreach (string name in _held[type].Keys.Except(wanted).ToList()) _held[type].Remove(name);
         if (!wanted.SetEquals(subscribed)) Send(type, [.. wanted.Except(subscribed)], [.. subscribed.Except(wanted)]);
     }
 
-    private IEnumerable<string> ChildrenOf(string type) =>
-        type == Clusters ? _held[type].Values.SelectMany(EndpointsOf) : _held[type].Values.SelectMany(RoutesOf);
+    private IEnumerable<string> GetChildren(string type) =>
+        type == Clusters ? _held[type].Values.SelectMany(GetEndpoints) : _held[type].Values.SelectMany(CreateRoutes);
 
     /// <summary>A cluster with an <c>eds_cluster_config</c> needs the assignment of its <c>service_name</c>, or else of its name.</summary>
-    private static IEnumerable<string> EndpointsOf(DeltaResource cluster) =>
+    private static IEnumerable<string> GetEndpoints(DeltaResource cluster) =>
         Proto.Find(cluster.Encoded, 3).Select(config => Proto.Texts(config, 2).LastOrDefault(cluster.Name));
 
     /// <summary>Finds <c>rds.route_config_name</c> in the filters of <c>filter_chains</c> and <c>default_filter_chain</c>.</summary>
-    private static IEnumerable<string> RoutesOf(DeltaResource listener) =>
+    private static IEnumerable<string> CreateRoutes(DeltaResource listener) =>
         Proto.Find(listener.Encoded, 3, 3, 4).Concat(Proto.Find(listener.Encoded, 25, 3, 4))
             .Where(static config => Proto.Text(config, 1).EndsWith(".HttpConnectionManager", StringComparison.Ordinal))
             .SelectMany(static config => Proto.Texts(config, 2, 3, 2));

@@ -7,24 +7,24 @@ namespace Consul.Fast.Tests.Harness;
 /// <summary>Queries a DNS server on loopback. Times out at the harness's deadline.</summary>
 internal static class DnsClient
 {
-    public static Task<DnsMessage> Ask(int port, string name, string type, int? payload = 1232) =>
-        Ask(port, DnsMessage.Query(name, type, payload: payload));
+    public static Task<DnsMessage> QueryAsync(int port, string name, string type, int? payload = 1232) =>
+        QueryAsync(port, DnsMessage.Query(name, type, payload: payload));
 
     /// <summary>Sends a query over UDP, and retries if no response arrives.</summary>
-    /// <param name="patience">The timeout before each retry; null uses five seconds, like most clients.</param>
+    /// <param name="timeout">The timeout before each retry; null uses five seconds, like most clients.</param>
     /// <param name="address">The server's address; null uses 127.0.0.1.</param>
-    public static async Task<DnsMessage> Ask(int port, byte[] question, TimeSpan? patience = null, IPAddress? address = null)
+    public static async Task<DnsMessage> QueryAsync(int port, byte[] question, TimeSpan? timeout = null, IPAddress? address = null)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(address ?? IPAddress.Loopback, port);
-        byte[] answer = new byte[65_536];
+        byte[] response = new byte[65_536];
         for (DateTime end = DateTime.UtcNow + Until.Deadline; DateTime.UtcNow < end;)
         {
             await socket.SendAsync(question);
-            using var limit = new CancellationTokenSource(patience ?? TimeSpan.FromSeconds(5));
+            using var limit = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(5));
             try
             {
-                return DnsMessage.Parse(answer.AsSpan(0, await socket.ReceiveAsync(answer, limit.Token)));
+                return DnsMessage.Parse(response.AsSpan(0, await socket.ReceiveAsync(response, limit.Token)));
             }
             catch (OperationCanceledException)
             {
@@ -36,7 +36,7 @@ internal static class DnsClient
     }
 
     /// <summary>Pipelines the queries over one TCP connection, and returns the responses in arrival order.</summary>
-    public static async Task<List<DnsMessage>> AskTogether(int port, params byte[][] questions)
+    public static async Task<List<DnsMessage>> QueryTogetherAsync(int port, params byte[][] questions)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, port);
@@ -49,9 +49,9 @@ internal static class DnsClient
         {
             byte[] length = new byte[2];
             await stream.ReadExactlyAsync(length, deadline.Token);
-            byte[] answer = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
-            await stream.ReadExactlyAsync(answer, deadline.Token);
-            answers.Add(DnsMessage.Parse(answer));
+            byte[] response = new byte[BinaryPrimitives.ReadUInt16BigEndian(length)];
+            await stream.ReadExactlyAsync(response, deadline.Token);
+            answers.Add(DnsMessage.Parse(response));
         }
 
         return answers;

@@ -100,7 +100,7 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
         for (int count = Number(message, 4); count > 0; count--)
         {
             string name = ReadName(message, ref at);
-            question += $"{name} IN {TypeOf(Number(message, at))}";
+            question += $"{name} IN {GetType(Number(message, at))}";
             at += 4;
         }
 
@@ -124,14 +124,14 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
         at += 10;
         int end = at + length;
         ReadOnlySpan<byte> data = message[at..end];
-        if (TypeOf(type) == "OPT")
+        if (GetType(type) == "OPT")
         {
             at = end;
             return $"{owner} OPT {type2} {ttl} {Convert.ToHexStringLower(data)}";
         }
 
         if (type2 != 1) throw new InvalidDataException($"class {type2}");
-        string text = $"{owner} {ttl} IN {TypeOf(type)} {ReadData(message, TypeOf(type), data, ref at)}";
+        string text = $"{owner} {ttl} IN {GetType(type)} {ReadData(message, GetType(type), data, ref at)}";
         if (at != end) throw new InvalidDataException($"{text}: its length is wrong");
         return text;
     }
@@ -194,7 +194,7 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
         return text.Length == 0 ? "." : text.ToString();
     }
 
-    private static string TypeOf(int type) => s_types.TryGetValue(type, out string? name) ? name : $"TYPE{type}";
+    private static string GetType(int type) => s_types.TryGetValue(type, out string? name) ? name : $"TYPE{type}";
 
     private static int Number(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt16BigEndian(bytes[at..]);
 

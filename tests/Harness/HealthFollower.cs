@@ -31,9 +31,9 @@ internal sealed class HealthFollower : IDisposable
         {
             await Until.True(() => _last == expected, $"the instances '{expected}'");
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
-            throw new TimeoutException($"{fault.Message}; seen were '{_last}'", fault);
+            throw new TimeoutException($"{ex.Message}; seen were '{_last}'", ex);
         }
     }
 
@@ -46,12 +46,12 @@ internal sealed class HealthFollower : IDisposable
         {
             try
             {
-                Answer answer = await _api.Get($"{_path}?index={index}&wait=5s");
-                if (answer.Status == 200)
+                AgentResponse response = await _api.Get($"{_path}?index={index}&wait=5s");
+                if (response.Status == 200)
                 {
                     // Reset the index if it went backwards.
-                    index = answer.Index < index ? 1 : answer.Index;
-                    _last = Describe(answer.Json);
+                    index = response.Index < index ? 1 : response.Index;
+                    _last = Describe(response.Json);
                     continue;
                 }
             }

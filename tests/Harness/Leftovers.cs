@@ -46,7 +46,7 @@ internal static class Leftovers
             EndProcesses(root);
             Directory.Delete(root, recursive: true);
         }
-        catch (Exception fault) when (fault is IOException or ArgumentException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or ArgumentException or UnauthorizedAccessException)
         {
             // Another run is cleaning up concurrently, or a file system is still mounted. The next run retries.
         }

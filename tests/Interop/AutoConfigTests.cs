@@ -20,12 +20,12 @@ public sealed class AutoConfigTests
         await ClosedCluster.WritesAsync(leader.Api, leader.Log);
         using MixedServer follower = MixedServer.LaunchWith("follower", !leaderIsOurs, [.. server, $"-retry-join={leader.LanAddress}"]);
         await ClosedCluster.WritesAsync(follower.Api, follower.Log);
-        foreach (MixedServer asked in (MixedServer[])[leader, follower])
+        foreach (MixedServer via in (MixedServer[])[leader, follower])
         {
-            string node = $"of-{asked.Name}";
-            string[] flags = cluster.ClientFlags(node, asked.ServerPort);
-            await File.WriteAllTextAsync(cluster.IntroFile(node), cluster.Issuer.TokenOf(node));
-            using (MixedServer client = MixedServer.LaunchWith(node, !asked.IsOurs, flags))
+            string node = $"of-{via.Name}";
+            string[] flags = cluster.ClientFlags(node, via.ServerPort);
+            await File.WriteAllTextAsync(cluster.IntroFile(node), cluster.Issuer.GetToken(node));
+            using (MixedServer client = MixedServer.LaunchWith(node, !via.IsOurs, flags))
             {
                 await ClosedCluster.WritesAsync(client.Api, client.Log);
                 await Until.True(() => client.Log.Contains("Synced node info"), "a sync with the given token", 2 * Until.Deadline);
@@ -33,7 +33,7 @@ public sealed class AutoConfigTests
             }
 
             File.Delete(cluster.IntroFile(node));
-            using MixedServer heir = MixedServer.LaunchWith(node, asked.IsOurs, flags);
+            using MixedServer heir = MixedServer.LaunchWith(node, via.IsOurs, flags);
             await ClosedCluster.WritesAsync(heir.Api, heir.Log);
         }
     }

@@ -75,10 +75,10 @@ internal sealed partial class ConsulAgent : IDisposable
             await Until.True(() => agent.Output.Contains("Consul agent running!"), "Consul runs");
             return agent;
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
             agent.Dispose();
-            throw new InvalidOperationException(agent.Output.Text, fault);
+            throw new InvalidOperationException(agent.Output.Text, ex);
         }
     }
 

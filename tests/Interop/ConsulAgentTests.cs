@@ -59,7 +59,7 @@ public sealed class ConsulAgentTests
             Flags = ["-node=ours", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}"],
         });
         await Until.True(() => client.Output.Contains("Consul agent running!"), "our client runs");
-        Answer joined = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
+        AgentResponse joined = await client.Api.Put($"/v1/agent/join/{server.LanAddress}");
         Assert.Equal((200, ""), (joined.Status, joined.Text));
         await Sees(client.Api, "theirs", status: 1);
         await Sees(server.Api, "ours", status: 1);
@@ -79,10 +79,10 @@ public sealed class ConsulAgentTests
         await Sees(ours.Api, "theirs.dc2", status: 1, "?wan=1");
         await Sees(theirs.Api, "ours.dc1", status: 1, "?wan=1");
         Assert.Equal("[\"dc1\",\"dc2\"]", (await ours.Api.Get("/v1/catalog/datacenters")).Text.Trim());
-        Answer refused = await ours.Api.Put($"/v1/agent/join/{theirs.LanAddress}");
+        AgentResponse rejected = await ours.Api.Put($"/v1/agent/join/{theirs.LanAddress}");
         Assert.Equal(
             (500, $"1 error occurred:\n\t* Failed to join {theirs.LanAddress}: Member 'theirs' part of wrong datacenter 'dc2'\n\n"),
-            (refused.Status, refused.Text));
+            (rejected.Status, rejected.Text));
     }
 
     /// <summary>Verifies that the client writes and reads through the server, and that its registrations reach the catalog.</summary>

@@ -77,12 +77,12 @@ public sealed class ConsulPoolTests
         }
 
         Assert.Contains($"dc1 (LAN):\n  {New} [2/2]\n", (await KeyringAsync(address, "-list-primary")).Out, StringComparison.Ordinal);
-        CommandResult refused = await KeyringAsync(address, $"-remove={New}");
-        Assert.Equal(1, refused.Exit);
-        Assert.Contains("* dc1 (LAN) error: 2/2 nodes reported failure\n", refused.Error, StringComparison.Ordinal);
-        Assert.Contains("* peer: Removing the primary key is not allowed\n", refused.Error, StringComparison.Ordinal);
+        CommandResult rejected = await KeyringAsync(address, $"-remove={New}");
+        Assert.Equal(1, rejected.Exit);
+        Assert.Contains("* dc1 (LAN) error: 2/2 nodes reported failure\n", rejected.Error, StringComparison.Ordinal);
+        Assert.Contains("* peer: Removing the primary key is not allowed\n", rejected.Error, StringComparison.Ordinal);
     }
 
     private static Task<CommandResult> KeyringAsync(string address, params string[] words) =>
-        CommandResult.Of(["keyring", .. words], new() { ["CONSUL_HTTP_ADDR"] = address });
+        CommandResult.Create(["keyring", .. words], new() { ["CONSUL_HTTP_ADDR"] = address });
 }

@@ -28,7 +28,7 @@ public sealed class ConsulViewTests
         await RegisterAsync("""{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web","Port":1}}""");
         await follower.SeesAsync("n1:1:passing");
 
-        Answer cached = (await client.Api.Get("/v1/health/service/web?cached")).Expect(200);
+        AgentResponse cached = (await client.Api.Get("/v1/health/service/web?cached")).Expect(200);
         Assert.Equal(("HIT", "0", "streaming"), (cached.Headers["X-Cache"], cached.Headers["Age"], cached.Headers["X-Consul-Query-Backend"]));
         Assert.Equal((await server.Api.Get("/v1/health/service/web?cached")).Expect(200).Text, cached.Text);
         // Consul servers do not compute the service summaries for the web UI.

@@ -23,7 +23,7 @@ public sealed class DatacenterPingTests
         await Until.True(async () => (await client.Api.Get(Query)).Status == 200, "the client reaches the other datacenter");
         ulong index = (await client.Api.Get(Query + "&cached")).Expect(200).Index;
 
-        Answer response = (await client.Api.Get($"{Query}&index={index}&wait=25s")).Expect(200);
+        AgentResponse response = (await client.Api.Get($"{Query}&index={index}&wait=25s")).Expect(200);
         Assert.Equal(index, response.Index);
     }
 }

@@ -43,29 +43,29 @@ public sealed class DatacenterTests
         (await ours.Api.Get("/v1/kv/a?dc=dc2")).Expect(200);
     }
 
-    private static async Task FillAsync(Api asked, string datacenter)
+    private static async Task FillAsync(Api via, string datacenter)
     {
         string node = $$$"""
             {"Datacenter":"{{{datacenter}}}","Node":"ext","Address":"10.0.0.1","NodeMeta":{"a":"b"},
              "Service":{"Service":"web","Tags":["v1"],"Port":80,"Meta":{"c":"d"}},
              "Checks":[{"CheckID":"up","Name":"up","Status":"passing","ServiceID":"web"}]}
             """;
-        (await asked.Put("/v1/catalog/register", node)).Expect(200);
-        Assert.Equal("true", (await asked.Put($"/v1/kv/a?dc={datacenter}&flags=7", "value")).Expect(200).Text.Trim());
-        (await asked.Put($"/v1/kv/b/c?dc={datacenter}", new byte[100_000])).Expect(200);
+        (await via.Put("/v1/catalog/register", node)).Expect(200);
+        Assert.Equal("true", (await via.Put($"/v1/kv/a?dc={datacenter}&flags=7", "value")).Expect(200).Text.Trim());
+        (await via.Put($"/v1/kv/b/c?dc={datacenter}", new byte[100_000])).Expect(200);
         string operations = """[{"KV":{"Verb":"set","Key":"t","Value":"YQ=="}},{"KV":{"Verb":"get","Key":"t"}}]""";
-        (await asked.Put($"/v1/txn?dc={datacenter}", operations)).Expect(200);
-        (await asked.Put($"/v1/session/create?dc={datacenter}", """{"Node":"ext","Name":"s","NodeChecks":[],"TTL":"3600s"}""")).Expect(200);
-        (await asked.Put($"/v1/event/fire/e?dc={datacenter}", "payload")).Expect(200);
+        (await via.Put($"/v1/txn?dc={datacenter}", operations)).Expect(200);
+        (await via.Put($"/v1/session/create?dc={datacenter}", """{"Node":"ext","Name":"s","NodeChecks":[],"TTL":"3600s"}""")).Expect(200);
+        (await via.Put($"/v1/event/fire/e?dc={datacenter}", "payload")).Expect(200);
     }
 
-    private static async Task CompareAsync(Api asked, Api direct, string datacenter)
+    private static async Task CompareAsync(Api via, Api direct, string datacenter)
     {
         List<string> differences = [];
         foreach (string path in s_paths)
         {
-            Answer expected = await direct.Get(path);
-            Answer actual = await asked.Get($"{path}{(path.Contains('?') ? '&' : '?')}dc={datacenter}");
+            AgentResponse expected = await direct.Get(path);
+            AgentResponse actual = await via.Get($"{path}{(path.Contains('?') ? '&' : '?')}dc={datacenter}");
             string text = expected.Status == 500 ? "rpc error making call: " + expected.Text : expected.Text;
             if ((expected.Status, text.Trim()) != (actual.Status, actual.Text.Trim()))
                 differences.Add($"{datacenter} {path}\n  {expected.Status} {text}\n  {actual.Status} {actual.Text}");
@@ -74,10 +74,10 @@ public sealed class DatacenterTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    private static async Task WaitAcrossAsync(Api asked, Api direct, string datacenter)
+    private static async Task WaitAcrossAsync(Api via, Api direct, string datacenter)
     {
-        ulong index = (await asked.Get($"/v1/kv/a?dc={datacenter}")).Index;
-        Task<Answer> waiting = asked.Get($"/v1/kv/a?dc={datacenter}&raw&index={index}&wait=60s");
+        ulong index = (await via.Get($"/v1/kv/a?dc={datacenter}")).Index;
+        Task<AgentResponse> waiting = via.Get($"/v1/kv/a?dc={datacenter}&raw&index={index}&wait=60s");
         (await direct.Put("/v1/kv/a", "changed")).Expect(200);
         Assert.Equal("changed", (await waiting.WaitAsync(Until.Deadline)).Text);
     }

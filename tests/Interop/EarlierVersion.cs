@@ -9,5 +9,5 @@ internal static class EarlierVersion
     /// <summary>The reason why no released binaries are available, or null if they are.</summary>
     public static string? Missing => Directory.Exists(Environment.GetEnvironmentVariable(Variable)) ? null : $"{Variable} names no folder";
 
-    public static string ProgramOf(string commit) => Path.Combine(Environment.GetEnvironmentVariable(Variable)!, commit, "consul-fast");
+    public static string GetProgram(string commit) => Path.Combine(Environment.GetEnvironmentVariable(Variable)!, commit, "consul-fast");
 }

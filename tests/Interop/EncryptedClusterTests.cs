@@ -6,7 +6,7 @@ namespace Consul.Fast.Interop.Tests;
 /// <summary>Tests mutual TLS between Consul.Fast and Consul agents, with certificates created by either binary.</summary>
 public sealed class EncryptedClusterTests
 {
-    private const string Authority = "consul-agent-ca.pem";
+    private const string Ca = "consul-agent-ca.pem";
 
     private readonly string _folder = Leftovers.NewFolder("encrypted");
 
@@ -27,11 +27,11 @@ public sealed class EncryptedClusterTests
             return;
         }
 
-        using ConsulAgent theirs = await ConsulAgent.StartAsync("server", "-server", "-bootstrap-expect=1", $"-config-file={FileOf(server)}");
+        using ConsulAgent theirs = await ConsulAgent.StartAsync("server", "-server", "-bootstrap-expect=1", $"-config-file={GetFile(server)}");
         await PassAsync(theirs.Api, theirs.LanAddress, client, oursIsClient: true);
         // This server's certificate is for a different datacenter.
         using ConsulAgent impostor = await ConsulAgent.StartAsync(
-            "impostor", "-server", "-bootstrap-expect=1", $"-config-file={FileOf(wrong)}");
+            "impostor", "-server", "-bootstrap-expect=1", $"-config-file={GetFile(wrong)}");
         await Until.True(() => impostor.Api.HasLeader(), "the impostor leads itself");
         using Agent follower = Client(client, impostor.LanAddress);
         await Until.True(
@@ -43,7 +43,7 @@ public sealed class EncryptedClusterTests
         await Until.True(server.HasLeader, "a leader");
         using Agent? ours = oursIsClient ? Client(config, address) : null;
         using ConsulAgent? theirs = oursIsClient
-            ? null : await ConsulAgent.StartAsync("client", $"-retry-join={address}", "-retry-interval=1s", $"-config-file={FileOf(config)}");
+            ? null : await ConsulAgent.StartAsync("client", $"-retry-join={address}", "-retry-interval=1s", $"-config-file={GetFile(config)}");
         Api client = ours?.Api ?? theirs!.Api;
         await Until.True(async () => await WritesAsync(client), "a write through the client");
         Assert.Equal("1", (await server.Get("/v1/kv/through-client?raw")).Text);
@@ -78,12 +78,12 @@ public sealed class EncryptedClusterTests
         ["verify_incoming"] = true,
         ["verify_outgoing"] = true,
         ["verify_server_hostname"] = true,
-        ["ca_file"] = Path.Combine(_folder, Authority),
+        ["ca_file"] = Path.Combine(_folder, Ca),
         ["cert_file"] = Path.Combine(_folder, $"{certificate}.pem"),
         ["key_file"] = Path.Combine(_folder, $"{certificate}-key.pem"),
     }.ToJsonString();
 
-    private string FileOf(string config)
+    private string GetFile(string config)
     {
         string path = Path.Combine(_folder, $"{Guid.NewGuid():N}.json");
         File.WriteAllText(path, config);
@@ -98,7 +98,7 @@ public sealed class EncryptedClusterTests
             return;
         }
 
-        CommandResult made = await CommandResult.Of(["tls", .. words], folder: _folder);
+        CommandResult made = await CommandResult.Create(["tls", .. words], folder: _folder);
         Assert.Equal((0, ""), (made.Exit, made.Error));
     }
 }

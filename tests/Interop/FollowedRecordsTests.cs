@@ -83,8 +83,8 @@ public sealed class FollowedRecordsTests
 
     private static async Task PutAsync(Api api, string path, string body, bool post = false)
     {
-        Answer answer = await api.Send(post ? HttpMethod.Post : HttpMethod.Put, $"{path}?token={Secret}", new StringContent(body));
-        Assert.True(answer.Status == 200, $"{path}: {answer.Status} {answer.Text}");
+        AgentResponse response = await api.Send(post ? HttpMethod.Post : HttpMethod.Put, $"{path}?token={Secret}", new StringContent(body));
+        Assert.True(response.Status == 200, $"{path}: {response.Status} {response.Text}");
     }
 
     /// <summary>Waits until a follower's local snapshot has the same records as the leader's.</summary>
@@ -104,20 +104,20 @@ public sealed class FollowedRecordsTests
 
     private static async Task<string> RecordsAsync(Api api)
     {
-        Answer answer;
+        AgentResponse response;
         try
         {
-            answer = await api.Get($"/v1/snapshot?stale&token={Secret}");
+            response = await api.Get($"/v1/snapshot?stale&token={Secret}");
         }
         catch (HttpRequestException)
         {
             return "";
         }
 
-        if (answer.Status != 200) return "";
-        using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(new MemoryStream(answer.Body), Path.GetTempPath());
+        if (response.Status != 200) return "";
+        using ReadSnapshot snapshot = await SnapshotArchive.ReadAsync(new MemoryStream(response.Body), Path.GetTempPath());
         using var state = new MemoryStream();
         await snapshot.State.CopyToAsync(state);
-        return string.Join('\n', StateStreamText.Of(state.ToArray()).Where(static r => s_compared.Contains(r.Type)));
+        return string.Join('\n', StateStreamText.Format(state.ToArray()).Where(static r => s_compared.Contains(r.Type)));
     }
 }

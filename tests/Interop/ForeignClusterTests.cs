@@ -27,7 +27,7 @@ public sealed class ForeignClusterTests : IDisposable
             "it rejects the requests of Consul's leader");
         await Until.True(() => stray.Output.Contains("Consul agent running!", StringComparison.Ordinal), "it serves HTTP");
         Assert.Contains("bootstrapped its own cluster", (await stray.Api.Put("/v1/kv/lost", "x")).Expect(500).Text, StringComparison.Ordinal);
-        string diagnosis = (await CommandResult.Of(["doctor", $"-http-addr={stray.HttpAddress}"])).Out;
+        string diagnosis = (await CommandResult.Create(["doctor", $"-http-addr={stray.HttpAddress}"])).Out;
         Assert.Contains("CRITICAL  quorum: No cluster leader: server stray bootstrapped", diagnosis, StringComparison.Ordinal);
         Assert.DoesNotContain("not a Raft peer yet", diagnosis, StringComparison.Ordinal);
         await AssertIntactAsync(consul);
@@ -46,7 +46,7 @@ public sealed class ForeignClusterTests : IDisposable
             "all servers reject its Raft requests");
         await AssertIntactAsync(ours);
         Assert.Equal(3, await CountPeersAsync(ours[0]));
-        Assert.Equal("1", await stray.AskAsync("/v1/kv/stray?raw&stale"));
+        Assert.Equal("1", await stray.QueryAsync("/v1/kv/stray?raw&stale"));
     }
 
     [PeerFact(ConsulAgent.Name)]
@@ -54,12 +54,12 @@ public sealed class ForeignClusterTests : IDisposable
     {
         MixedServer[] ours = await StartClusterAsync(ours: true);
         MixedServer consul = Launch("consul", ours: false, $"-retry-join={ours[0].LanAddress}");
-        await Until.True(async () => await consul.AskAsync("/v1/kv/key/0?raw&stale") == "0", "the Consul server has the log");
+        await Until.True(async () => await consul.QueryAsync("/v1/kv/key/0?raw&stale") == "0", "the Consul server has the log");
         await consul.KillAsync();
         await Until.True(async () => await CountPeersAsync(ours[0]) == 3, "autopilot removes it", 2 * Until.Deadline);
         await Until.True(() => ours[0].PutAsync("/v1/kv/later", "1"), "a later write");
         consul.Restart(wiped: false);
-        await Until.True(async () => await consul.AskAsync("/v1/kv/later?raw&stale") == "1", "it catches up", 3 * Until.Deadline);
+        await Until.True(async () => await consul.QueryAsync("/v1/kv/later?raw&stale") == "1", "it catches up", 3 * Until.Deadline);
     }
 
     private static async Task<int> CountPeersAsync(MixedServer server) =>
@@ -70,7 +70,7 @@ public sealed class ForeignClusterTests : IDisposable
         await Until.True(() => servers[0].PutAsync($"/v1/kv/key/{Keys}", "last"), "the cluster accepts writes");
         foreach (MixedServer server in servers)
         {
-            await Until.True(async () => await server.AskAsync($"/v1/kv/key/{Keys}?raw&stale") == "last", $"{server.Name} applies it");
+            await Until.True(async () => await server.QueryAsync($"/v1/kv/key/{Keys}?raw&stale") == "last", $"{server.Name} applies it");
             Assert.Equal(Keys + 1, (await server.Api.Get("/v1/kv/?keys&stale")).Expect(200).Json.GetArrayLength());
         }
     }

@@ -82,9 +82,9 @@ public sealed class GoServerTests : AsyncDisposableTest
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(KvsMethods.Apply, Set("k", [1]))).Error);
-        RpcResult<DirEntry?>[] answers = await Task.WhenAll(Enumerable.Range(0, CallsAtOnce).Select(
+        RpcResult<DirEntry?>[] responses = await Task.WhenAll(Enumerable.Range(0, CallsAtOnce).Select(
             _ => _services.CallAsync(KvsMethods.Get, Get("k", TimeSpan.FromMilliseconds(200))).AsTask()));
-        Assert.All(answers, static answer => Assert.Equal((null, 1UL), (answer.Error, answer.Value!.ModifyIndex)));
+        Assert.All(responses, static result => Assert.Equal((null, 1UL), (result.Error, result.Value!.ModifyIndex)));
         Assert.Equal(1, server.Count("connection opened"));
         await Until.True(
             () => server.Count("stream opened") - server.Count("stream closed") <= _settings.IdleStreamsMax, "surplus streams to close");
@@ -145,9 +145,10 @@ public sealed class GoServerTests : AsyncDisposableTest
         Assert.StartsWith("rpc error making call: ", broken.Error, StringComparison.Ordinal);
         Assert.True(RpcErrors.IsEofLike(broken.Error!), broken.Error);
 
-        RpcResult<bool> refused = await _services.CallAsync(StatusMethods.Ping, default);
+        RpcResult<bool> rejected = await _services.CallAsync(StatusMethods.Ping, default);
         Assert.Equal(
-            $"rpc error getting client: failed to get conn: dial tcp {first.Address.EndPoint}: connect: connection refused", refused.Error);
+            $"rpc error getting client: failed to get conn: dial tcp {first.Address.EndPoint}: connect: connection refused",
+            rejected.Error);
         using GoServer second = await GoServer.StartAsync(first.Address.EndPoint.Port);
         Assert.Null((await _services.CallAsync(StatusMethods.Ping, default)).Error);
         await second.Reached("connection opened", 1);

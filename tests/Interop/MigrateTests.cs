@@ -55,11 +55,11 @@ public sealed class MigrateTests
     }
 
     private static Task<CommandResult> StatusAsync(ConsulAgent agent) =>
-        CommandResult.Of(["migrate", "status", $"-http-addr={agent.HttpAddress}", $"-token={Token}"]);
+        CommandResult.Create(["migrate", "status", $"-http-addr={agent.HttpAddress}", $"-token={Token}"]);
 
     private static async Task<string> RunAsync(string address, params string[] words)
     {
-        CommandResult result = await CommandResult.Of(words, new() { ["CONSUL_HTTP_ADDR"] = address, ["CONSUL_HTTP_TOKEN"] = Token });
+        CommandResult result = await CommandResult.Create(words, new() { ["CONSUL_HTTP_ADDR"] = address, ["CONSUL_HTTP_TOKEN"] = Token });
         Assert.True(result.Exit == 0, result.Out + result.Error);
         return result.Out;
     }

@@ -31,9 +31,9 @@ public sealed class MixedClusterTests
             servers.Add(MixedServer.Launch("second", !oddIsOurs, servers[0].LanAddress, multiplier: 3));
             await PassAsync(servers);
         }
-        catch (Exception fault) when (fault is TimeoutException)
+        catch (Exception ex) when (ex is TimeoutException)
         {
-            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output}")), fault);
+            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output}")), ex);
         }
         finally
         {
@@ -91,7 +91,7 @@ public sealed class MixedClusterTests
             async () =>
             {
                 var seen = new HashSet<string>();
-                foreach (MixedServer server in servers.Where(static s => s.Runs)) seen.Add(await server.AskAsync("/v1/status/leader"));
+                foreach (MixedServer server in servers.Where(static s => s.Runs)) seen.Add(await server.QueryAsync("/v1/status/leader"));
                 leader = seen.Count == 1 ? servers.FirstOrDefault(server => server.Runs && server.IsAt(seen.First())) : null;
                 return leader is not null;
             },
@@ -103,7 +103,8 @@ public sealed class MixedClusterTests
     internal static async Task AllVoteAsync(List<MixedServer> servers)
     {
         await Until.True(
-            async () => (await servers[0].AskAsync("/v1/operator/raft/configuration")).Split("\"Voter\":true").Length == servers.Count + 1,
+            async () => (await servers[0].QueryAsync("/v1/operator/raft/configuration")).Split("\"Voter\":true").Length == servers.Count
+                + 1,
             "all have a vote",
             s_deadline);
         // The leader reports promotions before they are committed; a later successful write proves that they are.
@@ -132,7 +133,7 @@ public sealed class MixedClusterTests
     {
         for (int n = 0; n < 150; n++) await PutAsync(leader, $"{prefix}/{n.ToString(CultureInfo.InvariantCulture)}", "value");
         await Until.True(
-            async () => !(await leader.AskAsync("/v1/agent/self")).Contains("\"last_snapshot_index\":\"0\"", StringComparison.Ordinal),
+            async () => !(await leader.QueryAsync("/v1/agent/self")).Contains("\"last_snapshot_index\":\"0\"", StringComparison.Ordinal),
             "a snapshot of the leader",
             s_deadline);
         for (int n = 0; n < 150; n++) await PutAsync(leader, $"{prefix}/more/{n.ToString(CultureInfo.InvariantCulture)}", "value");
@@ -159,9 +160,9 @@ public sealed class MixedClusterTests
                     $"the same answer to {path}",
                     s_deadline);
             }
-            catch (TimeoutException fault)
+            catch (TimeoutException ex)
             {
-                throw new TimeoutException($"{fault.Message}\n{string.Join('\n', seen.Select(static s => s.Length > 4000 ? s[..4000] : s))}");
+                throw new TimeoutException($"{ex.Message}\n{string.Join('\n', seen.Select(static s => s.Length > 4000 ? s[..4000] : s))}");
             }
         }
     }

@@ -46,9 +46,9 @@ public sealed class MixedMeshTests
             servers.Add(MixedServer.Launch("second", ours: true, servers[0].LanAddress, multiplier: 3));
             await PassAsync(servers);
         }
-        catch (Exception fault) when (fault is TimeoutException)
+        catch (Exception ex) when (ex is TimeoutException)
         {
-            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output}")), fault);
+            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output}")), ex);
         }
         finally
         {
@@ -69,7 +69,7 @@ public sealed class MixedMeshTests
             },
             "the real server leads",
             s_deadline);
-        await Until.True(async () => (await real.AskAsync("/v1/connect/ca/roots")).Contains("\"Active\":true", StringComparison.Ordinal), "roots", s_deadline);
+        await Until.True(async () => (await real.QueryAsync("/v1/connect/ca/roots")).Contains("\"Active\":true", StringComparison.Ordinal), "roots", s_deadline);
         foreach (string entry in s_entries) await PutAsync(real, "/v1/config", entry);
         await WriteMeshAsync(real, "one");
         await SameAsync(servers);
@@ -104,7 +104,7 @@ public sealed class MixedMeshTests
             """);
         await PutAsync(real, $"/v1/connect/intentions/exact?source={name}&destination=web", """{"Action":"allow"}""");
         await PutAsync(real, $"/v1/connect/intentions/exact?source=*&destination={name}", """{"Action":"deny"}""");
-        Answer old = await real.Api.Send(HttpMethod.Post, "/v1/connect/intentions", Utf8($$"""
+        AgentResponse old = await real.Api.Send(HttpMethod.Post, "/v1/connect/intentions", Utf8($$"""
             {"SourceName":"web","DestinationName":"{{name}}-old","SourceType":"consul","Action":"allow"}
             """));
         Assert.Contains("\"ID\"", old.Expect(200).Text);
@@ -138,10 +138,10 @@ public sealed class MixedMeshTests
                 "the same records",
                 s_deadline);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
             IEnumerable<string> differing = seen.SelectMany(records => records.Except(seen[0]).Concat(seen[0].Except(records)));
-            throw new TimeoutException($"{fault.Message}\n{string.Join('\n', differing.Take(20))}");
+            throw new TimeoutException($"{ex.Message}\n{string.Join('\n', differing.Take(20))}");
         }
     }
 
@@ -156,7 +156,7 @@ public sealed class MixedMeshTests
             member.DataStream!.CopyTo(state);
             return
             [
-                .. from record in StateStreamText.Of(state.ToArray())
+                .. from record in StateStreamText.Format(state.ToArray())
                    where s_compared.Contains(record.Type) && !record.Text.Contains("\"coordinates\"", StringComparison.Ordinal)
                    select $"{record.Type} {record.Text}",
             ];

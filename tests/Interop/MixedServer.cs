@@ -9,7 +9,7 @@ namespace Consul.Fast.Interop.Tests;
 internal sealed class MixedServer : IDisposable
 {
     /// <summary>Flag that relaxes gossip timeouts so that members on a busy machine are not marked as failed.</summary>
-    public const string Patient = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
+    public const string RelaxedGossipFlag = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
 
     private readonly Agent? _ours;
     private readonly ConsulAgent? _theirs;
@@ -86,7 +86,9 @@ internal sealed class MixedServer : IDisposable
 
     /// <summary>Launches an agent with only the given flags. The agent may be a client.</summary>
     public static MixedServer LaunchWith(string name, bool ours, params string[] flags) =>
-        ours ? new(name, ClosedCluster.Launch(name, flags), null) : new(name, null, ConsulAgent.Launch(name, [Patient, .. flags]));
+        ours
+            ? new(name, ClosedCluster.Launch(name, flags), null)
+            : new(name, null, ConsulAgent.Launch(name, [RelaxedGossipFlag, .. flags]));
 
     public async Task KillAsync()
     {
@@ -108,15 +110,16 @@ internal sealed class MixedServer : IDisposable
     public bool IsAt(string address) => address.EndsWith($":{ServerPort.ToString(CultureInfo.InvariantCulture)}\"", StringComparison.Ordinal);
 
     /// <summary>Returns the response body as text, or an empty string if the request fails.</summary>
-    public async Task<string> AskAsync(string path) => await FetchAsync(path) is { } body ? System.Text.Encoding.UTF8.GetString(body) : "";
+    public async Task<string> QueryAsync(string path) =>
+        await FetchAsync(path) is { } body ? System.Text.Encoding.UTF8.GetString(body) : "";
 
     /// <summary>Returns the response body, or null if the request fails.</summary>
     public async Task<byte[]?> FetchAsync(string path)
     {
         try
         {
-            Answer answer = await Api.Get(path);
-            return answer.Status == 200 ? answer.Body : null;
+            AgentResponse response = await Api.Get(path);
+            return response.Status == 200 ? response.Body : null;
         }
         catch (HttpRequestException)
         {
@@ -139,7 +142,7 @@ internal sealed class MixedServer : IDisposable
     /// <summary>Returns the JSON response with object properties sorted by name.</summary>
     public async Task<string> ContentAsync(string path)
     {
-        string text = await AskAsync(path);
+        string text = await QueryAsync(path);
         return text.Length == 0 ? "" : Ordered(JsonDocument.Parse(text).RootElement);
     }
 

@@ -65,9 +65,9 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         await SeenAsync("the pool is whole again", _nodes, alive, living, "alive");
         await SeenAsync("the dead stays dead", _nodes, alive, ["s9"], "failed");
 
-        GossipNode gone = _nodes[^1];
-        Assert.True(await gone.LeaveAsync().WaitAsync(s_limit));
-        await gone.DisposeAsync();
+        GossipNode departed = _nodes[^1];
+        Assert.True(await departed.LeaveAsync().WaitAsync(s_limit));
+        await departed.DisposeAsync();
         await SeenAsync("a departure is no failure", _nodes[..^1], alive, ["o4"], "left");
     }
 

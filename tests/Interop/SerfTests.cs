@@ -33,7 +33,7 @@ public sealed class SerfTests(ITestOutputHelper output)
         string[] join = theyJoin ? SerfAgent.Joining($"{node.Advertised}") : [];
         await using SerfAgent serf = await SerfAgent.StartAsync("theirs", [.. encrypt, .. join]);
         if (!theyJoin) Assert.Equal(1, (await node.JoinAsync([new JoinAddress(serf.Address)]).WaitAsync(Until.Deadline)).Joined);
-        await Until.True(() => StatusOf(node) == MemberStatus.Alive, "serf is seen");
+        await Until.True(() => GetStatus(node) == MemberStatus.Alive, "serf is seen");
         await Until.True(() => serf.Member("ours").Contains("alive", StringComparison.Ordinal), "we are seen");
         Assert.Equal("peer", node.Members.Single(static member => member.Name == "theirs").Tag("role"));
         Assert.Contains("flavour=fast", serf.Member("ours"), StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class SerfTests(ITestOutputHelper output)
         if (encrypted) await RotateAsync(node, serf);
         if (theyJoin) Assert.Equal(0, serf.Call("leave").Exit);
         else serf.Kill();
-        await Until.True(() => StatusOf(node) == (theyJoin ? MemberStatus.Left : MemberStatus.Failed), "the end of serf is seen");
+        await Until.True(() => GetStatus(node) == (theyJoin ? MemberStatus.Left : MemberStatus.Failed), "the end of serf is seen");
     }
 
     private async Task EndAsync(bool leave, string status)
@@ -71,7 +71,7 @@ public sealed class SerfTests(ITestOutputHelper output)
         },
         _log.For("ours"));
 
-    private static MemberStatus StatusOf(GossipNode node) =>
+    private static MemberStatus GetStatus(GossipNode node) =>
         node.Members.FirstOrDefault(static member => member.Name == "theirs")?.Status ?? MemberStatus.None;
 
     private static async Task<T> NextAsync<T>(GossipNode node, Func<T, bool> fits)
@@ -104,23 +104,23 @@ public sealed class SerfTests(ITestOutputHelper output)
     private static async Task CrossQueriesAsync(GossipNode node, SerfAgent serf)
     {
         PoolQuery query = (await node.QueryAsync(new PoolQueryRequest("echo", default) { Nodes = ["theirs"], WantsAck = true }).WaitAsync(Until.Deadline))!;
-        List<PoolAnswer> answers = [];
+        List<PoolQueryResponse> responses = [];
         using var limit = new CancellationTokenSource(Until.Deadline);
-        await foreach (PoolAnswer answer in query.Answers.ReadAllAsync(limit.Token)) answers.Add(answer);
-        Assert.Equal("from-theirs", Encoding.UTF8.GetString(Assert.Single(answers).Payload.Span).Trim());
+        await foreach (PoolQueryResponse response in query.Responses.ReadAllAsync(limit.Token)) responses.Add(response);
+        Assert.Equal("from-theirs", Encoding.UTF8.GetString(Assert.Single(responses).Payload.Span).Trim());
         Assert.Equal("theirs", await query.Acks.ReadAsync(limit.Token));
 
-        Task<(int Exit, string Text)> asked = Task.Run(() => serf.Call("query", "-node=ours", "-timeout=3s", "from-them"));
+        Task<(int Exit, string Text)> pending = Task.Run(() => serf.Call("query", "-node=ours", "-timeout=3s", "from-them"));
         QueryPoolEvent theirs = await NextAsync<QueryPoolEvent>(node, static e => e.Name == "from-them");
         Assert.Null(await theirs.RespondAsync(Encoding.UTF8.GetBytes("hello")));
-        Assert.Contains("hello", (await asked).Text, StringComparison.Ordinal);
+        Assert.Contains("hello", (await pending).Text, StringComparison.Ordinal);
     }
 
     private static async Task RotateAsync(GossipNode node, SerfAgent serf)
     {
         GossipKey second = GossipKey.Generate();
         KeyReport installed = (await node.InstallKeyAsync(second).WaitAsync(Until.Deadline))!;
-        Assert.Equal((2, 0), (installed.Answers, installed.Errors));
+        Assert.Equal((2, 0), (installed.ResponseCount, installed.Errors));
         Assert.Equal(0, (await node.UseKeyAsync(second).WaitAsync(Until.Deadline))!.Errors);
         GossipKey third = GossipKey.Generate();
         foreach (string step in new[] { "-install", "-use" }) Assert.Equal(0, serf.Call("keys", $"{step}={third.ToBase64()}").Exit);

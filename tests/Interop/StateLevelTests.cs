@@ -39,8 +39,8 @@ public sealed class StateLevelTests
             "the leader rejects the old server",
             s_deadline);
         await Until.True(() => first.PutAsync("/v1/kv/after", "1"), "the others continue", s_deadline);
-        Assert.DoesNotContain("\"old\"", await first.AskAsync("/v1/operator/raft/configuration"), StringComparison.Ordinal);
-        Assert.Equal("", await old.AskAsync("/v1/config/service-defaults/web?stale"));
+        Assert.DoesNotContain("\"old\"", await first.QueryAsync("/v1/operator/raft/configuration"), StringComparison.Ordinal);
+        Assert.Equal("", await old.QueryAsync("/v1/config/service-defaults/web?stale"));
     }
 
     [PeerFact(ConsulAgent.Name)]
@@ -50,7 +50,8 @@ public sealed class StateLevelTests
         using MixedServer first = MixedServer.Launch("first", ours: true, old.LanAddress, 10);
         using MixedServer second = MixedServer.Launch("second", ours: false, old.LanAddress, 1);
         await MixedClusterTests.LeaderAsync([old, first, second]);
-        Answer txn = await old.Api.Put("/v1/txn", """[{"KV":{"Verb":"set","Key":"k"}},{"KV":{"Verb":"get-or-empty","Key":"other"}}]""");
+        AgentResponse txn = await old.Api.Put(
+            "/v1/txn", """[{"KV":{"Verb":"set","Key":"k"}},{"KV":{"Verb":"get-or-empty","Key":"other"}}]""");
         Assert.NotEqual(200, txn.Status);
         await Until.True(() => old.PutAsync("/v1/kv/end", "1"), "a later write succeeds", s_deadline);
         await WaitUntilAppliedAsync(first.Api, (await old.Api.Get("/v1/kv/end")).Expect(200).Index);
@@ -60,7 +61,7 @@ public sealed class StateLevelTests
     [PeerFact(EarlierVersion.Name)]
     public async Task Released_server_holds_the_level_back_and_cannot_return_after_the_raise()
     {
-        string release = EarlierVersion.ProgramOf("35de41bc");
+        string release = EarlierVersion.GetProgram("35de41bc");
         using Agent first = Launch(ProgramFile.FullPath, "first", join: null);
         using Agent second = Launch(ProgramFile.FullPath, "second", first);
         using Agent old = Launch(release, "old", first);

@@ -36,7 +36,7 @@ public sealed class UpgradeTests
             foreach (Agent server in servers) await ReplaceAsync(server, ProgramFile.FullPath, servers, written);
             Assert.All(servers, static server => Assert.Contains("Consul.Fast", server.Output.Text, StringComparison.Ordinal));
             Assert.Equal(level, await ReadLevelAsync(servers[0]));
-            await ReplaceAsync(servers[2], EarlierVersion.ProgramOf(release), servers, written);
+            await ReplaceAsync(servers[2], EarlierVersion.GetProgram(release), servers, written);
 
             await stop.CancelAsync();
             await Task.WhenAll(writers);
@@ -48,9 +48,9 @@ public sealed class UpgradeTests
                 "both versions have applied the same writes",
                 s_deadline);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
-            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output.Text}")), fault);
+            throw new InvalidOperationException(string.Join("\n\n", servers.Select(static s => $"=== {s.Name}\n{s.Output.Text}")), ex);
         }
         finally
         {
@@ -75,7 +75,7 @@ public sealed class UpgradeTests
     private static async Task<int> ReadLevelAsync(Agent server) =>
         (await server.Api.Get("/v1/operator/raft/configuration")).Expect(200).Json.GetProperty("StateLevel").GetInt32();
 
-    private static string ListVersions(Answer keys) =>
+    private static string ListVersions(AgentResponse keys) =>
         string.Join(' ', keys.Json.EnumerateArray().Select(static entry => $"{entry.GetProperty("Key")}@{entry.GetProperty("ModifyIndex")}"));
 
     private static Agent Launch(string release, string name, Agent? join)
@@ -85,7 +85,7 @@ public sealed class UpgradeTests
         if (join is not null) flags.Add($"-retry-join={join.LanAddress}");
         return Agent.Launch(new AgentOptions
         {
-            Program = EarlierVersion.ProgramOf(release),
+            Program = EarlierVersion.GetProgram(release),
             NodeName = name,
             Server = false,
             DataDir = data,
@@ -96,7 +96,7 @@ public sealed class UpgradeTests
 
     /// <summary>Waits until all servers are healthy voters, as the upgrade instructions require.</summary>
     private static Task HealthyAsync(List<Agent> servers) => Until.True(
-        async () => await AskAsync(servers[0], "/v1/operator/autopilot/state") is { Status: 200 } state
+        async () => await QueryAsync(servers[0], "/v1/operator/autopilot/state") is { Status: 200 } state
             && state.Json.GetProperty("Healthy").GetBoolean() && state.Json.GetProperty("Voters").GetArrayLength() == 3,
         "three healthy servers",
         s_deadline);
@@ -126,7 +126,7 @@ public sealed class UpgradeTests
         }
     }
 
-    private static async Task<Answer> PutAsync(Agent server, string key, int level)
+    private static async Task<AgentResponse> PutAsync(Agent server, string key, int level)
     {
         if (level < 2) return await server.Api.Put($"/v1/kv/{key}", key);
         using var content = new StringContent(key);
@@ -141,7 +141,7 @@ public sealed class UpgradeTests
             async () =>
             {
                 // A server that has just restarted serves stale reads before it has applied its log.
-                Answer response = await server.Api.Get("/v1/kv/writer/?keys&stale");
+                AgentResponse response = await server.Api.Get("/v1/kv/writer/?keys&stale");
                 if (response.Status == 404) return false;
                 keys = [.. JsonSerializer.Deserialize<string[]>(response.Expect(200).Text)!];
                 return written.Keys.All(keys.Contains);
@@ -150,7 +150,7 @@ public sealed class UpgradeTests
             s_deadline);
     }
 
-    private static async Task<Answer?> AskAsync(Agent server, string path)
+    private static async Task<AgentResponse?> QueryAsync(Agent server, string path)
     {
         try
         {

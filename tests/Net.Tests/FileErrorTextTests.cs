@@ -6,20 +6,20 @@ public sealed class FileErrorTextTests
     [Fact]
     public void System_errors_have_the_standard_messages()
     {
-        Assert.Equal("no such file or directory", TextOf(static () => File.ReadAllBytes("/nowhere/file")));
-        Assert.Equal("permission denied", TextOf(static () => File.ReadAllBytes("/tmp")));
-        Assert.Equal("no space left on device", TextOf(WriteToFullDevice));
-        Assert.Equal("file exists", TextOf(static () => File.Open("/dev/null", FileMode.CreateNew).Dispose()));
+        Assert.Equal("no such file or directory", GetText(static () => File.ReadAllBytes("/nowhere/file")));
+        Assert.Equal("permission denied", GetText(static () => File.ReadAllBytes("/tmp")));
+        Assert.Equal("no space left on device", GetText(WriteToFullDevice));
+        Assert.Equal("file exists", GetText(static () => File.Open("/dev/null", FileMode.CreateNew).Dispose()));
     }
 
     [Fact]
     public void Application_errors_keep_their_message()
     {
-        Assert.Equal("the log is damaged", FileErrorText.Of(new IOException("the log is damaged")));
-        Assert.Equal("the log is damaged", FileErrorText.Of(new InvalidDataException("the log is damaged")));
+        Assert.Equal("the log is damaged", FileErrorText.Describe(new IOException("the log is damaged")));
+        Assert.Equal("the log is damaged", FileErrorText.Describe(new InvalidDataException("the log is damaged")));
     }
 
-    private static string TextOf(Action action) => FileErrorText.Of(Assert.ThrowsAny<Exception>(action));
+    private static string GetText(Action action) => FileErrorText.Describe(Assert.ThrowsAny<Exception>(action));
 
     private static void WriteToFullDevice()
     {

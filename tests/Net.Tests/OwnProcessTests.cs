@@ -11,9 +11,9 @@ public sealed class OwnProcessTests
         TrueException failure = await Assert.ThrowsAsync<TrueException>(static () => OwnProcess.RunAsync(static async () =>
         {
             long before = OwnProcess.Held();
-            byte[] kept = new byte[10_500_000];
+            byte[] retained = new byte[10_500_000];
             await Task.Yield();
-            Assert.Fail($"{(OwnProcess.Held() - before) / 1_000_000} MB of {kept.Length} bytes");
+            Assert.Fail($"{(OwnProcess.Held() - before) / 1_000_000} MB of {retained.Length} bytes");
         }));
 
         Assert.Contains("10 MB of 10500000 bytes", failure.Message, StringComparison.Ordinal);

@@ -61,13 +61,13 @@ public sealed class CallTests
         Assert.Empty(generated.Errors);
         string code = generated["Sample.SampleCodec.g.cs"];
         Assert.Contains("writer.WriteMapHeader(8 + _extra);", code, StringComparison.Ordinal);
-        int[] places =
+        int[] positions =
         [
             .. new[] { "reply.Meta, 0, 2);", "\"Entries\"u8", "reply.Meta, 2, 6);", "\"Zone\"u8" }
                 .Select(part => code.IndexOf(part, code.IndexOf("WriteReply", StringComparison.Ordinal), StringComparison.Ordinal)),
         ];
-        Assert.All(places, static place => Assert.True(place > 0));
-        Assert.Equal(places.Order(), places);
+        Assert.All(positions, static index => Assert.True(index > 0));
+        Assert.Equal(positions.Order(), positions);
         Assert.Contains("if (!_meta.TryRead(ref reader, _key)) reader.Skip();", code, StringComparison.Ordinal);
     }
 

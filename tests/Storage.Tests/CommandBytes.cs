@@ -8,7 +8,7 @@ internal static class CommandBytes
 {
     public delegate void BodyWriter(MsgPackWriter writer);
 
-    public static byte[] Of(byte type, BodyWriter write)
+    public static byte[] Encode(byte type, BodyWriter write)
     {
         var output = new ArrayBufferWriter<byte>();
         output.Write([type]);

@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.Tests;
 /// <summary>Formats msgpack values as text with sorted map keys, so that comparisons ignore the order of free-form maps.</summary>
 internal static class MsgPackText
 {
-    public static string Of(ReadOnlySpan<byte> encoded)
+    public static string Format(ReadOnlySpan<byte> encoded)
     {
         var reader = new MsgPackReader(encoded);
         string text = Next(ref reader);
@@ -16,7 +16,7 @@ internal static class MsgPackText
     }
 
     /// <summary>Formats all values nested in a byte string.</summary>
-    public static string OfWrapped(ReadOnlySpan<byte> encoded)
+    public static string ForWrapped(ReadOnlySpan<byte> encoded)
     {
         var outer = new MsgPackReader(encoded);
         var reader = new MsgPackReader(outer.ReadBytesInPlace(out _));
@@ -43,7 +43,7 @@ internal static class MsgPackText
             case MsgPackKind.Raw:
                 ReadOnlySpan<byte> raw = reader.ReadBytesInPlace(out _);
                 // No text starts with a map header byte, so this is an encoded value nested in a byte string.
-                return unwraps && raw is [>= 0x80 and < 0x90 or 0xde, ..] ? Of(raw) : '"' + Encoding.Latin1.GetString(raw) + '"';
+                return unwraps && raw is [>= 0x80 and < 0x90 or 0xde, ..] ? Format(raw) : '"' + Encoding.Latin1.GetString(raw) + '"';
             case MsgPackKind.Array:
                 var items = new List<string>();
                 for (int i = reader.ReadArrayHeader(); i > 0; i--) items.Add(Next(ref reader, unwraps));

@@ -12,26 +12,26 @@ internal static class RecordedCluster
     private static readonly Lazy<IReadOnlyList<LogEntry>> Entries = new(static () => ReadLog("log.jsonl.gz"));
     private static readonly Lazy<byte[]> Snapshot = new(ReadState);
     private static readonly Lazy<IReadOnlyList<LogEntry>> MeshEntries = new(static () => ReadLog("mesh-log.jsonl.gz"));
-    private static readonly Lazy<byte[]> MeshSnapshot = new(static () => BytesOf("mesh-state.bin.gz"));
+    private static readonly Lazy<byte[]> MeshSnapshot = new(static () => GetBytes("mesh-state.bin.gz"));
 
     public static IReadOnlyList<LogEntry> Log => Entries.Value;
 
     public static byte[] State => Snapshot.Value;
 
     /// <summary>The path of the snapshot archive.</summary>
-    public static string SnapshotFile => PathOf("snapshot.tgz");
+    public static string SnapshotFile => GetPath("snapshot.tgz");
 
     /// <summary>The Raft log of a server with service mesh activity.</summary>
     public static IReadOnlyList<LogEntry> MeshLog => MeshEntries.Value;
 
     public static byte[] MeshState => MeshSnapshot.Value;
 
-    public static string TextOf(string name) => Encoding.UTF8.GetString(BytesOf(name));
+    public static string GetText(string name) => Encoding.UTF8.GetString(GetBytes(name));
 
     /// <summary>Returns the decompressed contents of a test vector file.</summary>
-    public static byte[] BytesOf(string name)
+    public static byte[] GetBytes(string name)
     {
-        using FileStream file = File.OpenRead(PathOf(name));
+        using FileStream file = File.OpenRead(GetPath(name));
         using var copy = new MemoryStream();
         using var unzipped = new GZipStream(file, CompressionMode.Decompress);
         unzipped.CopyTo(copy);
@@ -40,7 +40,7 @@ internal static class RecordedCluster
 
     private static List<LogEntry> ReadLog(string name)
     {
-        using FileStream file = File.OpenRead(PathOf(name));
+        using FileStream file = File.OpenRead(GetPath(name));
         using var reader = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
         var entries = new List<LogEntry>();
         while (reader.ReadLine() is { } line)
@@ -75,5 +75,5 @@ internal static class RecordedCluster
 
     private static byte[] Hex(JsonElement value) => value.ValueKind == JsonValueKind.Null ? [] : Convert.FromHexString(value.GetString()!);
 
-    private static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", name);
+    private static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", name);
 }

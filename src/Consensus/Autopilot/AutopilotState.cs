@@ -7,7 +7,7 @@ public sealed record AutopilotState
     public static readonly AutopilotState None = new();
 
     /// <summary>Time of this leader's first health update, on its monotonic clock; null for <see cref="None"/>.</summary>
-    public TimeSpan? FirstLook { get; init; }
+    public TimeSpan? FirstUpdateAt { get; init; }
 
     /// <summary>Whether all servers are healthy.</summary>
     public bool Healthy { get; init; }

@@ -18,11 +18,11 @@ public static class HealthRules
         int healthyVoters = voters.Count(static s => s.Healthy);
         return new AutopilotState
         {
-            FirstLook = previous.FirstLook ?? inputs.Clock,
+            FirstUpdateAt = previous.FirstUpdateAt ?? inputs.Clock,
             Healthy = servers.TrueForAll(static s => s.Healthy),
             FailureTolerance = Math.Max(0, healthyVoters - Quorum(voters.Count)),
             Servers = servers,
-            Leader = voters.Find(static s => s.Standing == ServerStanding.Leader)?.Server.Id ?? "",
+            Leader = voters.Find(static s => s.Role == AutopilotRole.Leader)?.Server.Id ?? "",
             Voters = [.. voters.Select(static s => s.Server.Id)],
         };
     }
@@ -38,11 +38,11 @@ public static class HealthRules
         KnownServer known = inputs.Known.TryGetValue(server.Id, out KnownServer? found)
             ? found
             : (prior?.Server ?? new KnownServer(server.Id, "", "", "")) with { Status = NodeStatus.Left };
-        ServerProgress stats = inputs.Stats.TryGetValue(server.Id, out ServerProgress told) ? told : prior?.Stats ?? default;
+        ServerProgress stats = inputs.Stats.TryGetValue(server.Id, out ServerProgress reported) ? reported : prior?.Stats ?? default;
         bool healthy = IsHealthy(known, stats, inputs);
         (DateTimeOffset since, TimeSpan at) = prior is not null && prior.Healthy == healthy
             ? (prior.StableSince, prior.StableAt) : (inputs.Now, inputs.Clock);
-        return new ServerState(known with { Address = server.Address }, StandingOf(server, inputs.LeaderId), stats, healthy, since)
+        return new ServerState(known with { Address = server.Address }, GetRole(server, inputs.LeaderId), stats, healthy, since)
         {
             StableAt = at,
             NodeType = known.IsReadReplica ? ServerState.ReadReplicaType : ServerState.VoterType,
@@ -58,22 +58,22 @@ public static class HealthRules
         return trailing <= inputs.Policy.MaxTrailingLogs;
     }
 
-    private static string StandingOf(RaftServer server, string leaderId)
+    private static string GetRole(RaftServer server, string leaderId)
     {
-        if (server.Id == leaderId) return ServerStanding.Leader;
+        if (server.Id == leaderId) return AutopilotRole.Leader;
         return server.Suffrage switch
         {
-            Suffrage.Voter => ServerStanding.Voter,
-            Suffrage.NonVoter => ServerStanding.NonVoter,
-            Suffrage.Staging => ServerStanding.Staging,
-            _ => ServerStanding.None,
+            Suffrage.Voter => AutopilotRole.Voter,
+            Suffrage.NonVoter => AutopilotRole.NonVoter,
+            Suffrage.Staging => AutopilotRole.Staging,
+            _ => AutopilotRole.None,
         };
     }
 
     /// <summary>Orders healthy servers by longest stable first, and unhealthy servers by most recently failed first.</summary>
     private static int CompareVoters(ServerState x, ServerState y)
     {
-        if (x.Standing != y.Standing) return x.Standing == ServerStanding.Leader ? -1 : 1;
+        if (x.Role != y.Role) return x.Role == AutopilotRole.Leader ? -1 : 1;
         if (x.Healthy != y.Healthy) return x.Healthy ? -1 : 1;
         int order = x.Healthy ? x.StableAt.CompareTo(y.StableAt) : y.StableAt.CompareTo(x.StableAt);
         return order != 0 ? order : string.CompareOrdinal(x.Server.Id, y.Server.Id);

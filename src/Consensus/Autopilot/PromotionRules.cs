@@ -28,5 +28,5 @@ public static class PromotionRules
     /// cluster would be left without voters.
     /// </summary>
     private static TimeSpan Required(AutopilotState state, AutopilotPolicy policy, TimeSpan clock) =>
-        state.FirstLook is { } first && clock - first > policy.StabilizationTime ? policy.StabilizationTime : TimeSpan.Zero;
+        state.FirstUpdateAt is { } first && clock - first > policy.StabilizationTime ? policy.StabilizationTime : TimeSpan.Zero;
 }

@@ -30,7 +30,7 @@ public static class PruningRules
             }
             else if (removable == 0)
             {
-                steps.Add(server.Removal with { Action = PruningAction.KeepForMajority });
+                steps.Add(server.Removal with { Action = PruningAction.KeepForQuorum });
             }
             else
             {
@@ -80,5 +80,5 @@ public enum PruningAction
     KeepForMinQuorum,
 
     /// <summary>Retains the server, because too many voters would be removed at the same time.</summary>
-    KeepForMajority,
+    KeepForQuorum,
 }

@@ -2,14 +2,14 @@ namespace Consul.Fast.Consensus.Autopilot;
 
 /// <summary>Autopilot's view of a server in the configuration. Immutable.</summary>
 /// <param name="Server">The server, with its address taken from the Raft configuration.</param>
-/// <param name="Standing">One of <see cref="ServerStanding"/>.</param>
+/// <param name="Role">One of <see cref="AutopilotRole"/>.</param>
 /// <param name="Stats">The Raft stats from the server's last reply.</param>
 /// <param name="Healthy">Whether the leader considers the server healthy.</param>
 /// <param name="StableSince">Wall-clock time of the last change in the server's health.</param>
 /// <param name="NodeType">The server's intended role: a voter or a read replica.</param>
 public sealed record ServerState(
     KnownServer Server,
-    string Standing,
+    string Role,
     ServerProgress Stats,
     bool Healthy,
     DateTimeOffset StableSince,
@@ -21,17 +21,17 @@ public sealed record ServerState(
     /// <summary><see cref="StableSince"/> on the leader's monotonic clock; meaningless on other servers.</summary>
     public TimeSpan StableAt { get; init; }
 
-    public bool HasVote => Standing is ServerStanding.Leader or ServerStanding.Voter;
+    public bool HasVote => Role is AutopilotRole.Leader or AutopilotRole.Voter;
 
     /// <summary>Whether the server is a healthy non-voter that is meant to vote.</summary>
-    public bool AwaitsPromotion => Standing == ServerStanding.NonVoter && Healthy && !Server.IsReadReplica;
+    public bool AwaitsPromotion => Role == AutopilotRole.NonVoter && Healthy && !Server.IsReadReplica;
 
     /// <summary>Whether the server is a follower with a vote that it is not meant to have.</summary>
-    public bool AwaitsDemotion => Standing == ServerStanding.Voter && Server.IsReadReplica;
+    public bool AwaitsDemotion => Role == AutopilotRole.Voter && Server.IsReadReplica;
 }
 
 /// <summary>A server's role in Raft. The strings are used on the wire and in the API.</summary>
-public static class ServerStanding
+public static class AutopilotRole
 {
     public const string None = "none";
     public const string Leader = "leader";

@@ -32,7 +32,7 @@ internal sealed class EntryRing
         if (Count == _slots.Length) Grow();
         _slots[Slot(entry.Index)] = entry;
         Count++;
-        Bytes += SizeOf(entry);
+        Bytes += GetSize(entry);
     }
 
     /// <summary>Drops the oldest entries, up to <paramref name="last"/>, while the ring exceeds the limits.</summary>
@@ -42,7 +42,7 @@ internal sealed class EntryRing
     }
 
     /// <summary>Returns an entry's size in memory, which also approximates its size on the wire.</summary>
-    public static int SizeOf(LogEntry entry) => entry.Data.Length + entry.Extensions.Length + 96;
+    public static int GetSize(LogEntry entry) => entry.Data.Length + entry.Extensions.Length + 96;
 
     public void DropBefore(ulong index)
     {
@@ -55,7 +55,7 @@ internal sealed class EntryRing
         {
             Count--;
             int slot = Slot(First + (ulong)Count);
-            Bytes -= SizeOf(_slots[slot]!);
+            Bytes -= GetSize(_slots[slot]!);
             _slots[slot] = null;
         }
     }
@@ -70,7 +70,7 @@ internal sealed class EntryRing
     private void DropFirst()
     {
         int slot = Slot(First);
-        Bytes -= SizeOf(_slots[slot]!);
+        Bytes -= GetSize(_slots[slot]!);
         _slots[slot] = null;
         First++;
         Count--;

@@ -12,7 +12,7 @@ internal sealed partial class RaftCore
     /// <param name="token">An opaque value that is returned with the reply.</param>
     public void OnVoteRequest(TimeSpan now, VoteRequest request, object token)
     {
-        HearFromLost(now, request.Candidate);
+        ClearBackoff(now, request.Candidate);
         bool leaderKnown = !request.LeadershipTransfer && HearsLeader(now, request.Candidate);
         if (leaderKnown || request.Term < Term)
         {
@@ -52,14 +52,14 @@ internal sealed partial class RaftCore
     private void ArmFollowerTimer(TimeSpan now)
     {
         TimeSpan since = LastContact is { } contact && now - contact < _settings.Timings.Heartbeat ? contact : now;
-        _timer = IsSoleVoter ? now + WriteRetryPause : since + _random.Spread(_settings.Timings.Heartbeat);
+        _timer = IsSoleVoter ? now + WriteRetryInterval : since + _random.Spread(_settings.Timings.Heartbeat);
     }
 
     private void OnFollowerTimeout(TimeSpan now)
     {
         ArmFollowerTimer(now);
-        bool heard = LastContact is { } contact && now - contact < _settings.Timings.Heartbeat;
-        if (heard && !IsSoleVoter) return;
+        bool lastContact = LastContact is { } contact && now - contact < _settings.Timings.Heartbeat;
+        if (lastContact && !IsSoleVoter) return;
         if (Leader.Length > 0) _lastLeader = Leader;
         Leader = "";
         // Without a leader, the snapshot install ends soon. Until then, the state does not match this log.

@@ -8,7 +8,7 @@ internal sealed partial class RaftCore
     private bool _held;
 
     /// <summary>True if the leader's log diverges from the local snapshot. Only installing the leader's snapshot resolves this.</summary>
-    private bool _estranged;
+    private bool _isDiverged;
 
     /// <summary>
     /// The last entry of a log that was discarded because of a conflict. Its entries may have counted toward a quorum, so no candidate with
@@ -44,10 +44,10 @@ internal sealed partial class RaftCore
         }
 
         // A leader that has the snapshot's last entry shares this server's history.
-        bool estranged = _estranged;
-        if (request.PrevIndex == SnapshotIndex && request.PrevTerm == SnapshotTerm) _estranged = false;
-        else _estranged |= IsEstrangedBy(request);
-        if (_estranged && !estranged) Notice(RaftNoticeKind.Estranged, Leader);
+        bool diverged = _isDiverged;
+        if (request.PrevIndex == SnapshotIndex && request.PrevTerm == SnapshotTerm) _isDiverged = false;
+        else _isDiverged |= IsDivergedFrom(request);
+        if (_isDiverged && !diverged) Notice(RaftNoticeKind.Diverged, Leader);
         if (!AgreesAt(request.PrevIndex, request.PrevTerm))
         {
             Reply(token, new AppendResponse(Term, lastLog, Success: false, NoRetryBackoff: true));
@@ -84,8 +84,8 @@ internal sealed partial class RaftCore
         LastContact = now;
         // If the logs match at or after the local snapshot's last entry, they share the same history.
         bool agrees = _log.TryTermAt(request.LastLogIndex, out ulong term) && term == request.LastLogTerm;
-        if (agrees && request.LastLogIndex >= SnapshotIndex) _estranged = false;
-        if (request.LastLogIndex <= CommitIndex && !_estranged)
+        if (agrees && request.LastLogIndex >= SnapshotIndex) _isDiverged = false;
+        if (request.LastLogIndex <= CommitIndex && !_isDiverged)
         {
             // This server already has everything in the snapshot; installing it would undo applied entries.
             Reply(token, new InstallSnapshotResponse(Term, Success: true));
@@ -120,10 +120,10 @@ internal sealed partial class RaftCore
     private void AdoptSnapshot(InstallSnapshotRequest request)
     {
         ulong index = request.LastLogIndex;
-        bool estranged = _estranged;
-        _estranged = false;
-        if (estranged && _forgotten.CompareTo((LastTerm, LastIndex)) < 0) _forgotten = (LastTerm, LastIndex);
-        if (estranged || index > DurableIndex || !_log.TryTermAt(index, out ulong term) || term != request.LastLogTerm)
+        bool diverged = _isDiverged;
+        _isDiverged = false;
+        if (diverged && _forgotten.CompareTo((LastTerm, LastIndex)) < 0) _forgotten = (LastTerm, LastIndex);
+        if (diverged || index > DurableIndex || !_log.TryTermAt(index, out ulong term) || term != request.LastLogTerm)
         {
             ReplaceLog(index, request.LastLogTerm, request.Configuration);
             return;
@@ -141,7 +141,7 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool AgreesAt(ulong index, ulong leaderTerm)
     {
-        if (_estranged && index <= SnapshotIndex) return false;
+        if (_isDiverged && index <= SnapshotIndex) return false;
         if (index == 0) return true;
         return _log.TryTermAt(index, out ulong term) ? term == leaderTerm : index <= CommitIndex;
     }
@@ -151,7 +151,7 @@ internal sealed partial class RaftCore
     /// leader's log never contained that snapshot. Only operators can cause this: with a recovery that committed entries that other servers
     /// lacked, or with a user restore that reached only a leader that then failed.
     /// </summary>
-    private bool IsEstrangedBy(AppendRequest request)
+    private bool IsDivergedFrom(AppendRequest request)
     {
         if (request.PrevIndex > SnapshotIndex || SnapshotIndex == 0) return false;
         if (request.PrevTerm > SnapshotTerm || (request.PrevIndex == SnapshotIndex && request.PrevTerm != SnapshotTerm)) return true;

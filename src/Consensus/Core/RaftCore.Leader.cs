@@ -9,7 +9,7 @@ internal enum ChangeOutcome
     /// <summary>The previous change is not committed yet; retry after the next commit.</summary>
     Wait,
 
-    Refused,
+    Rejected,
 }
 
 /// <summary>Leader logic: appending, committing and membership changes.</summary>
@@ -41,25 +41,25 @@ internal sealed partial class RaftCore
         if (Role != RaftRole.Leader)
         {
             error = RaftErrors.NotLeader;
-            return ChangeOutcome.Refused;
+            return ChangeOutcome.Rejected;
         }
 
         if (IsTransferring)
         {
             error = RaftErrors.TransferInProgress;
-            return ChangeOutcome.Refused;
+            return ChangeOutcome.Rejected;
         }
 
         if (!CanChangeConfiguration) return ChangeOutcome.Wait;
         if (change.PreviousIndex != 0 && change.PreviousIndex != Latest.Index)
         {
             error = $"configuration changed since {change.PreviousIndex} (latest is {Latest.Index})";
-            return ChangeOutcome.Refused;
+            return ChangeOutcome.Rejected;
         }
 
         ClusterConfiguration next = ConfigurationRules.Apply(Latest.Configuration, change);
         error = ConfigurationRules.Validate(next);
-        if (error is not null) return ChangeOutcome.Refused;
+        if (error is not null) return ChangeOutcome.Rejected;
         ConfigurationPoint point = new(next, LastIndex + 1);
         index = AppendOwn(now, EntryType.Configuration, ConfigurationCodec.Encode(next), default, point);
         OnConfigurationChanged();

@@ -13,7 +13,7 @@ internal sealed partial class RaftCore
 
     public void OnPreVoteRequest(TimeSpan now, PreVoteRequest request, object token)
     {
-        HearFromLost(now, request.Candidate);
+        ClearBackoff(now, request.Candidate);
         Reply(token, new PreVoteResponse(Term, WouldVote(now, request)));
     }
 
@@ -89,7 +89,7 @@ internal sealed partial class RaftCore
     /// <summary>
     /// Clears the backoff for a follower that requests a vote from its leader, which shows that the follower has lost contact.
     /// </summary>
-    private void HearFromLost(TimeSpan now, string candidate)
+    private void ClearBackoff(TimeSpan now, string candidate)
     {
         if (Role != RaftRole.Leader) return;
         foreach (Peer peer in _peers)

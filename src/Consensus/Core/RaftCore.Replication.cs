@@ -32,8 +32,8 @@ internal sealed partial class RaftCore
         }
 
         peer.Contact(request.SentAt);
-        if (request.Heartbeat) OnHeartbeatAnswered(now, peer, request, response);
-        else OnEntriesAnswered(now, peer, request, response);
+        if (request.Heartbeat) OnHeartbeatResponse(now, peer, request, response);
+        else OnEntriesResponse(now, peer, request, response);
     }
 
     public void OnSnapshotResponse(TimeSpan now, string peerId, InstallSnapshotRequest request, InstallSnapshotResponse response)
@@ -79,7 +79,7 @@ internal sealed partial class RaftCore
             case AppendRequest { Heartbeat: true }:
                 peer.HeartbeatInflight = false;
                 peer.HeartbeatFailures++;
-                peer.HeartbeatAt = now + HeartbeatPause(peer.HeartbeatFailures);
+                peer.HeartbeatAt = now + HeartbeatInterval(peer.HeartbeatFailures);
                 break;
             case AppendRequest append:
                 peer.End(append);
@@ -97,14 +97,14 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>Returns the heartbeat backoff, capped so that a returning server hears from the leader before it times out.</summary>
-    private TimeSpan HeartbeatPause(int failures)
+    private TimeSpan HeartbeatInterval(int failures)
     {
         TimeSpan longest = _settings.Timings.Heartbeat / 2;
-        TimeSpan pause = Peer.Backoff(failures);
-        return pause < longest ? pause : longest;
+        TimeSpan delay = Peer.Backoff(failures);
+        return delay < longest ? delay : longest;
     }
 
-    private void OnHeartbeatAnswered(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
+    private void OnHeartbeatResponse(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
     {
         peer.HeartbeatInflight = false;
         peer.HeartbeatFailures = 0;
@@ -112,7 +112,7 @@ internal sealed partial class RaftCore
         else if (IsVerifying) BecomeFollower(now, Term);
     }
 
-    private void OnEntriesAnswered(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
+    private void OnEntriesResponse(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
     {
         peer.End(request);
         if (response.Success)
@@ -326,7 +326,7 @@ internal sealed partial class RaftCore
         int count = 0;
         while (count < available && _log.Cached(first + (ulong)count) is { } entry)
         {
-            int more = EntryRing.SizeOf(entry);
+            int more = EntryRing.GetSize(entry);
             if (count > 0 && size + more > MaxRequestBytes) break;
             size += more;
             count++;

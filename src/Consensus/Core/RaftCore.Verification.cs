@@ -52,14 +52,14 @@ internal sealed partial class RaftCore
         if (!IsVerifying) return;
         foreach (Peer peer in _peers)
         {
-            if (!peer.HeartbeatInflight && peer.ConfirmedRound < _verifyRound) AskForRound(now, peer);
+            if (!peer.HeartbeatInflight && peer.ConfirmedRound < _verifyRound) RequestRound(now, peer);
         }
     }
 
     private void CountConfirmations() =>
         VerifiedRound = Math.Max(VerifiedRound, QuorumPosition(_verifyRound, static peer => peer.ConfirmedRound));
 
-    private void AskForRound(TimeSpan now, Peer peer)
+    private void RequestRound(TimeSpan now, Peer peer)
     {
         // A failing peer gets the round with its next retry; one attempt per read would flood the log.
         if (peer.HeartbeatFailures > 0 && now < peer.HeartbeatAt) return;

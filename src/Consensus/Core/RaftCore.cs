@@ -12,7 +12,7 @@ namespace Consul.Fast.Consensus.Core;
 internal sealed partial class RaftCore
 {
     /// <summary>The delay before retrying a failed write.</summary>
-    public static readonly TimeSpan WriteRetryPause = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan WriteRetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Maximum number of entries cached for lagging peers; covers a few seconds of lag caused by a slow disk.</summary>
     private const int MaxCachedEntries = 16384;
@@ -91,7 +91,7 @@ internal sealed partial class RaftCore
     public bool IsSoleVoter { get; private set; }
 
     /// <summary>True while a write is pending or in flight.</summary>
-    public bool HasWriteUnderWay => _log.SettledWrite < _log.CurrentWrite;
+    public bool HasWriteInFlight => _log.SettledWrite < _log.CurrentWrite;
 
     /// <summary>When <see cref="OnTick"/> must next be called; null for never.</summary>
     public TimeSpan? NextDeadline
@@ -171,19 +171,19 @@ internal sealed partial class RaftCore
         FailGates(_stateGates);
         FailGates(_entryGates);
         OnConfigurationChanged();
-        _retryAt = now + WriteRetryPause;
+        _retryAt = now + WriteRetryInterval;
         if (Role == RaftRole.Leader && hasPeers) BecomeFollower(now, Term);
         else if (Role == RaftRole.Leader) SyncPeers(now);
     }
 
     /// <summary>
-    /// Reports that a local snapshot is durable and that entries below <paramref name="firstKept"/> are about to be compacted.
+    /// Reports that a local snapshot is durable and that entries below <paramref name="firstRetained"/> are about to be compacted.
     /// </summary>
-    public void OnSnapshotTaken(ulong index, ulong term, ConfigurationPoint configuration, ulong firstKept)
+    public void OnSnapshotTaken(ulong index, ulong term, ConfigurationPoint configuration, ulong firstRetained)
     {
         if (index < SnapshotIndex) return;
         SnapshotConfiguration = configuration;
-        _log.Compact(index, term, firstKept);
+        _log.Compact(index, term, firstRetained);
     }
 
     /// <summary>
@@ -299,7 +299,7 @@ internal sealed partial class RaftCore
     {
         while (gates.TryDequeue(out Gate gate))
         {
-            RaftResponse? refusal = gate.Response switch
+            RaftResponse? rejection = gate.Response switch
             {
                 AppendResponse append => append with { Success = false },
                 VoteResponse vote => vote with { Granted = false },
@@ -307,7 +307,7 @@ internal sealed partial class RaftCore
                 InstallSnapshotResponse snapshot => snapshot with { Success = false },
                 _ => null,
             };
-            if (refusal is not null) _output.Replies.Add(new PeerReply(gate.Token!, refusal));
+            if (rejection is not null) _output.Replies.Add(new PeerReply(gate.Token!, rejection));
         }
     }
 

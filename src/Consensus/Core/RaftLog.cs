@@ -206,18 +206,19 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>Records a new snapshot and removes the entries below <paramref name="firstKept"/>.</summary>
-    public void Compact(ulong snapshotIndex, ulong snapshotTerm, ulong firstKept)
+    /// <summary>Records a new snapshot and removes the entries below <paramref name="firstRetained"/>.</summary>
+    public void Compact(ulong snapshotIndex, ulong snapshotTerm, ulong firstRetained)
     {
         SnapshotIndex = snapshotIndex;
         SnapshotTerm = snapshotTerm;
-        if (firstKept <= FirstIndex) return;
+        if (firstRetained <= FirstIndex) return;
         Invariant.Check(
-            firstKept - 1 <= snapshotIndex, $"raft log compacted up to entry {firstKept - 1}, but the snapshot ends at {snapshotIndex}");
-        FirstIndex = firstKept;
-        _cache.DropBefore(firstKept);
-        _view = _view with { Terms = _view.Terms.CutBefore(firstKept) };
-        _durable = _durable with { Terms = _durable.Terms.CutBefore(firstKept) };
+            firstRetained - 1 <= snapshotIndex,
+            $"raft log compacted up to entry {firstRetained - 1}, but the snapshot ends at {snapshotIndex}");
+        FirstIndex = firstRetained;
+        _cache.DropBefore(firstRetained);
+        _view = _view with { Terms = _view.Terms.CutBefore(firstRetained) };
+        _durable = _durable with { Terms = _durable.Terms.CutBefore(firstRetained) };
     }
 
     /// <summary>Evicts cached entries up to <paramref name="last"/>, retaining as many of the newest as the limits allow.</summary>
@@ -226,7 +227,7 @@ internal sealed class RaftLog
     /// <summary>
     /// Returns the first index with the same term as the entry at <paramref name="index"/>. That entry may have been compacted.
     /// </summary>
-    public ulong SpanStart(ulong index) => _view.Terms.StartOf(index);
+    public ulong SpanStart(ulong index) => _view.Terms.GetStart(index);
 
     private readonly record struct View(TermSpans Terms, ulong LastIndex, ConfigurationPoint Latest);
 

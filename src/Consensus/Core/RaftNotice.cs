@@ -28,5 +28,5 @@ internal enum RaftNoticeKind
     PeerRemoved,
 
     /// <summary>The local state was never part of the leader's log. The subject is the leader.</summary>
-    Estranged,
+    Diverged,
 }

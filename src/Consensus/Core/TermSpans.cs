@@ -32,7 +32,7 @@ internal sealed class TermSpans
     }
 
     /// <summary>Returns the first index of the span containing <paramref name="index"/>, or 0 before the first span.</summary>
-    public ulong StartOf(ulong index)
+    public ulong GetStart(ulong index)
     {
         for (int i = _starts.Length - 1; i >= 0; i--)
         {

@@ -10,7 +10,8 @@ namespace Consul.Fast.Consensus.Node;
 /// snapshots and restores are serialized through it too.
 /// </summary>
 internal sealed class ApplyLoop(
-    IStateMachine machine, ILogStore log, StatusBoard board, RaftMetrics metrics, ILogger logger, Action<Exception> onFault)
+    IStateMachine machine, ILogStore log, StatusPublisher statusPublisher, RaftMetrics metrics, ILogger logger,
+    Action<Exception> onException)
     : SerialLoop
 {
     /// <summary>Maximum number of entries that become visible to readers together.</summary>
@@ -44,7 +45,7 @@ internal sealed class ApplyLoop(
         _machineIndex = index;
         _machineTerm = term;
         _configuration = configuration;
-        board.PublishApplied(index);
+        statusPublisher.PublishApplied(index);
     }
 
     /// <summary>Queues entries to apply. Called by the Raft loop.</summary>
@@ -78,13 +79,13 @@ internal sealed class ApplyLoop(
     /// Captures the current state with everything needed to roll back to it. Must be called within <see cref="RunAsync"/>.
     /// </summary>
     public EarlierState Remember() =>
-        new(machine.Capture(), _machineIndex, _machineTerm, _configuration, board.Status.AppliedIndex);
+        new(machine.Capture(), _machineIndex, _machineTerm, _configuration, statusPublisher.Status.AppliedIndex);
 
     /// <summary>Replaces the state. On failure the old state is preserved. Must be called within <see cref="RunAsync"/>.</summary>
-    public void Restore(Stream state, SnapshotPlace place)
+    public void Restore(Stream state, SnapshotPosition position)
     {
         machine.Restore(state);
-        SetPosition(place.Index, place.Term, place.Configuration);
+        SetPosition(position.Index, position.Term, position.Configuration);
     }
 
     /// <summary>Rolls back to a captured state. Must be called within <see cref="RunAsync"/>.</summary>
@@ -92,7 +93,7 @@ internal sealed class ApplyLoop(
     {
         machine.Revert(earlier.State);
         SetPosition(earlier.MachineIndex, earlier.MachineTerm, earlier.Configuration);
-        board.PublishApplied(earlier.AppliedIndex);
+        statusPublisher.PublishApplied(earlier.AppliedIndex);
     }
 
     protected override void Process(LoopItem item)
@@ -106,15 +107,15 @@ internal sealed class ApplyLoop(
         // Nothing to do: entries are applied as each item is processed.
     }
 
-    protected override IThreadPoolWorkItem? TakeAfterwork() => _finished.Take();
+    protected override IThreadPoolWorkItem? TakeDeferredWork() => _finished.Take();
 
     /// <summary>Stops applying after the state machine threw, because continuing would make this replica diverge.</summary>
-    protected override void OnFault(Exception exception)
+    protected override void OnException(Exception exception)
     {
         _faulted = true;
         Log.ApplyFailed(logger, exception);
         FailRest();
-        onFault(exception);
+        onException(exception);
     }
 
     private void ApplyIncoming()
@@ -141,7 +142,7 @@ internal sealed class ApplyLoop(
         long bytes = 0;
         ulong machineIndex = _machineIndex;
         ulong machineTerm = _machineTerm;
-        ulong previous = board.Status.AppliedIndex;
+        ulong previous = statusPublisher.Status.AppliedIndex;
         for (int i = start; i < end; i++)
         {
             LogEntry entry = _applying[i].Entry ?? Read(i, end);
@@ -161,7 +162,7 @@ internal sealed class ApplyLoop(
         if (commands > 0) Apply(commands);
         _machineIndex = machineIndex;
         _machineTerm = machineTerm;
-        board.PublishApplied(_applying[end - 1].Index);
+        statusPublisher.PublishApplied(_applying[end - 1].Index);
         FinishBatch(start, end);
         Array.Clear(_read, 0, _readCount);
         _readCount = 0;
@@ -211,7 +212,7 @@ internal sealed class ApplyLoop(
     {
         foreach (CommittedEntry committed in _applying)
         {
-            if (committed.Index > board.Status.AppliedIndex && committed.Waiter is { } waiter)
+            if (committed.Index > statusPublisher.Status.AppliedIndex && committed.Waiter is { } waiter)
             {
                 _finished.Add(waiter, new ProposalResult(0, null, RaftErrors.Shutdown));
             }

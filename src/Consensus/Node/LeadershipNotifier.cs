@@ -5,7 +5,7 @@ namespace Consul.Fast.Consensus.Node;
 /// <summary>Notifies the rest of the server of gained and lost leadership, in order, never from inside a Raft loop.</summary>
 internal sealed class LeadershipNotifier(ILogger logger, Action<bool> raise) : SerialLoop
 {
-    public void Notify(bool leads) => Post(new Change(leads));
+    public void Notify(bool isLeader) => Post(new Change(isLeader));
 
     /// <summary>Completes when all earlier notifications were delivered.</summary>
     public Task FlushAsync()
@@ -18,7 +18,7 @@ internal sealed class LeadershipNotifier(ILogger logger, Action<bool> raise) : S
     protected override void Process(LoopItem item)
     {
         if (item is Flush flush) flush.Done.SetResult();
-        else Raise(((Change)item).Leads);
+        else Raise(((Change)item).IsLeader);
     }
 
     protected override void EndRound()
@@ -26,13 +26,13 @@ internal sealed class LeadershipNotifier(ILogger logger, Action<bool> raise) : S
         // Nothing to do: notifications are not batched.
     }
 
-    protected override void OnFault(Exception exception) => Log.HandlerFailed(logger, exception);
+    protected override void OnException(Exception exception) => Log.HandlerFailed(logger, exception);
 
-    private void Raise(bool leads)
+    private void Raise(bool isLeader)
     {
         try
         {
-            raise(leads);
+            raise(isLeader);
         }
         catch (Exception e)
         {
@@ -40,9 +40,9 @@ internal sealed class LeadershipNotifier(ILogger logger, Action<bool> raise) : S
         }
     }
 
-    private sealed class Change(bool leads) : LoopItem
+    private sealed class Change(bool isLeader) : LoopItem
     {
-        public bool Leads => leads;
+        public bool IsLeader => isLeader;
     }
 
     private sealed class Flush : LoopItem

@@ -22,7 +22,7 @@ internal sealed class LogWriter
     private Batch _spare = new();
     private ulong _truncateTo;
     private int _failedGeneration = -1;
-    private volatile bool _leads;
+    private volatile bool _isLeader;
     private bool _waiting;
     private bool _stopping;
 
@@ -37,9 +37,9 @@ internal sealed class LogWriter
     }
 
     /// <summary>Whether this server is the leader. Only affects metrics.</summary>
-    public bool Leads
+    public bool IsLeader
     {
-        set => _leads = value;
+        set => _isLeader = value;
     }
 
     public void Start()
@@ -155,7 +155,7 @@ internal sealed class LogWriter
             return;
         }
 
-        if (_leads && batch.Entries.Count > 0)
+        if (_isLeader && batch.Entries.Count > 0)
         {
             _metrics.DispatchLog.RecordSince(start);
             _metrics.DispatchNumLogs.Record(batch.Entries.Count);

@@ -53,7 +53,7 @@ internal static class PeersRecovery
 
         if (!File.Exists(peers)) return null;
         ClusterConfiguration configuration = Parse(peers);
-        return ConfigurationRules.Validate(configuration) is { } fault ? throw Damage(peers, fault) : configuration;
+        return ConfigurationRules.Validate(configuration) is { } error ? throw Damage(peers, error) : configuration;
     }
 
     /// <summary>Removes <c>peers.json</c> durably. If it reappeared after a power failure, the recovery would run again.</summary>
@@ -127,8 +127,8 @@ internal static class PeersRecovery
         }
     }
 
-    private static InvalidDataException Damage(string peers, string fault) =>
-        new($"recovery failed to parse peers.json: {fault} (file {peers})");
+    private static InvalidDataException Damage(string peers, string error) =>
+        new($"recovery failed to parse peers.json: {error} (file {peers})");
 
     private static string Text(JsonElement peer, string name) =>
         Field(peer, name)?.GetString() ?? "";

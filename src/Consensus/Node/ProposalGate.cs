@@ -25,7 +25,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
     {
         lock (_lock)
         {
-            if (_waiters.Count > 0 || !HasRoom(bytes)) return false;
+            if (_waiters.Count > 0 || !HasCapacity(bytes)) return false;
             Take(bytes);
             return true;
         }
@@ -37,7 +37,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
         Waiter waiter = new(bytes);
         lock (_lock)
         {
-            if (_waiters.Count == 0 && HasRoom(bytes))
+            if (_waiters.Count == 0 && HasCapacity(bytes))
             {
                 Take(bytes);
                 return true;
@@ -68,7 +68,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
         {
             _count--;
             _bytes -= bytes;
-            while (_waiters.TryPeek(out Waiter? waiter) && (waiter.IsAbandoned || HasRoom(waiter.Bytes)))
+            while (_waiters.TryPeek(out Waiter? waiter) && (waiter.IsAbandoned || HasCapacity(waiter.Bytes)))
             {
                 _waiters.Dequeue();
                 if (waiter.TryAdmit()) Take(waiter.Bytes);
@@ -76,7 +76,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
         }
     }
 
-    private bool HasRoom(int bytes) => _count == 0 || (_count < maxCount && _bytes + bytes <= maxBytes);
+    private bool HasCapacity(int bytes) => _count == 0 || (_count < maxCount && _bytes + bytes <= maxBytes);
 
     private void Take(int bytes)
     {

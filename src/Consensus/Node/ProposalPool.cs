@@ -3,7 +3,7 @@ namespace Consul.Fast.Consensus.Node;
 /// <summary>A pool of reusable proposals, and the gate that limits them. Thread safe.</summary>
 internal sealed class ProposalPool(ProposalGate gate)
 {
-    private const int MaxKept = 1024;
+    private const int MaxRetained = 1024;
 
     private readonly Lock _lock = new();
     private readonly Stack<Proposal> _free = new();
@@ -24,7 +24,7 @@ internal sealed class ProposalPool(ProposalGate gate)
     {
         lock (_lock)
         {
-            if (_free.Count < MaxKept) _free.Push(proposal);
+            if (_free.Count < MaxRetained) _free.Push(proposal);
         }
     }
 }

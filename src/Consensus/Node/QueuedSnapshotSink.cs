@@ -8,9 +8,9 @@ internal sealed class QueuedSnapshotSink(ISnapshotSink sink, WorkQueue queue) : 
     /// <summary>Writes to this stream block on disk I/O.</summary>
     public Stream Stream => sink.Stream;
 
-    public static Task<ISnapshotSink> CreateAsync(ISnapshotStore store, SnapshotPlace place, WorkQueue queue) =>
+    public static Task<ISnapshotSink> CreateAsync(ISnapshotStore store, SnapshotPosition position, WorkQueue queue) =>
         queue.RunAsync<ISnapshotSink>(() => new QueuedSnapshotSink(
-            store.Create(place.Index, place.Term, place.Configuration.Configuration, place.Configuration.Index), queue));
+            store.Create(position.Index, position.Term, position.Configuration.Configuration, position.Configuration.Index), queue));
 
     public ValueTask<SnapshotMeta> CommitAsync() => new(queue.RunAsync(() => sink.CommitAsync().AsTask()).Unwrap());
 

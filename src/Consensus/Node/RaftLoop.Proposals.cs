@@ -26,7 +26,7 @@ internal sealed partial class RaftLoop
         {
             ChangeOutcome outcome = _core.ChangeConfiguration(now, change, out index, out string? error);
             if (outcome == ChangeOutcome.Wait) return false;
-            if (outcome == ChangeOutcome.Refused)
+            if (outcome == ChangeOutcome.Rejected)
             {
                 Finish(proposal, error!);
                 return true;
@@ -106,7 +106,7 @@ internal sealed partial class RaftLoop
     private void ContinueStop()
     {
         if (_stop is not { } stop || _core.Role == RaftRole.Shutdown) return;
-        if (!stop.AtOnce && (_pending.Count > 0 || _core.HasWriteUnderWay)) return;
+        if (!stop.AtOnce && (_pending.Count > 0 || _core.HasWriteInFlight)) return;
         Shutdown();
     }
 
@@ -118,7 +118,7 @@ internal sealed partial class RaftLoop
         _bootstrap?.Complete(RaftErrors.Shutdown);
         _transfer?.Complete(RaftErrors.Shutdown);
         _stop?.Complete(true);
-        _parts.Board.Publish(_core);
+        _parts.StatusPublisher.Publish(_core);
     }
 
     private void FailEverything(string error)
@@ -133,7 +133,7 @@ internal sealed partial class RaftLoop
     }
 
     /// <summary>Rejects an item that arrives after shutdown.</summary>
-    private void Refuse(LoopItem item)
+    private void Reject(LoopItem item)
     {
         switch (item)
         {
@@ -147,7 +147,7 @@ internal sealed partial class RaftLoop
                 call.Complete(RaftErrors.Shutdown);
                 break;
             case BeginRestoreItem begin:
-                begin.Complete(new RestorePlace(null, RaftErrors.Shutdown));
+                begin.Complete(new RestorePosition(null, RaftErrors.Shutdown));
                 break;
             case EndRestoreItem end:
                 end.Complete(!end.Restored);
@@ -156,11 +156,11 @@ internal sealed partial class RaftLoop
                 call.Complete(false);
                 break;
             case RequestItem request:
-                request.ReplyTo.Reply(Refusal(request.Request), RaftErrors.Shutdown);
+                request.ReplyTo.Reply(CreateRejection(request.Request), RaftErrors.Shutdown);
                 break;
             case SnapshotItem snapshot:
                 snapshot.Error = RaftErrors.Shutdown;
-                snapshot.Reply(Refusal(snapshot.Request));
+                snapshot.Reply(CreateRejection(snapshot.Request));
                 break;
             case SnapshotInstalledItem installed:
                 OnSnapshotInstalled(installed);
@@ -169,7 +169,7 @@ internal sealed partial class RaftLoop
         }
     }
 
-    private RaftResponse Refusal(RaftRequest request) => request switch
+    private RaftResponse CreateRejection(RaftRequest request) => request switch
     {
         VoteRequest => new VoteResponse(_core.Term, Granted: false),
         PreVoteRequest => new PreVoteResponse(_core.Term, Granted: false),

@@ -42,7 +42,7 @@ internal sealed partial class RaftLoop
         if (_stop is not null) error = RaftErrors.Shutdown;
         if (error is not null)
         {
-            item.Complete(new RestorePlace(null, error));
+            item.Complete(new RestorePosition(null, error));
             return;
         }
 
@@ -57,25 +57,25 @@ internal sealed partial class RaftLoop
     /// </summary>
     private void ContinueRestore()
     {
-        if (_restore is not { } item || _core.HasWriteUnderWay) return;
+        if (_restore is not { } item || _core.HasWriteInFlight) return;
         _restore = null;
         ulong index = Math.Max(item.AtLeast, _core.LastIndex) + 1;
-        item.Complete(new RestorePlace(new SnapshotPlace(index, _core.Term, _core.Latest), null));
+        item.Complete(new RestorePosition(new SnapshotPosition(index, _core.Term, _core.Latest), null));
     }
 
     /// <summary>A restore position is valid only while this server is the leader in the term in which it was assigned.</summary>
-    private bool IsPlaceGood(SnapshotPlace place) => _core.Role == RaftRole.Leader && _core.Term == place.Term;
+    private bool IsPositionValid(SnapshotPosition position) => _core.Role == RaftRole.Leader && _core.Term == position.Term;
 
     private void EndRestore(EndRestoreItem item)
     {
-        if (item.Restored && !IsPlaceGood(item.Place))
+        if (item.Restored && !IsPositionValid(item.Position))
         {
             // The caller rolls back to the old state and then ends the restore again.
             item.Complete(false);
             return;
         }
 
-        if (item.Restored) _core.OnSnapshotRestored(item.Place.Index, item.Place.Term);
+        if (item.Restored) _core.OnSnapshotRestored(item.Position.Index, item.Position.Term);
         EndHold();
         item.Complete(true);
     }
@@ -86,7 +86,7 @@ internal sealed partial class RaftLoop
         if (_restore is not { } item) return;
         _restore = null;
         EndHold();
-        item.Complete(new RestorePlace(null, error));
+        item.Complete(new RestorePosition(null, error));
     }
 
     private void EndHold()

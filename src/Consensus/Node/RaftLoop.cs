@@ -11,7 +11,7 @@ internal sealed record RaftLoopParts(
     SnapshotInstaller Installer,
     IRaftTransport Transport,
     LeadershipNotifier Notifier,
-    StatusBoard Board,
+    StatusPublisher StatusPublisher,
     TimeProvider Time,
     RaftMetrics Metrics,
     ILogger Logger);
@@ -32,7 +32,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private readonly List<CommittedEntry> _committed = [];
     private readonly DeadlineTimer _timer;
     private BootstrapItem? _bootstrap;
-    private bool _leads;
+    private bool _isLeader;
 
     /// <param name="clock">Monotonic time since the node's epoch.</param>
     public RaftLoop(RaftLoopParts parts, RaftCore core, RaftOutput output, Func<TimeSpan> clock, string address)
@@ -52,7 +52,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     /// <summary>Called when the loop has stopped.</summary>
     public void Dispose() => _timer.Dispose();
 
-    ulong IRaftInbox.Term => _parts.Board.Status.Term;
+    ulong IRaftInbox.Term => _parts.StatusPublisher.Status.Term;
 
     void IRaftInbox.OnRequest(RaftRequest request, IRaftReply reply) => PostInline(new RequestItem(request, reply));
 
@@ -67,7 +67,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     {
         if (_core.Role == RaftRole.Shutdown)
         {
-            Refuse(item);
+            Reject(item);
             return;
         }
 
@@ -98,7 +98,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 OnSnapshotInstalled(installed);
                 break;
             case ConfirmRestoreItem confirm:
-                confirm.Complete(IsPlaceGood(confirm.Place));
+                confirm.Complete(IsPositionValid(confirm.Position));
                 break;
             case SnapshotTakenItem taken:
                 OnSnapshotTaken(taken);
@@ -115,8 +115,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
             case TransferItem transfer:
                 Transfer(transfer);
                 break;
-            case GoOnAloneItem alone:
-                alone.Complete(_core.GoOnAlone(_clock()));
+            case ForceNewClusterItem force:
+                force.Complete(_core.ForceNewCluster(_clock()));
                 break;
             case StartItem:
                 _core.Start(_clock());
@@ -143,19 +143,19 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         CompleteTransfer();
         ContinueRestore();
         ContinueStop();
-        _parts.Board.Publish(_core);
+        _parts.StatusPublisher.Publish(_core);
         HandToApply();
         if (_core.NextDeadline is { } deadline) _timer.Arm(now, deadline);
     }
 
-    protected override IThreadPoolWorkItem? TakeAfterwork()
+    protected override IThreadPoolWorkItem? TakeDeferredWork()
     {
         // This may be the log writer's thread or a caller's thread, so other callers' continuations must not run on it.
         _finished.Dispatch();
         return null;
     }
 
-    protected override void OnFault(Exception exception)
+    protected override void OnException(Exception exception)
     {
         Log.LoopFailed(_parts.Logger, exception);
         Shutdown();
@@ -172,7 +172,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private void CarryOut()
     {
         if (_output.IsEmpty) return;
-        foreach (RaftNotice notice in _output.Notices) Tell(notice);
+        foreach (RaftNotice notice in _output.Notices) Publish(notice);
         ulong ledUpTo = Math.Min(_output.LedUpTo, _output.FirstCommitted + (ulong)_output.Committed.Count - 1);
         int led = _output.Committed.Count == 0 || ledUpTo < _output.FirstCommitted ? 0 : (int)(ledUpTo - _output.FirstCommitted + 1);
         TakeCommitted(0, led);
@@ -222,9 +222,9 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     private void OnRoleChanged(RaftRole role)
     {
-        bool leads = role == RaftRole.Leader;
+        bool isLeader = role == RaftRole.Leader;
         _parts.Metrics.EnterRole(role);
-        _parts.Writer.Leads = leads;
+        _parts.Writer.IsLeader = isLeader;
         switch (role)
         {
             case RaftRole.Leader:
@@ -238,15 +238,15 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 break;
         }
 
-        if (leads == _leads) return;
-        _leads = leads;
-        if (!leads) FailEverything(role == RaftRole.Shutdown ? RaftErrors.Shutdown : RaftErrors.LeadershipLost);
+        if (isLeader == _isLeader) return;
+        _isLeader = isLeader;
+        if (!isLeader) FailEverything(role == RaftRole.Shutdown ? RaftErrors.Shutdown : RaftErrors.LeadershipLost);
         // Listeners may read the status, so publish it first.
-        _parts.Board.Publish(_core);
-        _parts.Notifier.Notify(leads);
+        _parts.StatusPublisher.Publish(_core);
+        _parts.Notifier.Notify(isLeader);
     }
 
-    private void Tell(RaftNotice notice)
+    private void Publish(RaftNotice notice)
     {
         switch (notice.Kind)
         {
@@ -272,8 +272,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
             case RaftNoticeKind.PeerRemoved:
                 Log.PeerRemoved(_parts.Logger, notice.Subject, notice.Number);
                 break;
-            case RaftNoticeKind.Estranged:
-                Log.Estranged(_parts.Logger, notice.Subject);
+            case RaftNoticeKind.Diverged:
+                Log.Diverged(_parts.Logger, notice.Subject);
                 break;
         }
     }

@@ -60,32 +60,32 @@ internal sealed class TransferItem(string? serverId) : CallItem<string?>
 }
 
 /// <summary>Makes this server the only voter. The result is null if it started an election, otherwise the error message.</summary>
-internal sealed class GoOnAloneItem : CallItem<string?>;
+internal sealed class ForceNewClusterItem : CallItem<string?>;
 
 /// <summary>Prepares a restore: waits for log writes to finish and returns the snapshot's log position.</summary>
 /// <param name="atLeast">Index of the user's snapshot. The new index is higher.</param>
-internal sealed class BeginRestoreItem(ulong atLeast) : CallItem<RestorePlace>
+internal sealed class BeginRestoreItem(ulong atLeast) : CallItem<RestorePosition>
 {
     public ulong AtLeast => atLeast;
 }
 
-/// <param name="Place">Null if the snapshot cannot be restored now.</param>
+/// <param name="Position">Null if the snapshot cannot be restored now.</param>
 /// <param name="Error">The reason the snapshot cannot be restored.</param>
-internal sealed record RestorePlace(SnapshotPlace? Place, string? Error);
+internal sealed record RestorePosition(SnapshotPosition? Position, string? Error);
 
 /// <summary>Checks whether a restore may continue. The result is false if leadership was lost.</summary>
-internal sealed class ConfirmRestoreItem(SnapshotPlace place) : CallItem<bool>
+internal sealed class ConfirmRestoreItem(SnapshotPosition position) : CallItem<bool>
 {
-    public SnapshotPlace Place => place;
+    public SnapshotPosition Position => position;
 }
 
 /// <summary>
 /// Ends a restore. For a successful restore, the result is false if leadership was lost in the meantime. The caller must then roll back the
 /// state and end the restore again as failed.
 /// </summary>
-internal sealed class EndRestoreItem(SnapshotPlace place, bool restored) : CallItem<bool>
+internal sealed class EndRestoreItem(SnapshotPosition position, bool restored) : CallItem<bool>
 {
-    public SnapshotPlace Place => place;
+    public SnapshotPosition Position => position;
 
     public bool Restored => restored;
 }

@@ -36,7 +36,7 @@ internal sealed class RaftMetrics(IMetrics metrics)
     public IMetricSeries TakeSnapshot { get; } = metrics.Series(MetricKind.Sample, "raft.snapshot.takeSnapshot");
 
     /// <summary>Time to write a snapshot to disk, which is also the time to persist the FSM state.</summary>
-    public IMetricSeries PersistSnapshot { get; } = new Twins(
+    public IMetricSeries PersistSnapshot { get; } = new PairedSeries(
         metrics.Series(MetricKind.Sample, "raft.snapshot.persist"), metrics.Series(MetricKind.Sample, "fsm.persist"));
 
     /// <summary>Time to install a leader's snapshot, from the request to the restored state.</summary>
@@ -73,7 +73,7 @@ internal sealed class RaftMetrics(IMetrics metrics)
     }
 
     /// <summary>Records one measurement under two metric names.</summary>
-    private sealed class Twins(IMetricSeries first, IMetricSeries second) : IMetricSeries
+    private sealed class PairedSeries(IMetricSeries first, IMetricSeries second) : IMetricSeries
     {
         public void Record(double value)
         {

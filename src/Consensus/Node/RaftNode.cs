@@ -25,12 +25,12 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     private readonly IRaftTransport _transport;
     private readonly DateTimeOffset _epoch;
     private readonly long _started;
-    private readonly StatusBoard _board;
+    private readonly StatusPublisher _statusPublisher;
     private readonly ProposalPool _pool;
     private readonly LeadershipNotifier _notifier;
     private readonly RaftMetrics _metrics;
     private readonly ApplyLoop _apply;
-    private readonly StateTurn _turn = new();
+    private readonly SnapshotLock _snapshotLock = new();
     private readonly WorkQueue _files = new("raft-files");
     private LogWriter? _writer;
     private RaftLoop? _loop;
@@ -88,25 +88,25 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _transport = transport;
         _epoch = time.GetUtcNow();
         _started = time.GetTimestamp();
-        _board = new StatusBoard(_started, time.TimestampFrequency);
+        _statusPublisher = new StatusPublisher(_started, time.TimestampFrequency);
         _pool = new ProposalPool(new ProposalGate(options.MaxPendingProposals, options.MaxPendingBytes, options.EnqueueTimeout, time));
-        _notifier = new LeadershipNotifier(logger, leads => LeadershipChanged?.Invoke(leads));
+        _notifier = new LeadershipNotifier(logger, isLeader => LeadershipChanged?.Invoke(isLeader));
         _metrics = new RaftMetrics(options.Metrics);
-        _apply = new ApplyLoop(machine, log, _board, _metrics, logger, _ => _loop?.Post(new StopItem(atOnce: true)));
+        _apply = new ApplyLoop(machine, log, _statusPublisher, _metrics, logger, _ => _loop?.Post(new StopItem(atOnce: true)));
     }
 
     /// <inheritdoc/>
     public event Action<bool>? LeadershipChanged;
 
     /// <inheritdoc/>
-    public RaftStatus Status => _board.Status;
+    public RaftStatus Status => _statusPublisher.Status;
 
     /// <inheritdoc/>
     public bool HasPendingProposals => !_pool.Gate.IsEmpty;
 
     /// <inheritdoc/>
     public (ClusterConfiguration Configuration, ulong Index) Configuration =>
-        (_board.Configuration.Configuration, _board.Configuration.Index);
+        (_statusPublisher.Configuration.Configuration, _statusPublisher.Configuration.Index);
 
     /// <summary>The snapshot policy. May be replaced at runtime.</summary>
     public SnapshotPolicy SnapshotPolicy
@@ -131,12 +131,12 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
             _options.ServerId, _options.ServerAddress, _options.Timings, _options.MaxAppendEntries, _options.Seed, _epoch.UtcDateTime);
         RaftCore core = new(settings with { IsReadReplica = _options.IsReadReplica }, state, output);
         _writer = new LogWriter(_log, _metrics, _logger, settled => _loop!.PostInline(settled));
-        _installer = new SnapshotInstaller(_apply, _snapshots, _turn, _metrics, _logger, installed => _loop!.Post(installed));
-        RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _board, _time, _metrics, _logger);
+        _installer = new SnapshotInstaller(_apply, _snapshots, _snapshotLock, _metrics, _logger, installed => _loop!.Post(installed));
+        RaftLoopParts parts = new(_writer, _apply, _installer, _transport, _notifier, _statusPublisher, _time, _metrics, _logger);
         _loop = new RaftLoop(parts, core, output, () => _time.GetElapsedTime(_started), _options.ServerAddress);
-        _snapshotter = new Snapshotter(_options, _apply, _loop, _snapshots, _turn, _board, _timers, _metrics, _logger);
+        _snapshotter = new Snapshotter(_options, _apply, _loop, _snapshots, _snapshotLock, _statusPublisher, _timers, _metrics, _logger);
         _loop.WantSnapshot = _snapshotter.Want;
-        _restore = new UserRestore(_loop, _apply, _snapshots, _turn, _logger);
+        _restore = new UserRestore(_loop, _apply, _snapshots, _snapshotLock, _logger);
         _writer.Start();
         _transport.Start(_loop);
         _loop.Post(new StartItem());
@@ -150,7 +150,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public async ValueTask<string?> BootstrapAsync(ClusterConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        if (ConfigurationRules.Validate(configuration) is { } fault) return fault;
+        if (ConfigurationRules.Validate(configuration) is { } error) return error;
         if (!configuration.IsVoter(_options.ServerId)) return RaftErrors.NotVoter;
         BootstrapItem item = new(configuration);
         return await CallAsync(item, item.Task).ConfigureAwait(false);
@@ -160,9 +160,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     /// Makes this server the only member of its cluster, after quorum is permanently lost. Its whole log is treated as committed.
     /// </summary>
     /// <returns>Null if this server is about to become the leader, otherwise the error message.</returns>
-    public ValueTask<string?> GoOnAloneAsync()
+    public ValueTask<string?> ForceNewClusterAsync()
     {
-        GoOnAloneItem item = new();
+        ForceNewClusterItem item = new();
         return CallAsync(item, item.Task);
     }
 
@@ -171,7 +171,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     {
         _metrics.Apply.Record(1);
         bool isSplit = Chunking.IsNeeded(command.Span);
-        if (Chunking.FindFault(command.Length, isSplit) is { } fault) return new(new ProposalResult(0, null, fault));
+        if (Chunking.FindError(command.Length, isSplit) is { } error) return new(new ProposalResult(0, null, error));
         Chunk[]? chunks = isSplit ? Chunking.Split(command, (ulong)Random.Shared.NextInt64()) : null;
         return EnqueueAsync(new(EntryType.Command, cancellation) { Data = command, Chunks = chunks });
     }
@@ -191,7 +191,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public ValueTask<string?> VerifyLeaderAsync(CancellationToken cancellation = default)
     {
         _metrics.VerifyLeader.Record(1);
-        if (_board.LeadsAlone) return default;
+        if (_statusPublisher.IsSoleVoterLeader) return default;
         VerifyItem item = new();
         return CallAsync(item, item.Task.WaitAsync(cancellation));
     }
@@ -232,7 +232,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         await _files.RunAsync(_writer!.Stop).ConfigureAwait(false);
         await _apply.RunAsync(static _ => true).ConfigureAwait(false);
         await _notifier.FlushAsync().ConfigureAwait(false);
-        _turn.Dispose();
+        _snapshotLock.Dispose();
         _loop.Dispose();
     }
 

@@ -59,10 +59,10 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     protected abstract void EndRound();
 
     /// <summary>Called when <see cref="Process"/> or <see cref="EndRound"/> throws, which indicates a bug.</summary>
-    protected abstract void OnFault(Exception exception);
+    protected abstract void OnException(Exception exception);
 
     /// <summary>Returns work from the finished round that can run after ownership is released, or null. The work may block.</summary>
-    protected virtual IThreadPoolWorkItem? TakeAfterwork() => null;
+    protected virtual IThreadPoolWorkItem? TakeDeferredWork() => null;
 
     private void Push(LoopItem item)
     {
@@ -84,16 +84,16 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         for (int round = 1; ; round++)
         {
             if (!RunRound()) return;
-            IThreadPoolWorkItem? afterwork = TakeAfterwork();
+            IThreadPoolWorkItem? deferredWork = TakeDeferredWork();
             // A full fence: either this thread sees a new item, or the posting thread sees no owner.
             Interlocked.Exchange(ref _isOwned, false);
             if (!TryOwn())
             {
-                afterwork?.Execute();
+                deferredWork?.Execute();
                 return;
             }
 
-            if (afterwork is not null) ThreadPool.UnsafeQueueUserWorkItem(afterwork, preferLocal: false);
+            if (deferredWork is not null) ThreadPool.UnsafeQueueUserWorkItem(deferredWork, preferLocal: false);
             if (round < MaxRounds) continue;
             Dispatch();
             return;
@@ -126,7 +126,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         }
         catch (Exception e)
         {
-            OnFault(e);
+            OnException(e);
         }
 
         return true;
@@ -140,7 +140,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         }
         catch (Exception e)
         {
-            OnFault(e);
+            OnException(e);
         }
 
         Dispatch();

@@ -10,7 +10,7 @@ namespace Consul.Fast.Consensus.Node;
 /// </summary>
 /// <param name="finished">Called when an install finishes.</param>
 internal sealed class SnapshotInstaller(
-    ApplyLoop apply, ISnapshotStore store, StateTurn turns, RaftMetrics metrics, ILogger logger, Action<SnapshotInstalledItem> finished)
+    ApplyLoop apply, ISnapshotStore store, SnapshotLock turns, RaftMetrics metrics, ILogger logger, Action<SnapshotInstalledItem> finished)
     : IAsyncDisposable
 {
     private readonly Lock _lock = new();
@@ -57,7 +57,7 @@ internal sealed class SnapshotInstaller(
         catch (Exception e)
         {
             // After any error the old state has been restored, and the leader may retry.
-            error = FileErrorText.Of(e);
+            error = FileErrorText.Describe(e);
             Log.InstallFailed(logger, error);
         }
 
@@ -75,7 +75,7 @@ internal sealed class SnapshotInstaller(
         InstallSnapshotRequest request = install.Request;
         using IDisposable turn = await turns.EnterAsync(cancellation).ConfigureAwait(false);
         StateReplacement replacement = new(
-            apply, store, new SnapshotPlace(request.LastLogIndex, request.LastLogTerm, request.Configuration));
+            apply, store, new SnapshotPosition(request.LastLogIndex, request.LastLogTerm, request.Configuration));
         await replacement.RunAsync(((SnapshotItem)install.Token).State, null, cancellation).ConfigureAwait(false);
         Log.SnapshotInstalled(logger, request.LastLogIndex, replacement.Size);
     }

@@ -11,11 +11,11 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
     private readonly ApplyLoop _apply;
     private readonly RaftLoop _loop;
     private readonly ISnapshotStore _store;
-    private readonly StatusBoard _board;
+    private readonly StatusPublisher _statusPublisher;
     private readonly TimerWheel _timers;
     private readonly RaftMetrics _metrics;
     private readonly ILogger _logger;
-    private readonly StateTurn _turn;
+    private readonly SnapshotLock _snapshotLock;
     private readonly CancellationTokenSource _stop = new();
     private readonly WorkQueue _files = new("raft-snapshot");
     private readonly SeededRandom _random;
@@ -23,14 +23,15 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
     private Task _check = Task.CompletedTask;
 
     public Snapshotter(
-        RaftOptions options, ApplyLoop apply, RaftLoop loop, ISnapshotStore store, StateTurn turn, StatusBoard board, TimerWheel timers,
+        RaftOptions options, ApplyLoop apply, RaftLoop loop, ISnapshotStore store, SnapshotLock snapshotLock,
+        StatusPublisher statusPublisher, TimerWheel timers,
         RaftMetrics metrics, ILogger logger)
     {
-        _turn = turn;
+        _snapshotLock = snapshotLock;
         _apply = apply;
         _loop = loop;
         _store = store;
-        _board = board;
+        _statusPublisher = statusPublisher;
         _timers = timers;
         _metrics = metrics;
         _logger = logger;
@@ -57,7 +58,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
     public async ValueTask<(SnapshotMeta? Snapshot, string? Error)> TakeAsync(CancellationToken cancellation)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);
-        using IDisposable turn = await _turn.EnterAsync(linked.Token).ConfigureAwait(false);
+        using IDisposable turn = await _snapshotLock.EnterAsync(linked.Token).ConfigureAwait(false);
         long start = Stopwatch.GetTimestamp();
         try
         {
@@ -75,7 +76,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             Log.SnapshotFailed(_logger, e.Message);
-            return (null, $"failed to take snapshot: {FileErrorText.Of(e)}");
+            return (null, $"failed to take snapshot: {FileErrorText.Describe(e)}");
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         _timers.Cancel(this);
         await _check.ConfigureAwait(false);
         // Wait for a running snapshot to finish before the stores are closed.
-        using IDisposable last = await _turn.EnterAsync(CancellationToken.None).ConfigureAwait(false);
+        using IDisposable last = await _snapshotLock.EnterAsync(CancellationToken.None).ConfigureAwait(false);
         _stop.Dispose();
     }
 
@@ -97,7 +98,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
 
     private async Task CheckAsync()
     {
-        RaftStatus status = _board.Status;
+        RaftStatus status = _statusPublisher.Status;
         try
         {
             if (_wanted || status.LastLogIndex - status.LastSnapshotIndex >= Policy.Threshold)
@@ -123,8 +124,8 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
 
     private async Task<SnapshotMeta> WriteAsync(MachineCapture capture, CancellationToken cancellation)
     {
-        SnapshotPlace place = new(capture.Index, capture.Term, capture.Configuration);
-        ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(_store, place, _files).ConfigureAwait(false);
+        SnapshotPosition position = new(capture.Index, capture.Term, capture.Configuration);
+        ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(_store, position, _files).ConfigureAwait(false);
         await using (sink.ConfigureAwait(false))
         {
             cancellation.ThrowIfCancellationRequested();

@@ -7,8 +7,8 @@ namespace Consul.Fast.Consensus.Node;
 /// Replaces the state with an external snapshot. The snapshot is restored while it is being stored, so a snapshot that the state machine
 /// rejects never enters the local store. The replacement can be rolled back until it is complete.
 /// </summary>
-/// <remarks>The caller must hold the <see cref="StateTurn"/>, and the core must be holding back committed entries.</remarks>
-internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, SnapshotPlace place)
+/// <remarks>The caller must hold the <see cref="SnapshotLock"/>, and the core must be holding back committed entries.</remarks>
+internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, SnapshotPosition position)
 {
     private readonly WorkQueue _files = new("raft-restore");
     private EarlierState? _before;
@@ -27,7 +27,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     {
         try
         {
-            ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(store, place, _files).ConfigureAwait(false);
+            ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(store, position, _files).ConfigureAwait(false);
             await using (sink.ConfigureAwait(false))
             {
                 StoringStream storing = new(state, sink.Stream, cancellation);
@@ -70,7 +70,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     private async Task CommitAsync(ISnapshotSink sink)
     {
         IReadOnlyList<SnapshotMeta> all = await _files.RunAsync(store.List).ConfigureAwait(false);
-        SnapshotMeta[] ahead = [.. all.Where(s => s.Index > place.Index || s.Term > place.Term)];
+        SnapshotMeta[] ahead = [.. all.Where(s => s.Index > position.Index || s.Term > position.Term)];
         foreach (SnapshotMeta other in ahead.Skip(1)) await RemoveAsync(other).ConfigureAwait(false);
         _stored = await sink.CommitAsync().ConfigureAwait(false);
         if (ahead.Length > 0) await RemoveAsync(ahead[0]).ConfigureAwait(false);
@@ -87,7 +87,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     private bool Restore(ApplyLoop apply, StoringStream state)
     {
         EarlierState before = apply.Remember();
-        apply.Restore(state, place);
+        apply.Restore(state, position);
         _before = before;
         state.StoreRest();
         return true;
@@ -95,4 +95,4 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
 }
 
 /// <summary>A snapshot's position in the log.</summary>
-internal sealed record SnapshotPlace(ulong Index, ulong Term, ConfigurationPoint Configuration);
+internal sealed record SnapshotPosition(ulong Index, ulong Term, ConfigurationPoint Configuration);

@@ -107,7 +107,7 @@ internal sealed class AppendPipeline(
         }
         catch (Exception exception)
         {
-            reports.Fault(exception);
+            reports.ReportException(exception);
             return exception.Message;
         }
         finally
@@ -126,7 +126,7 @@ internal sealed class AppendPipeline(
             _closing = false;
         }
 
-        Task reading = ReadAnswersAsync(connection);
+        Task reading = ReadRepliesAsync(connection);
         bool unused = false;
         try
         {
@@ -247,23 +247,23 @@ internal sealed class AppendPipeline(
         _inflight.Await(connection);
     }
 
-    private async Task ReadAnswersAsync(PeerConnection connection)
+    private async Task ReadRepliesAsync(PeerConnection connection)
     {
         try
         {
             while (true)
             {
-                PeerAnswer answer = await connection.ReadAnswerAsync(RaftRpc.AppendEntries).ConfigureAwait(false);
-                if (answer.Kind != AnswerKind.Answered || TakeAnswered(connection) is not { } request)
+                PeerCallResult reply = await connection.ReadReplyAsync(RaftRpc.AppendEntries).ConfigureAwait(false);
+                if (reply.Kind != PeerCallOutcome.Replied || TakeAcknowledged(connection) is not { } request)
                 {
-                    CloseReason reason = answer.Kind == AnswerKind.NoByte
+                    CloseReason reason = reply.Kind == PeerCallOutcome.NoByte
                         ? CloseReason.PeerClosed
-                        : new CloseReason(CloseKind.Protocol, answer.Kind == AnswerKind.Answered ? "unexpected reply" : answer.Error);
+                        : new CloseReason(CloseKind.Protocol, reply.Kind == PeerCallOutcome.Replied ? "unexpected reply" : reply.Error);
                     connection.Abort(reason);
                     break;
                 }
 
-                Deliver(request, answer);
+                Deliver(request, reply);
             }
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -276,19 +276,19 @@ internal sealed class AppendPipeline(
         }
     }
 
-    private AppendRequest? TakeAnswered(PeerConnection connection)
+    private AppendRequest? TakeAcknowledged(PeerConnection connection)
     {
         bool wasFull = _inflight.Count >= Peer.MaxInflight;
         connection.MarkIdle();
-        if (_inflight.TakeAnswered(connection, out long sent) is not { } request) return null;
+        if (_inflight.TakeAcknowledged(connection, out long sent) is not { } request) return null;
         if (wasFull) _wake.Set();
-        reports.AppendAnswered(sent);
+        reports.RecordAppendReply(sent);
         return request;
     }
 
-    private void Deliver(AppendRequest request, PeerAnswer answer)
+    private void Deliver(AppendRequest request, PeerCallResult reply)
     {
-        CallResult result = CallResult.Of(answer);
+        CallResult result = CallResult.Create(reply);
         if (result.Response is { } response)
         {
             inbox.OnResponse(peerId, request, response);

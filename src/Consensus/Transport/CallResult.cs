@@ -9,6 +9,6 @@ internal readonly record struct CallResult(RaftResponse? Response, string Error)
 {
     public static CallResult Failed(string error) => new(null, error);
 
-    public static CallResult Of(PeerAnswer answer) =>
-        answer.Kind == AnswerKind.Answered && answer.Error.Length == 0 ? new(answer.Response, "") : new(null, answer.Error);
+    public static CallResult Create(PeerCallResult reply) =>
+        reply.Kind == PeerCallOutcome.Replied && reply.Error.Length == 0 ? new(reply.Response, "") : new(null, reply.Error);
 }

@@ -3,7 +3,7 @@ namespace Consul.Fast.Consensus.Transport;
 /// <summary>The idle connections to one peer. Thread safe.</summary>
 internal sealed class IdleConnections
 {
-    private const int KeptMax = 3;
+    private const int IdleMax = 3;
 
     private readonly Lock _gate = new();
     private readonly List<PeerConnection> _idle = [];
@@ -30,7 +30,7 @@ internal sealed class IdleConnections
     {
         lock (_gate)
         {
-            if (_idle.Count >= KeptMax) return false;
+            if (_idle.Count >= IdleMax) return false;
             connection.MarkIdle();
             _idle.Add(connection);
             return true;

@@ -27,8 +27,8 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
 
     /// <summary>Sends a request and waits for the reply. Never throws on network errors.</summary>
     public ValueTask<CallResult> RunAsync(RaftRequest request, DialAddress address) => request is PreVoteRequest question
-        ? AskAsync(question, address)
-        : CallAsync(output => RequestEncoder.Write(output, request), RaftWire.TypeOf(request), address);
+        ? RequestAsync(question, address)
+        : CallAsync(output => RequestEncoder.Write(output, request), RaftWire.GetType(request), address);
 
     /// <summary>Forgets whether the peer supports pre-vote, because it may now run a different binary.</summary>
     public void Forget() => _preVotes = PreVoteKnowledge.Unknown;
@@ -37,18 +37,18 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
     /// Sends a pre-vote. A reachable peer without pre-vote support counts as granting: every server rejects a lagging candidate in the real
     /// vote, but a candidate that cannot reach any peer should not increment its term.
     /// </summary>
-    private async ValueTask<CallResult> AskAsync(PreVoteRequest question, DialAddress address)
+    private async ValueTask<CallResult> RequestAsync(PreVoteRequest question, DialAddress address)
     {
         if (_preVotes == PreVoteKnowledge.NotKnown && time.GetTickCount() >= Volatile.Read(ref _forgetAt)) Forget();
         switch (_preVotes)
         {
             case PreVoteKnowledge.Unknown:
-                return await AskFirstAsync(question, address).ConfigureAwait(false);
+                return await RequestPreVoteAsync(question, address).ConfigureAwait(false);
             case PreVoteKnowledge.Known:
-                CallResult asked = await CallAsync(
+                CallResult result = await CallAsync(
                     output => RequestEncoder.Write(output, question), RaftRpc.PreVote, address).ConfigureAwait(false);
-                if (asked.Response is null) Forget();
-                return asked;
+                if (result.Response is null) Forget();
+                return result;
             default:
                 CallResult reached = await CallAsync(
                     RequestEncoder.WriteProbe, RaftRpc.RequestVote, address).ConfigureAwait(false);
@@ -63,16 +63,16 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
     /// <summary>
     /// Detects pre-vote support. A peer lacks it if it responds to a probe and then closes the connection on the pre-vote.
     /// </summary>
-    private async ValueTask<CallResult> AskFirstAsync(PreVoteRequest question, DialAddress address)
+    private async ValueTask<CallResult> RequestPreVoteAsync(PreVoteRequest question, DialAddress address)
     {
         (PeerConnection? connection, string error) = await dialer.DialAsync(address).ConfigureAwait(false);
         if (connection is null) return CallResult.Failed(error);
-        PeerAnswer answer = await ExchangeAsync(connection, RequestEncoder.WriteProbe, RaftRpc.RequestVote).ConfigureAwait(false);
-        if (answer.Kind == AnswerKind.Answered)
+        PeerCallResult reply = await ExchangeAsync(connection, RequestEncoder.WriteProbe, RaftRpc.RequestVote).ConfigureAwait(false);
+        if (reply.Kind == PeerCallOutcome.Replied)
         {
-            answer = await ExchangeAsync(
+            reply = await ExchangeAsync(
                 connection, output => RequestEncoder.Write(output, question), RaftRpc.PreVote).ConfigureAwait(false);
-            if (answer.Kind == AnswerKind.NoByte && !connection.HasTimedOut && !dialer.IsStopping)
+            if (reply.Kind == PeerCallOutcome.NoByte && !connection.HasTimedOut && !dialer.IsStopping)
             {
                 Volatile.Write(ref _forgetAt, time.GetTickCount() + (long)ForgetAfter.TotalMilliseconds);
                 _preVotes = PreVoteKnowledge.NotKnown;
@@ -80,11 +80,11 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
                 return Granted;
             }
 
-            if (answer.Kind == AnswerKind.Answered) _preVotes = PreVoteKnowledge.Known;
+            if (reply.Kind == PeerCallOutcome.Replied) _preVotes = PreVoteKnowledge.Known;
         }
 
-        await LeaveAsync(connection, answer).ConfigureAwait(false);
-        return CallResult.Of(answer);
+        await LeaveAsync(connection, reply).ConfigureAwait(false);
+        return CallResult.Create(reply);
     }
 
     /// <summary>
@@ -95,42 +95,42 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
     {
         if (rpc != RaftRpc.TimeoutNow && idle.Take(address.Text) is { } used)
         {
-            PeerAnswer answer = await ExchangeAsync(used, write, rpc).ConfigureAwait(false);
-            bool stale = answer.Kind == AnswerKind.NoByte && !used.HasTimedOut;
-            await LeaveAsync(used, answer).ConfigureAwait(false);
-            if (!stale) return CallResult.Of(answer);
+            PeerCallResult reply = await ExchangeAsync(used, write, rpc).ConfigureAwait(false);
+            bool stale = reply.Kind == PeerCallOutcome.NoByte && !used.HasTimedOut;
+            await LeaveAsync(used, reply).ConfigureAwait(false);
+            if (!stale) return CallResult.Create(reply);
         }
 
         (PeerConnection? connection, string error) = await dialer.DialAsync(address).ConfigureAwait(false);
         if (connection is null) return CallResult.Failed(error);
-        PeerAnswer last = await ExchangeAsync(connection, write, rpc).ConfigureAwait(false);
+        PeerCallResult last = await ExchangeAsync(connection, write, rpc).ConfigureAwait(false);
         await LeaveAsync(connection, last).ConfigureAwait(false);
-        return CallResult.Of(last);
+        return CallResult.Create(last);
     }
 
-    private async ValueTask<PeerAnswer> ExchangeAsync(PeerConnection connection, Action<PipeWriter> write, RaftRpc rpc)
+    private async ValueTask<PeerCallResult> ExchangeAsync(PeerConnection connection, Action<PipeWriter> write, RaftRpc rpc)
     {
-        connection.LimitAnswer(timeout);
+        connection.SetReplyTimeout(timeout);
         try
         {
             connection.Send(write);
-            return await connection.ReadAnswerAsync(rpc).ConfigureAwait(false);
+            return await connection.ReadReplyAsync(rpc).ConfigureAwait(false);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
             connection.Abort(exception);
-            return PeerAnswer.NoByte with { Error = connection.ReasonText };
+            return PeerCallResult.NoByte with { Error = connection.ReasonText };
         }
         finally
         {
-            connection.LimitAnswer(null);
+            connection.SetReplyTimeout(null);
         }
     }
 
     /// <summary>Returns the connection to the idle pool after a complete round trip, and closes it otherwise.</summary>
-    private async ValueTask LeaveAsync(PeerConnection connection, PeerAnswer answer)
+    private async ValueTask LeaveAsync(PeerConnection connection, PeerCallResult reply)
     {
-        bool good = answer.Kind == AnswerKind.Answered && !connection.IsBroken && !dialer.IsStopping;
+        bool good = reply.Kind == PeerCallOutcome.Replied && !connection.IsBroken && !dialer.IsStopping;
         if (good && idle.TryKeep(connection)) return;
         await dialer.CloseAsync(connection).ConfigureAwait(false);
     }

@@ -18,7 +18,7 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     private readonly RequestSender _sender = new(connection);
     private readonly Lock _gate = new();
     private long _writeBy;
-    private long _answerBy;
+    private long _replyDeadline;
     private long _wakeAt;
 
     public string Address => address;
@@ -44,14 +44,14 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     public void LimitWrite(TimeSpan? limit) => Limit(ref _writeBy, limit);
 
     /// <inheritdoc cref="LimitWrite"/>
-    public void LimitAnswer(TimeSpan? limit) => Limit(ref _answerBy, limit);
+    public void SetReplyTimeout(TimeSpan? limit) => Limit(ref _replyDeadline, limit);
 
     /// <summary>Sets the reply deadline, unless one is already set.</summary>
-    public void BeginAnswer(TimeSpan limit)
+    public void BeginReply(TimeSpan limit)
     {
         lock (_gate)
         {
-            if (_answerBy == 0) Limit(ref _answerBy, limit);
+            if (_replyDeadline == 0) Limit(ref _replyDeadline, limit);
         }
     }
 
@@ -65,17 +65,18 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
     /// <summary>Reads the reply to the oldest outstanding request. Throws if the connection breaks.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<PeerAnswer> ReadAnswerAsync(RaftRpc rpc)
+    public async ValueTask<PeerCallResult> ReadReplyAsync(RaftRpc rpc)
     {
         (RpcReadStatus status, ReadOnlyMemory<byte> message) = await ReadValueAsync().ConfigureAwait(false);
-        if (status == RpcReadStatus.End) return PeerAnswer.NoByte;
-        if (status != RpcReadStatus.Message || !ResponseCodec.TryReadError(message.Span, out string error)) return PeerAnswer.Undecodable;
+        if (status == RpcReadStatus.End) return PeerCallResult.NoByte;
+        if (status != RpcReadStatus.Message || !ResponseCodec.TryReadError(message.Span, out string error))
+            return PeerCallResult.Undecodable;
         _reader.Release();
         (status, message) = await ReadValueAsync().ConfigureAwait(false);
-        if (status != RpcReadStatus.Message) return PeerAnswer.Undecodable;
+        if (status != RpcReadStatus.Message) return PeerCallResult.Undecodable;
         bool decoded = ResponseCodec.TryRead(rpc, message.Span, out RaftResponse response);
         _reader.Release();
-        return decoded ? new PeerAnswer(AnswerKind.Answered, response, error) : PeerAnswer.Undecodable;
+        return decoded ? new PeerCallResult(PeerCallOutcome.Replied, response, error) : PeerCallResult.Undecodable;
     }
 
     public async ValueTask DisposeAsync()
@@ -124,14 +125,14 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
         }
     }
 
-    private long Next() => _writeBy == 0 || (_answerBy != 0 && _answerBy < _writeBy) ? _answerBy : _writeBy;
+    private long Next() => _writeBy == 0 || (_replyDeadline != 0 && _replyDeadline < _writeBy) ? _replyDeadline : _writeBy;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<(RpcReadStatus Status, ReadOnlyMemory<byte> Message)> ReadValueAsync()
     {
         RpcReadStatus status;
         ReadOnlyMemory<byte> message;
-        while ((status = _reader.Read(RaftWire.AnswerBytesMax, out message)) == RpcReadStatus.NeedMore)
+        while ((status = _reader.Read(RaftWire.ReplyBytesMax, out message)) == RpcReadStatus.NeedMore)
         {
             _reader.Accept(await connection.Input.ReadAsync().ConfigureAwait(false));
         }
@@ -140,19 +141,19 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     }
 }
 
-internal enum AnswerKind
+internal enum PeerCallOutcome
 {
     /// <summary>The connection closed before any byte of the reply arrived.</summary>
     NoByte,
 
     /// <summary>The received bytes are not a valid reply.</summary>
     Undecodable,
-    Answered,
+    Replied,
 }
 
 /// <param name="Error">The peer's error message, empty for none.</param>
-internal readonly record struct PeerAnswer(AnswerKind Kind, RaftResponse? Response, string Error)
+internal readonly record struct PeerCallResult(PeerCallOutcome Kind, RaftResponse? Response, string Error)
 {
-    public static readonly PeerAnswer NoByte = new(AnswerKind.NoByte, null, "EOF");
-    public static readonly PeerAnswer Undecodable = new(AnswerKind.Undecodable, null, "reply cannot be decoded");
+    public static readonly PeerCallResult NoByte = new(PeerCallOutcome.NoByte, null, "EOF");
+    public static readonly PeerCallResult Undecodable = new(PeerCallOutcome.Undecodable, null, "reply cannot be decoded");
 }

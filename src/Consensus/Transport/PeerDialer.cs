@@ -37,22 +37,22 @@ internal sealed class PeerDialer : IDisposable
         _open.TryAdd(connection, true);
         if (IsStopping) connection.Abort(CloseReason.Shutdown);
         bool hasGreeting = _settings.Peers.Cluster.Length > 0 || _settings.Peers.Level > 0;
-        if (!hasGreeting || await GreetAsync(connection).ConfigureAwait(false) is not { } refusal) return (connection, "");
-        if (RaftWire.ReadExpectedCluster(refusal) is { } other) _settings.Peers.OnOtherCluster(other);
+        if (!hasGreeting || await GreetAsync(connection).ConfigureAwait(false) is not { } rejection) return (connection, "");
+        if (RaftWire.ReadExpectedCluster(rejection) is { } other) _settings.Peers.OnOtherCluster(other);
         await CloseAsync(connection).ConfigureAwait(false);
-        return (null, refusal);
+        return (null, rejection);
     }
 
     /// <summary>Sends the local cluster ID and state level. Returns null if both sides accept each other, otherwise the error.</summary>
     private async ValueTask<string?> GreetAsync(PeerConnection connection)
     {
-        connection.LimitAnswer(_settings.Timeout);
+        connection.SetReplyTimeout(_settings.Timeout);
         try
         {
             RequestEncoder.WriteGreeting(connection.Output, _settings.Peers.Cluster, _settings.Peers.Level);
             await connection.Output.FlushAsync().ConfigureAwait(false);
-            PeerAnswer answer = await connection.ReadAnswerAsync(RaftRpc.RequestVote).ConfigureAwait(false);
-            if (RaftWire.ReadAcceptedLevel(answer.Error) is not { } level) return answer.Error;
+            PeerCallResult reply = await connection.ReadReplyAsync(RaftRpc.RequestVote).ConfigureAwait(false);
+            if (RaftWire.ReadAcceptedLevel(reply.Error) is not { } level) return reply.Error;
             connection.PeerLevel = level;
             return RaftWire.CheckLevel(level, _settings.Peers.RequiredLevel);
         }
@@ -63,7 +63,7 @@ internal sealed class PeerDialer : IDisposable
         }
         finally
         {
-            connection.LimitAnswer(null);
+            connection.SetReplyTimeout(null);
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed class PeerLink
     /// <summary>Queues a request. Called by the Raft loop, so it does no slow work.</summary>
     public void Send(RaftServer server, RaftRequest request)
     {
-        string address = _settings.AddressOf(_peerId) ?? server.Address;
+        string address = _settings.GetAddress(_peerId) ?? server.Address;
         if (address != _address.Text) Move(address);
         if (request is AppendRequest { Heartbeat: false } append) _pipeline.Enqueue(append, _address);
         // Reads wait for heartbeats, and waking a thread costs more than sending the heartbeat.
@@ -86,13 +86,13 @@ internal sealed class PeerLink
         catch (Exception exception)
         {
             // The core needs a result for every request, even after an unexpected exception.
-            _reports.Fault(exception);
+            _reports.ReportException(exception);
             result = CallResult.Failed(exception.Message);
         }
 
         if (result.Response is { } response)
         {
-            _reports.Answered(request, begun);
+            _reports.RecordReply(request, begun);
             _inbox.OnResponse(_peerId, request, response);
             return;
         }

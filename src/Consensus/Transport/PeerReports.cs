@@ -21,12 +21,12 @@ internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metric
         if (entries > 0) _appendLogs.Record(entries);
     }
 
-    public void AppendAnswered(long sent) => _appendTime.RecordSince(sent);
+    public void RecordAppendReply(long sent) => _appendTime.RecordSince(sent);
 
     public void AppendFailed(string error) => Log.AppendFailed(logger, Peer, error);
 
     /// <param name="begun">The start time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
-    public void Answered(RaftRequest request, long begun)
+    public void RecordReply(RaftRequest request, long begun)
     {
         if (request is AppendRequest) _heartbeatTime.RecordSince(begun);
         else if (request is InstallSnapshotRequest) _installTime.RecordSince(begun);
@@ -51,7 +51,7 @@ internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metric
         }
     }
 
-    public void Fault(Exception exception) => Log.TransportFault(logger, Peer, exception);
+    public void ReportException(Exception exception) => Log.TransportFailed(logger, Peer, exception);
 
     private string Peer => $"{{{peerId} {Address}}}";
 

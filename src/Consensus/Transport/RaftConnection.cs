@@ -21,7 +21,7 @@ internal sealed class RaftConnection
     private readonly IRaftPeerPolicy _peers;
     private readonly ILogger _logger;
     private readonly RpcMessageReader _reader;
-    private readonly AnswerQueue _answers = new();
+    private readonly ReplyQueue _replies = new();
     private readonly TaskCompletionSource _aborted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _readerIsLent;
     private string _served = "";
@@ -47,18 +47,18 @@ internal sealed class RaftConnection
     /// <summary>Serves until the peer closes the connection or sends a malformed request.</summary>
     public async Task ServeAsync()
     {
-        Task writing = WriteAnswersAsync();
+        Task writing = WriteRepliesAsync();
         try
         {
-            if (await ReadRequestsAsync().ConfigureAwait(false) is { } fault)
+            if (await ReadRequestsAsync().ConfigureAwait(false) is { } error)
             {
-                Log.UndecodableRequest(_logger, _connection.RemoteEndPoint, fault);
-                _answers.End();
+                Log.UndecodableRequest(_logger, _connection.RemoteEndPoint, error);
+                _replies.End();
             }
             else
             {
                 // Peers never half-close a connection, so pending replies are not needed.
-                _answers.Break();
+                _replies.Break();
             }
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -77,7 +77,7 @@ internal sealed class RaftConnection
     public void Abort(CloseReason reason)
     {
         _connection.Abort(reason);
-        _answers.Break();
+        _replies.Break();
         _aborted.TrySetResult();
     }
 
@@ -100,7 +100,7 @@ internal sealed class RaftConnection
             if (!decoded) return $"{rpc} has unexpected fields";
             if (HasClusterChanged()) return "the cluster was recovered after this connection was opened";
             string? rejection = request.IsSupported ? CheckPeer(request.Request) : Greet(request);
-            if (await _answers.ReserveAsync(bytes).ConfigureAwait(false) is not { } slot) return null;
+            if (await _replies.ReserveAsync(bytes).ConfigureAwait(false) is not { } slot) return null;
             if (rpc == RaftRpc.InstallSnapshot)
             {
                 if (!await ReceiveSnapshotAsync(request, slot, rejection).ConfigureAwait(false))
@@ -112,7 +112,7 @@ internal sealed class RaftConnection
             }
             else
             {
-                _answers.Answer(slot, null, rejection);
+                _replies.Complete(slot, null, rejection);
             }
         }
     }
@@ -134,7 +134,7 @@ internal sealed class RaftConnection
     {
         if (_peers.FenceReason is { } fenced) return fenced;
         if (RaftWire.CheckLevel(_peerLevel, _peers.RequiredLevel) is { } outdated) return outdated;
-        if (RaftWire.SenderOf(request) is not { } sender) return null;
+        if (RaftWire.GetSender(request) is not { } sender) return null;
         if (!_isPeerAccepted && _peers.CheckUnidentifiedPeer(sender) is { } foreign)
         {
             Log.ForeignPeer(_logger, _connection.RemoteEndPoint, foreign);
@@ -169,28 +169,28 @@ internal sealed class RaftConnection
     {
         var request = (InstallSnapshotRequest)wire.Request;
         using SnapshotStateStream state = new(_connection, _reader, _timers, wire.Size);
-        (RaftResponse? Response, string? Error) answer;
+        (RaftResponse? Response, string? Error) reply;
         if (rejection is not null)
         {
-            answer = (null, rejection);
+            reply = (null, rejection);
         }
         else if (wire.SnapshotVersion > RaftWire.SnapshotVersion)
         {
-            answer = (new InstallSnapshotResponse(_inbox.Term, Success: false), RaftWire.UnsupportedSnapshot(wire.SnapshotVersion));
+            reply = (new InstallSnapshotResponse(_inbox.Term, Success: false), RaftWire.UnsupportedSnapshot(wire.SnapshotVersion));
         }
         else if (!wire.HasConfiguration)
         {
             // Terms only increase, so a stale request is rejected without inspecting its content.
             if (request.Term >= _inbox.Term) return false;
-            answer = (new InstallSnapshotResponse(_inbox.Term, Success: false), null);
+            reply = (new InstallSnapshotResponse(_inbox.Term, Success: false), null);
         }
         else
         {
-            answer = await HandOnAsync(request, state).ConfigureAwait(false);
+            reply = await HandOnAsync(request, state).ConfigureAwait(false);
         }
 
         await state.SkipAsync().ConfigureAwait(false);
-        _answers.Answer(slot, answer.Response, answer.Error);
+        _replies.Complete(slot, reply.Response, reply.Error);
         return true;
     }
 
@@ -219,11 +219,11 @@ internal sealed class RaftConnection
         return (status, message);
     }
 
-    private async Task WriteAnswersAsync()
+    private async Task WriteRepliesAsync()
     {
         try
         {
-            await _answers.WriteAsync(_connection.Output).ConfigureAwait(false);
+            await _replies.WriteAsync(_connection.Output).ConfigureAwait(false);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {

@@ -24,7 +24,7 @@ public sealed record RaftTransportSettings
     /// Returns the current <c>ip:port</c> for a Raft server ID, or null if unknown, in which case the address from the configuration is
     /// dialed. Called for each request, from any thread; must not block.
     /// </summary>
-    public Func<string, string?> AddressOf { get; init; } = static _ => null;
+    public Func<string, string?> GetAddress { get; init; } = static _ => null;
 
     public IRaftPeerPolicy Peers { get; init; } = new OpenPeerPolicy();
 

@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Node;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>The slot for one request's reply in its connection's reply queue.</summary>
-internal sealed class ReplySlot(AnswerQueue queue) : IRaftReply
+internal sealed class ReplySlot(ReplyQueue queue) : IRaftReply
 {
     public RaftResponse? Response { get; private set; }
 
@@ -13,16 +13,16 @@ internal sealed class ReplySlot(AnswerQueue queue) : IRaftReply
     /// <summary>Size of the request in bytes. The request stays in memory until the reply is sent.</summary>
     public long Bytes { get; set; }
 
-    public bool IsAnswered { get; private set; }
+    public bool HasReply { get; private set; }
 
-    void IRaftReply.Reply(RaftResponse response, string? error) => queue.Answer(this, response, error);
+    void IRaftReply.Reply(RaftResponse response, string? error) => queue.Complete(this, response, error);
 
     /// <summary>Stores the reply. Requires the queue's lock.</summary>
     public void Fill(RaftResponse? response, string? error)
     {
         Response = response;
         Error = error;
-        IsAnswered = true;
+        HasReply = true;
     }
 
     /// <summary>Resets the slot for reuse.</summary>
@@ -31,6 +31,6 @@ internal sealed class ReplySlot(AnswerQueue queue) : IRaftReply
         Response = null;
         Error = null;
         Bytes = 0;
-        IsAnswered = false;
+        HasReply = false;
     }
 }

@@ -48,7 +48,7 @@ internal sealed class SentAppends(TimeSpan timeout)
     {
         lock (_gate)
         {
-            if (_complete > 0) connection.BeginAnswer(_sent.Peek().Limit);
+            if (_complete > 0) connection.BeginReply(_sent.Peek().Limit);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class SentAppends(TimeSpan timeout)
     /// Removes the request that a reply belongs to and starts the timeout for the next request. Returns null if no request is outstanding.
     /// </summary>
     /// <param name="at">The request's send time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
-    public AppendRequest? TakeAnswered(PeerConnection connection, out long at)
+    public AppendRequest? TakeAcknowledged(PeerConnection connection, out long at)
     {
         at = 0;
         lock (_gate)
@@ -64,7 +64,7 @@ internal sealed class SentAppends(TimeSpan timeout)
             if (_complete == 0) return null;
             Sent oldest = _sent.Dequeue();
             _complete--;
-            connection.LimitAnswer(_complete > 0 ? _sent.Peek().Limit : null);
+            connection.SetReplyTimeout(_complete > 0 ? _sent.Peek().Limit : null);
             at = oldest.At;
             return oldest.Request;
         }

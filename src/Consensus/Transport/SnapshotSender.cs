@@ -42,10 +42,10 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
         if (connection is null) return CallResult.Failed(error);
         try
         {
-            connection.LimitAnswer(settings.Timeout * Math.Max(1, size / BytesPerTimeout));
+            connection.SetReplyTimeout(settings.Timeout * Math.Max(1, size / BytesPerTimeout));
             RequestEncoder.WriteSnapshot(connection.Output, request, size);
             await CopyAsync(state, size, connection).ConfigureAwait(false);
-            return CallResult.Of(await connection.ReadAnswerAsync(RaftRpc.InstallSnapshot).ConfigureAwait(false));
+            return CallResult.Create(await connection.ReadReplyAsync(RaftRpc.InstallSnapshot).ConfigureAwait(false));
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
@@ -64,12 +64,12 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
         long left = size;
         while (left > 0)
         {
-            Memory<byte> room = output.GetMemory(PieceBytes);
-            int wanted = (int)Math.Min(room.Length, left);
+            Memory<byte> buffer = output.GetMemory(PieceBytes);
+            int wanted = (int)Math.Min(buffer.Length, left);
             int count;
             try
             {
-                count = await _files.RunAsync(() => state.Read(room.Span[..wanted])).ConfigureAwait(false);
+                count = await _files.RunAsync(() => state.Read(buffer.Span[..wanted])).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is InvalidDataException or IOException)
             {

@@ -27,7 +27,7 @@ internal static class RaftWire
     public const int RequestBytesMax = 1 << 20;
 
     /// <summary>Maximum size of an error message or a reply.</summary>
-    public const int AnswerBytesMax = 64 << 10;
+    public const int ReplyBytesMax = 64 << 10;
 
     /// <summary>Maximum number of entries in one AppendEntries request; peers send up to 64.</summary>
     public const int EntriesMax = 4096;
@@ -68,7 +68,7 @@ internal static class RaftWire
         : $"the cluster has state level {requiredLevel}, but the peer supports only level {peerLevel} and must be upgraded";
 
     /// <summary>Returns the sender's <c>ip:port</c> from a request, or null for TimeoutNow, which has no sender field.</summary>
-    public static string? SenderOf(RaftRequest request) => request switch
+    public static string? GetSender(RaftRequest request) => request switch
     {
         AppendRequest append => append.Leader,
         VoteRequest vote => vote.Candidate,
@@ -79,7 +79,7 @@ internal static class RaftWire
 
     public static string UnsupportedSnapshot(long version) => $"unsupported snapshot version {version}";
 
-    public static RaftRpc TypeOf(RaftRequest request) => request switch
+    public static RaftRpc GetType(RaftRequest request) => request switch
     {
         AppendRequest => RaftRpc.AppendEntries,
         VoteRequest => RaftRpc.RequestVote,

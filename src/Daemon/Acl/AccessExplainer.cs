@@ -39,25 +39,25 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
 
     private bool IsAllowed(IEnumerable<AccessRules> rules, AccessResource resource, AccessLevel wanted, string name)
     {
-        var rights = Authorizer.Create(rules, fallback, readRestricts);
+        var authorizer = Authorizer.Create(rules, fallback, readRestricts);
         return wanted switch
         {
-            AccessLevel.Read => rights.MayRead(resource, name),
-            AccessLevel.List => rights.MayListKeys(System.Text.Encoding.UTF8.GetBytes(name)),
-            _ => rights.MayWrite(resource, name),
+            AccessLevel.Read => authorizer.MayRead(resource, name),
+            AccessLevel.List => authorizer.MayListKeys(System.Text.Encoding.UTF8.GetBytes(name)),
+            _ => authorizer.MayWrite(resource, name),
         };
     }
 
     private IEnumerable<DecidingRule> Settings(AccessResource resource)
     {
-        (RuleSource Source, AccessLevel Level)[] given = [.. sources.Select(source => (source, LevelOf(source.Rules, resource)))
+        (RuleSource Source, AccessLevel Level)[] levels = [.. sources.Select(source => (source, GetLevel(source.Rules, resource)))
             .Where(static setting => setting.Item2 != AccessLevel.None)];
-        AccessLevel strongest = given.Select(static setting => setting.Level).DefaultIfEmpty(AccessLevel.None).Max();
-        return given.Where(setting => setting.Level == strongest)
+        AccessLevel strongest = levels.Select(static setting => setting.Level).DefaultIfEmpty(AccessLevel.None).Max();
+        return levels.Where(setting => setting.Level == strongest)
             .Select(setting => new DecidingRule(Write(resource, setting.Level), setting.Source.Origin));
     }
 
-    private static AccessLevel LevelOf(AccessRules rules, AccessResource resource) => resource switch
+    private static AccessLevel GetLevel(AccessRules rules, AccessResource resource) => resource switch
     {
         AccessResource.Acl => rules.Acl,
         AccessResource.Keyring => rules.Keyring,
@@ -78,7 +78,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         ];
         // For the wildcard service, any rule that grants or denies access can be the deciding rule.
         IEnumerable<(AccessRule Rule, string Origin)> matching = resource == AccessResource.Intention && name == "*"
-            ? all.Where(found => IntentionsOf(found.Rule).Grants(wanted) == isAllowed)
+            ? all.Where(found => GetIntentions(found.Rule).Grants(wanted) == isAllowed)
             : Nearest(all, name);
         (AccessRule Rule, string Origin)[] nearest = [.. matching];
         AccessLevel strongest = nearest.Select(found => Effective(resource, found.Rule)).DefaultIfEmpty(AccessLevel.None).Max();
@@ -97,9 +97,9 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
     }
 
     private static AccessLevel Effective(AccessResource resource, AccessRule rule) =>
-        resource == AccessResource.Intention ? IntentionsOf(rule) : rule.Level;
+        resource == AccessResource.Intention ? GetIntentions(rule) : rule.Level;
 
-    private static AccessLevel IntentionsOf(AccessRule rule) =>
+    private static AccessLevel GetIntentions(AccessRule rule) =>
         rule.Intentions != AccessLevel.None ? rule.Intentions : rule.ImpliesIntentions ? AccessLevel.Read : AccessLevel.Deny;
 
     /// <summary>Returns the simplest rule that would allow the request, or null if adding one rule is not enough.</summary>

@@ -82,10 +82,10 @@ internal sealed class Authorizer
     }
 
     /// <summary>Returns the authorizer for a configured default policy: <c>allow</c> or <c>deny</c>.</summary>
-    public static Authorizer OfDefaultPolicy(string name) => name == "allow" ? AllowAll : DenyAll;
+    public static Authorizer FromDefaultPolicy(string name) => name == "allow" ? AllowAll : DenyAll;
 
     /// <summary>Returns a per-request copy that records denied permissions.</summary>
-    public Authorizer Telling(Denial denial)
+    public Authorizer WithDenialRecorder(Denial denial)
     {
         if (ReferenceEquals(this, ManageAll)) return this;
         var copy = (Authorizer)MemberwiseClone();
@@ -113,7 +113,7 @@ internal sealed class Authorizer
 
     /// <summary>Returns whether all keys with the prefix are writable, including keys that do not exist.</summary>
     public bool MayWriteKeys(ReadOnlySpan<byte> prefix) =>
-        Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write) || RefuseKey(prefix, AccessLevel.Write);
+        Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write) || DenyKey(prefix, AccessLevel.Write);
 
     /// <summary>Returns whether every resource of this type is readable. A denial for any name makes the result false.</summary>
     public bool MayReadAll(AccessResource resource) => resource == AccessResource.Key
@@ -168,9 +168,9 @@ internal sealed class Authorizer
     }
 
     private bool MayKey(ReadOnlySpan<byte> key, AccessLevel wanted) =>
-        Decide(_keys?.Find(key) ?? AccessLevel.None, wanted) || RefuseKey(key, wanted);
+        Decide(_keys?.Find(key) ?? AccessLevel.None, wanted) || DenyKey(key, wanted);
 
-    private bool RefuseKey(ReadOnlySpan<byte> key, AccessLevel wanted)
+    private bool DenyKey(ReadOnlySpan<byte> key, AccessLevel wanted)
     {
         _denial?.Note(AccessResource.Key, Encoding.UTF8.GetString(key), wanted);
         return false;

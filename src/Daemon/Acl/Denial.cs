@@ -15,10 +15,10 @@ internal sealed class Denial
     private (AccessResource Resource, string Name, AccessLevel Level)? _last;
 
     /// <summary>Builds the error for a caller that <paramref name="allows"/> has denied, by running the check again.</summary>
-    public static string Of<T>(ResolvedToken caller, T argument, Func<Authorizer, T, bool> allows)
+    public static string Evaluate<T>(ResolvedToken caller, T argument, Func<Authorizer, T, bool> allows)
     {
         var denial = new Denial();
-        allows(caller.Authorizer.Telling(denial), argument);
+        allows(caller.Authorizer.WithDenialRecorder(denial), argument);
         return denial.TextFor(caller);
     }
 

@@ -22,7 +22,7 @@ internal interface ITokenResolver
 internal static class TokenResolvers
 {
     /// <summary>Returns a token's accessor ID for logs, which never contain secrets. Empty if the token is unknown.</summary>
-    public static async ValueTask<string> AccessorOfAsync(this ITokenResolver tokens, string secret) =>
+    public static async ValueTask<string> GetAccessorAsync(this ITokenResolver tokens, string secret) =>
         (await tokens.ResolveAsync(secret)).AccessorId;
 }
 
@@ -65,8 +65,8 @@ internal sealed class ResolvedToken
     public bool IsAnonymous => Token?.SecretId == AclToken.AnonymousSecret;
 
     /// <summary>Returns a per-request copy that records denied permissions.</summary>
-    public ResolvedToken Telling(Denial denial) =>
-        new() { Authorizer = Authorizer.Telling(denial), Error = Error, Token = Token, AccessorId = AccessorId };
+    public ResolvedToken WithDenialRecorder(Denial denial) =>
+        new() { Authorizer = Authorizer.WithDenialRecorder(denial), Error = Error, Token = Token, AccessorId = AccessorId };
 
     /// <summary>
     /// Returns whether the token has expired. An expired token is invalid immediately, even if it is still cached or stored.

@@ -8,22 +8,22 @@ internal static class IdentityRules
     /// <summary>
     /// Returns the rules for a service identity: register the service and its sidecar proxy, and discover all services and nodes.
     /// </summary>
-    public static AccessRules OfService(string name) => Of(
+    public static AccessRules ForService(string name) => Expand(
         Writes(AccessResource.Service, name),
         Writes(AccessResource.Service, name + "-sidecar-proxy"),
         ReadsAll(AccessResource.Service),
         ReadsAll(AccessResource.Node));
 
     /// <summary>Returns the rules for a node identity: register the node and discover all services.</summary>
-    public static AccessRules OfNode(string name) => Of(Writes(AccessResource.Node, name), ReadsAll(AccessResource.Service));
+    public static AccessRules ForNode(string name) => Expand(Writes(AccessResource.Node, name), ReadsAll(AccessResource.Service));
 
     /// <summary>Returns the rules of all identities that are valid in a datacenter.</summary>
-    public static IEnumerable<AccessRules> Of(
+    public static IEnumerable<AccessRules> Expand(
         IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes, string datacenter) =>
     [
         .. (services ?? []).Where(service => IsGoodIn(service.Datacenters, datacenter))
-            .Select(static service => OfService(service.ServiceName)),
-        .. (nodes ?? []).Where(node => node.Datacenter == datacenter).Select(static node => OfNode(node.NodeName)),
+            .Select(static service => ForService(service.ServiceName)),
+        .. (nodes ?? []).Where(node => node.Datacenter == datacenter).Select(static node => ForNode(node.NodeName)),
     ];
 
     /// <param name="datacenters">The datacenters that a policy or identity is scoped to; null or empty means all.</param>
@@ -36,5 +36,5 @@ internal static class IdentityRules
     private static AccessRule ReadsAll(AccessResource resource) =>
         new(resource, IsPrefix: true, "", AccessLevel.Read, ImpliesIntentions: true);
 
-    private static AccessRules Of(params AccessRule[] rules) => new() { Named = rules };
+    private static AccessRules Expand(params AccessRule[] rules) => new() { Named = rules };
 }

@@ -67,12 +67,12 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             all.Add(AddImpliedRules(policy, parsed.Rules, readRestricts));
         }
 
-        all.AddRange(IdentityRules.Of(token.ServiceIdentities, token.NodeIdentities, datacenter));
-        all.AddRange(TemplatedRules.Of(token.TemplatedPolicies, datacenter));
+        all.AddRange(IdentityRules.Expand(token.ServiceIdentities, token.NodeIdentities, datacenter));
+        all.AddRange(TemplatedRules.Expand(token.TemplatedPolicies, datacenter));
         foreach (AclRole role in roles)
         {
-            all.AddRange(IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, datacenter));
-            all.AddRange(TemplatedRules.Of(role.TemplatedPolicies, datacenter));
+            all.AddRange(IdentityRules.Expand(role.ServiceIdentities, role.NodeIdentities, datacenter));
+            all.AddRange(TemplatedRules.Expand(role.TemplatedPolicies, datacenter));
         }
 
         return Result(token, Authorizer.Create(all, fallback, readRestricts), version);

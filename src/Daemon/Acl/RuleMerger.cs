@@ -50,26 +50,26 @@ internal sealed class RuleMerger
     public RuleTable<char>? Table(AccessResource resource)
     {
         bool intentions = resource == AccessResource.Intention;
-        (string Name, Levels Levels)[] rules = Of(intentions ? AccessResource.Service : resource);
+        (string Name, Levels Levels)[] rules = GetLevels(intentions ? AccessResource.Service : resource);
         return rules.Length == 0 ? null : new RuleTable<char>(rules.Select(rule =>
-            (CharsOf(rule.Name), rule.Levels.Exact.Of(intentions), rule.Levels.Prefix.Of(intentions))));
+            (GetChars(rule.Name), rule.Levels.Exact.GetLevel(intentions), rule.Levels.Prefix.GetLevel(intentions))));
     }
 
     /// <inheritdoc cref="Table"/>
     public RuleTable<byte>? KeyTable()
     {
-        (string Name, Levels Levels)[] rules = Of(AccessResource.Key);
+        (string Name, Levels Levels)[] rules = GetLevels(AccessResource.Key);
         return rules.Length == 0 ? null : new RuleTable<byte>(rules.Select(static rule =>
             (Encoding.UTF8.GetBytes(rule.Name), rule.Levels.Exact.Policy, rule.Levels.Prefix.Policy)));
     }
 
-    private char[] CharsOf(string name)
+    private char[] GetChars(string name)
     {
         if (!_names.TryGetValue(name, out char[]? chars)) _names.Add(name, chars = name.ToCharArray());
         return chars;
     }
 
-    private (string Name, Levels Levels)[] Of(AccessResource resource) =>
+    private (string Name, Levels Levels)[] GetLevels(AccessResource resource) =>
         [.. _named.Where(rule => rule.Key.Resource == resource).Select(static rule => (rule.Key.Name, rule.Value))];
 
     /// <summary>The merged exact rule and prefix rule for one name.</summary>
@@ -97,7 +97,7 @@ internal sealed class RuleMerger
         /// <summary>
         /// Returns the policy level or the intentions level. An unset intentions level is derived from the merged policy level.
         /// </summary>
-        public readonly AccessLevel Of(bool intentions)
+        public readonly AccessLevel GetLevel(bool intentions)
         {
             if (!intentions || Policy == AccessLevel.None) return Policy;
             if (_intentions != AccessLevel.None) return _intentions;

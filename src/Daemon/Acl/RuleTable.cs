@@ -15,7 +15,7 @@ internal sealed class RuleTable<T>
     {
         _rows = [.. rules.Select(static rule => new Row(rule.Name, rule.Exact, rule.Prefix, Parent: -1))];
         Array.Sort(_rows, static (left, right) => left.Name.AsSpan().SequenceCompareTo(right.Name));
-        for (int i = 1; i < _rows.Length; i++) _rows[i] = _rows[i] with { Parent = PrefixRuleOf(_rows[i].Name, i - 1) };
+        for (int i = 1; i < _rows.Length; i++) _rows[i] = _rows[i] with { Parent = GetPrefixRule(_rows[i].Name, i - 1) };
     }
 
     /// <summary>Returns the level for a name: from the exact rule, otherwise from the longest matching prefix rule.</summary>
@@ -23,14 +23,14 @@ internal sealed class RuleTable<T>
     {
         int at = LastUpTo(name);
         if (at >= 0 && _rows[at].Exact != AccessLevel.None && name.SequenceEqual(_rows[at].Name)) return _rows[at].Exact;
-        return PrefixLevel(PrefixRuleOf(name, at));
+        return PrefixLevel(GetPrefixRule(name, at));
     }
 
     /// <summary>Returns the effective level for writing every name under a prefix.</summary>
     public AccessLevel FindWriteBelow(ReadOnlySpan<T> prefix)
     {
         int at = LastUpTo(prefix);
-        AccessLevel above = PrefixLevel(PrefixRuleOf(prefix, at));
+        AccessLevel above = PrefixLevel(GetPrefixRule(prefix, at));
         if (above is not (AccessLevel.None or AccessLevel.Write)) return AccessLevel.Deny;
         int below = at >= 0 && prefix.SequenceEqual(_rows[at].Name) ? at : at + 1;
         for (; below < _rows.Length && _rows[below].Name.AsSpan().StartsWith(prefix); below++)
@@ -52,7 +52,7 @@ internal sealed class RuleTable<T>
             if (!_rows[below].IsNoneOr(wanted)) return false;
         }
 
-        AccessLevel above = PrefixLevel(PrefixRuleOf(prefix, at));
+        AccessLevel above = PrefixLevel(GetPrefixRule(prefix, at));
         return above == AccessLevel.None ? null : above.Grants(wanted);
     }
 
@@ -61,7 +61,7 @@ internal sealed class RuleTable<T>
     public bool? GrantsAll(AccessLevel wanted)
     {
         if (Array.Exists(_rows, row => !row.IsNoneOr(wanted))) return false;
-        return PrefixLevel(PrefixRuleOf([], LastUpTo([]))) == AccessLevel.None ? null : true;
+        return PrefixLevel(GetPrefixRule([], LastUpTo([]))) == AccessLevel.None ? null : true;
     }
 
     /// <summary>Returns whether any rule grants access to some name.</summary>
@@ -69,7 +69,7 @@ internal sealed class RuleTable<T>
     public bool? GrantsAny(AccessLevel wanted)
     {
         if (Array.Exists(_rows, row => row.Exact.Grants(wanted) || row.Prefix.Grants(wanted))) return true;
-        return PrefixLevel(PrefixRuleOf([], LastUpTo([]))) == AccessLevel.None ? null : false;
+        return PrefixLevel(GetPrefixRule([], LastUpTo([]))) == AccessLevel.None ? null : false;
     }
 
     private AccessLevel PrefixLevel(int row) => row < 0 ? AccessLevel.None : _rows[row].Prefix;
@@ -93,7 +93,7 @@ internal sealed class RuleTable<T>
     /// Returns the index of the longest prefix rule that matches the name, or -1. All rows between that rule and the name share the rule's
     /// prefix, so following parent links from the last of them reaches the rule.
     /// </summary>
-    private int PrefixRuleOf(ReadOnlySpan<T> name, int from)
+    private int GetPrefixRule(ReadOnlySpan<T> name, int from)
     {
         int at = from;
         while (at >= 0 && (_rows[at].Prefix == AccessLevel.None || !name.StartsWith(_rows[at].Name))) at = _rows[at].Parent;

@@ -29,7 +29,7 @@ internal sealed class RulesReview
     /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
     /// <param name="isStored">True if the rules are already stored, in which case fewer problems are errors.</param>
     /// <param name="readRestricts">See <see cref="Authorizer.Create"/>.</param>
-    public static RulesReview Of(string text, int syntax, bool isStored, bool readRestricts = false)
+    public static RulesReview Run(string text, int syntax, bool isStored, bool readRestricts = false)
     {
         var review = new RulesReview { IsStored = isStored };
         try
@@ -37,10 +37,10 @@ internal sealed class RulesReview
             var decoder = new RulesDecoder(syntax == AccessRules.OldSyntax, review);
             AccessRules rules = decoder.Decode(RulesText.Read(text, out bool hasTrailingText));
             if (!readRestricts && (rules.Mesh == AccessLevel.Read || rules.Peering == AccessLevel.Read))
-                review.Warn(RuleValue.NoPlace, "\"read\" for mesh or peering overrides operator:write only with api_version \"1.21\"");
-            if (hasTrailingText) review.Warn(RuleValue.NoPlace, "the text after the JSON object is ignored");
+                review.Warn(RuleValue.NoPosition, "\"read\" for mesh or peering overrides operator:write only with api_version \"1.21\"");
+            if (hasTrailingText) review.Warn(RuleValue.NoPosition, "the text after the JSON object is ignored");
             if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
-                review.Warn(RuleValue.NoPlace, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
+                review.Warn(RuleValue.NoPosition, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
         }
         catch (RulesException ex)
         {
@@ -50,24 +50,24 @@ internal sealed class RulesReview
         return review;
     }
 
-    /// <param name="place">Line and column, or <see cref="RuleValue.NoPlace"/>.</param>
-    public void Warn(string place, string message)
+    /// <param name="location">Line and column, or <see cref="RuleValue.NoPosition"/>.</param>
+    public void Warn(string location, string message)
     {
-        if (_warnings.Count < MaxWarnings) _warnings.Add(Locate(place, message));
+        if (_warnings.Count < MaxWarnings) _warnings.Add(Locate(location, message));
         else _omitted++;
     }
 
     /// <inheritdoc cref="Warn"/>
-    public void ReportDuplicate(string place, string message)
+    public void ReportDuplicate(string location, string message)
     {
-        if (IsStored) Warn(place, message + "; \"deny\" takes precedence, otherwise the last value");
-        else Error ??= RulesException.Of(Locate(place, message + "; remove all but one")).Message;
+        if (IsStored) Warn(location, message + "; \"deny\" takes precedence, otherwise the last value");
+        else Error ??= RulesException.Create(Locate(location, message + "; remove all but one")).Message;
     }
 
     /// <summary>Reports an invalid level of a setting that earlier versions ignored.</summary>
-    public void ReportInvalid(string place, string setting, string quotedLevel)
+    public void ReportInvalid(string location, string setting, string quotedLevel)
     {
-        if (IsStored) Warn(place, $"\"{setting}\" is ignored, because it is not \"read\", \"write\" or \"deny\"");
+        if (IsStored) Warn(location, $"\"{setting}\" is ignored, because it is not \"read\", \"write\" or \"deny\"");
         else Error ??= $"Invalid {setting} policy: {quotedLevel}";
     }
 
@@ -77,5 +77,6 @@ internal sealed class RulesReview
         return comment >= 0 && line.AsSpan(comment).TrimEnd().Contains('\r');
     }
 
-    private static string Locate(string place, string message) => place == RuleValue.NoPlace ? message : $"At {place}: {message}";
+    private static string Locate(string location, string message) =>
+        location == RuleValue.NoPosition ? message : $"At {location}: {message}";
 }

@@ -13,14 +13,14 @@ internal static class TemplatedRules
         AclTemplate.All.ToDictionary(static template => template.Name, Parse, StringComparer.Ordinal);
 
     /// <summary>Returns the rules of all templated policies that are valid in a datacenter.</summary>
-    public static IEnumerable<AccessRules> Of(IReadOnlyList<AclTemplatedPolicy>? policies, string datacenter) =>
-        (policies ?? []).Where(policy => IdentityRules.IsGoodIn(policy.Datacenters, datacenter)).Select(Of).OfType<AccessRules>();
+    public static IEnumerable<AccessRules> Expand(IReadOnlyList<AclTemplatedPolicy>? policies, string datacenter) =>
+        (policies ?? []).Where(policy => IdentityRules.IsGoodIn(policy.Datacenters, datacenter)).Select(Expand).OfType<AccessRules>();
 
     /// <summary>
     /// Returns the rules, or null for an unknown template from a snapshot. The variable is substituted after parsing, so it cannot add
     /// rules.
     /// </summary>
-    public static AccessRules? Of(AclTemplatedPolicy policy) => s_parsed.TryGetValue(policy.TemplateName, out AccessRules? rules)
+    public static AccessRules? Expand(AclTemplatedPolicy policy) => s_parsed.TryGetValue(policy.TemplateName, out AccessRules? rules)
         ? rules with { Named = [.. rules.Named.Select(rule => rule with { Name = Substitute(rule.Name, policy) })] } : null;
 
     /// <summary>Returns the equivalent policy for display, or null for an unknown template.</summary>
@@ -37,7 +37,7 @@ internal static class TemplatedRules
             Rules = rules,
             Datacenters = templated.Datacenters,
         };
-        return policy with { Hash = AclHash.Of(policy) };
+        return policy with { Hash = AclHash.Compute(policy) };
     }
 
     private static string Substitute(string text, AclTemplatedPolicy policy) =>

@@ -12,7 +12,7 @@ internal static class AgentStats
     /// <summary>Returns the stat groups of the agent and its components, sorted by name.</summary>
     public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control, ApiVersion version) =>
     [
-        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build(version)).Append(Runtime()).Concat(Refused(agent))
+        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build(version)).Append(Runtime()).Concat(GetRejected(agent))
             .OrderBy(static group => group.Name, StringComparer.Ordinal),
     ];
 
@@ -25,11 +25,11 @@ internal static class AgentStats
     ]);
 
     /// <summary>Returns the group of registrations that the catalog rejects. The group is omitted if there are none.</summary>
-    private static StatGroup[] Refused(LocalAgent agent)
+    private static StatGroup[] GetRejected(LocalAgent agent)
     {
-        List<KeyValuePair<string, string>> refusals = agent.State.Refusals();
-        if (agent.Syncer.Refusal is { } whole) refusals.Add(new("everything", whole));
-        return refusals.Count == 0 ? [] : [new StatGroup("catalog_refuses", refusals)];
+        List<KeyValuePair<string, string>> rejections = agent.State.Rejections();
+        if (agent.Syncer.Rejection is { } whole) rejections.Add(new("everything", whole));
+        return rejections.Count == 0 ? [] : [new StatGroup("catalog_refuses", rejections)];
     }
 
     private static StatGroup Build(ApiVersion version) => new("build",

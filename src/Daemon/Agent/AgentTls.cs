@@ -15,7 +15,7 @@ internal sealed partial class AgentTls
 {
     private readonly Lock _gate = new();
 
-    private AutoConfigCertificates? _given;
+    private AutoConfigCertificates? _received;
     private bool _verifiesNames;
 
     private AgentTls(TlsContext cluster, TlsContext https, TlsContext? grpc)
@@ -51,21 +51,21 @@ internal sealed partial class AgentTls
 
     /// <summary>Switches to certificates issued by the cluster. On failure, keeps the old configuration and returns the error.</summary>
     /// <param name="verifiesNames">Whether to verify server hostnames.</param>
-    public string? Take(AutoConfigCertificates given, bool verifiesNames)
+    public string? Take(AutoConfigCertificates certificates, bool verifiesNames)
     {
         lock (_gate)
         {
-            (AutoConfigCertificates?, bool) previous = (_given, _verifiesNames);
-            (_given, _verifiesNames) = (given, verifiesNames);
+            (AutoConfigCertificates?, bool) previous = (_received, _verifiesNames);
+            (_received, _verifiesNames) = (certificates, verifiesNames);
             string? error = Reload(Cluster.Settings, Https.Settings);
-            if (error is not null) (_given, _verifiesNames) = previous;
+            if (error is not null) (_received, _verifiesNames) = previous;
             return error;
         }
     }
 
     /// <summary>Runs <see cref="Take"/> off the thread pool, because it reads the configured certificate files again.</summary>
-    public Task<string?> TakeAsync(AutoConfigCertificates given, bool verifiesNames) =>
-        ConfigFileQueue.Shared.RunAsync(() => Take(given, verifiesNames));
+    public Task<string?> TakeAsync(AutoConfigCertificates certificates, bool verifiesNames) =>
+        ConfigFileQueue.Shared.RunAsync(() => Take(certificates, verifiesNames));
 
     /// <summary>Reloads the files of the settings in use.</summary>
     public string? Reload()
@@ -88,17 +88,18 @@ internal sealed partial class AgentTls
     private string? Reload(TlsSettings cluster, TlsSettings https, TlsSettings? grpc = null)
     {
         grpc ??= Grpc?.Settings;
-        if (_given is not null)
+        if (_received is not null)
         {
             cluster = cluster with
             {
-                Given = _given,
-                VerifyOutgoing = cluster.VerifyOutgoing || _given.Certificate.Length > 0,
+                AutoConfigCertificates = _received,
+                VerifyOutgoing = cluster.VerifyOutgoing || _received.Certificate.Length > 0,
                 VerifyServerHostname = cluster.VerifyServerHostname || _verifiesNames,
             };
             // Use only the agent's certificate. The HTTPS CA files alone determine which clients are trusted.
-            if (_given.Certificate.Length > 0 && https.CertFile.Length == 0) https = https with { Given = _given };
-            if (_given.Certificate.Length > 0 && grpc is { AwaitsCertificate: true }) grpc = grpc with { Given = _given };
+            if (_received.Certificate.Length > 0 && https.CertFile.Length == 0) https = https with { AutoConfigCertificates = _received };
+            if (_received.Certificate.Length > 0 && grpc is { AwaitsCertificate: true })
+                grpc = grpc with { AutoConfigCertificates = _received };
         }
 
         List<(TlsContext, TlsSettings)> changes = [(Cluster, cluster), (Https, https)];
@@ -127,14 +128,14 @@ internal sealed partial class AgentTls
     {
         TlsConfig files = config.EncryptsGrpcPort ? config.Tls.ForHttps() : config.Tls.OwnGrpc ?? config.Tls;
         bool mayUseIssued = config.EncryptsGrpcPort || config.Tls.GrpcUsesAutoCertificate;
-        return FilesOf(files) with
+        return GetFiles(files) with
         {
             VerifyIncomingHttps = config.Tls.VerifyIncomingGrpc,
             AwaitsCertificate = mayUseIssued && config.GetsCertificateFromServers && files.CertFile.Length == 0,
         };
     }
 
-    private static TlsSettings ClusterSettings(AgentConfig config) => FilesOf(config.Tls) with
+    private static TlsSettings ClusterSettings(AgentConfig config) => GetFiles(config.Tls) with
     {
         VerifyIncoming = config.Tls.VerifyIncoming,
         VerifyIncomingRpc = config.Tls.VerifyIncomingRpc,
@@ -145,14 +146,14 @@ internal sealed partial class AgentTls
         Datacenter = config.Node.Datacenter,
     };
 
-    private static TlsSettings HttpsSettings(AgentConfig config) => FilesOf(config.Tls.ForHttps()) with
+    private static TlsSettings HttpsSettings(AgentConfig config) => GetFiles(config.Tls.ForHttps()) with
     {
         VerifyIncomingHttps = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingHttps,
         HttpsKeys = config.Tls.ForHttps().OwnFiles,
         AwaitsCertificate = config.GetsCertificateFromServers,
     };
 
-    private static TlsSettings FilesOf(TlsConfig config) => new()
+    private static TlsSettings GetFiles(TlsConfig config) => new()
     {
         CaFile = config.CaFile,
         CaPath = config.CaPath,

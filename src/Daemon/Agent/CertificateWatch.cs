@@ -37,7 +37,7 @@ internal sealed class CertificateWatch : IDisposable
     private readonly ITimer _timer;
     private volatile bool _isDisposed;
     private string _seen = "";
-    private string _refused = "";
+    private string _rejected = "";
 
     /// <param name="onTakenOver">Called after new files are loaded.</param>
     public CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvider time, ILogger logger, Action onTakenOver)
@@ -47,8 +47,8 @@ internal sealed class CertificateWatch : IDisposable
         _time = time;
         _logger = logger;
         _onTakenOver = onTakenOver;
-        var look = new CoalescedWork(ConfigFileQueue.Shared, Look);
-        _timer = time.CreateTimer(_ => look.Request(), null, TimeSpan.Zero, Interval);
+        var poll = new CoalescedWork(ConfigFileQueue.Shared, Poll);
+        _timer = time.CreateTimer(_ => poll.Request(), null, TimeSpan.Zero, Interval);
     }
 
     public void Dispose()
@@ -57,7 +57,7 @@ internal sealed class CertificateWatch : IDisposable
         _timer.Dispose();
     }
 
-    private void Look()
+    private void Poll()
     {
         if (_isDisposed) return;
         TakeOver();
@@ -69,9 +69,9 @@ internal sealed class CertificateWatch : IDisposable
         bool changed = _tls.HaveFilesChanged(out string files);
         bool settled = files == _seen;
         _seen = files;
-        if (!changed || !settled || files == _refused) return;
-        _refused = _tls.Reload() is null ? "" : files;
-        if (_refused.Length == 0) _onTakenOver();
+        if (!changed || !settled || files == _rejected) return;
+        _rejected = _tls.Reload() is null ? "" : files;
+        if (_rejected.Length == 0) _onTakenOver();
     }
 
     private void ReportExpiry()

@@ -15,13 +15,13 @@ namespace Consul.Fast.Daemon.Agent;
 internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings)
 {
     /// <exception cref="ConfigException">The CA's cluster ID is invalid.</exception>
-    public static ConfigPreflight Of(AgentConfig config)
+    public static ConfigPreflight Run(AgentConfig config)
     {
         List<string> errors = [], warnings = [];
         List<ServiceDefinition> services = WithSidecars(config, errors, warnings);
         errors.AddRange(ServiceRegistration.FindErrors(services, config.CheckDefinitions));
         warnings.AddRange(ServiceRegistration.FindWarnings(services, config.CheckDefinitions));
-        if (config.Server.Enabled && InitialAuthority.Fault(config.Connect, config.ApiVersion) is { } ca)
+        if (config.Server.Enabled && InitialCaConfiguration.Validate(config.Connect, config.ApiVersion) is { } ca)
         {
             // Consul validates ca_config only when ca_provider is set.
             (config.Connect.CaProvider.Length > 0 ? errors : warnings).Add($"connect.ca_config: {ca}");
@@ -57,12 +57,12 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         foreach (ServiceDefinition service in config.ServiceDefinitions)
         {
             string name = $"sidecar of service {GoText.Quote(service.Name)}";
-            var sidecar = SidecarRegistration.Of(service, "", ports, registered, out string? unmade);
-            if (unmade is not null) errors.Add($"{name}: {unmade}");
+            var sidecar = SidecarRegistration.Create(service, "", ports, registered, out string? sidecarError);
+            if (sidecarError is not null) errors.Add($"{name}: {sidecarError}");
             services.Add(service);
             registered.Add(ServiceConversion.ToService(service));
             if (sidecar is null) continue;
-            warnings.AddRange(ServiceKindRules.Faults(sidecar.Service).Select(fault => $"{name}: {fault}"));
+            warnings.AddRange(ServiceKindRules.FindErrors(sidecar.Service).Select(error => $"{name}: {error}"));
             services.Add(sidecar.Definition);
             registered.Add(sidecar.Service);
         }

@@ -25,7 +25,7 @@ internal sealed class CriticalServiceReaper(LocalAgent agent, TimerWheel wheel, 
         foreach ((string serviceId, string checkId) in agent.ServicesToReap())
         {
             if (!reaped.Add(serviceId)) continue;
-            if (agent.RemoveService(serviceId) is { } fault) logger.ReapFailed(serviceId, fault);
+            if (agent.RemoveService(serviceId) is { } error) logger.ReapFailed(serviceId, error);
             else logger.ReapedService(serviceId, checkId);
         }
 

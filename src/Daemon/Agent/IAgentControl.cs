@@ -30,7 +30,7 @@ internal interface IAgentControl
     Task<string?> ForceLeaveAsync(string node, bool prune, bool wan);
 
     /// <summary>Returns this agent's network coordinate in the LAN pool.</summary>
-    Task<CoordinatePoint?> PlaceAsync();
+    Task<CoordinatePoint?> GetCoordinateAsync();
 
     /// <summary>Returns the stat groups of the agent's components: <c>consul</c>, <c>raft</c>, <c>serf_lan</c>, <c>serf_wan</c>.</summary>
     Task<IReadOnlyList<StatGroup>> StatsAsync();

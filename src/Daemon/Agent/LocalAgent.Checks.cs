@@ -34,7 +34,7 @@ internal sealed partial class LocalAgent
             if (id.Length == 0) return "CheckID missing";
             if (source == DefinitionSource.Local) id = OwnId(id, definition.ServiceId, static _ => false);
             definition = definition with { CheckId = id };
-            if ((CheckFault(definition, source) ?? OwnerFault(id, definition.ServiceId)) is { } fault) return fault;
+            if ((ValidateCheck(definition, source) ?? FindOwnerError(id, definition.ServiceId)) is { } error) return error;
             HealthCheck? previous = Previous(id, definition.ServiceId);
             var check = new HealthCheck
             {
@@ -51,7 +51,7 @@ internal sealed partial class LocalAgent
                 Timeout = GoDuration.Format(definition.TimeoutNs),
                 ExposedPort = ExposedPort(id),
             };
-            if (RegisterCheck(check, definition, token, source, persist) is { } refused) return refused;
+            if (RegisterCheck(check, definition, token, source, persist) is { } rejection) return rejection;
             DropOtherIds(check.ServiceId, [definition]);
             return null;
         }
@@ -74,12 +74,12 @@ internal sealed partial class LocalAgent
             Task<string?> saved;
             lock (_ttlOrder)
             {
-                string kept = ttl.SetStatus(status, output);
+                string stored = ttl.SetStatus(status, output);
                 // Retry if the check was replaced or unloaded by a reload in the meantime, because the result was then lost.
                 if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
                 if (store is null) return null;
                 string serviceId = state.Check(checkId)?.ServiceId ?? "";
-                var result = new PersistedTtl(checkId, serviceId, kept, status, store.ComputeExpiry(ttl.Ttl));
+                var result = new PersistedTtl(checkId, serviceId, stored, status, store.ComputeExpiry(ttl.Ttl));
                 saved = _lastTtlWrites.TryGetValue(ttl, out TtlWrite? last) && last.Covers(result)
                     ? last.Saved : QueueTtlWrite(ttl, result, reloads);
             }
@@ -116,9 +116,9 @@ internal sealed partial class LocalAgent
         return saved;
     }
 
-    private string? CheckFault(CheckType definition, DefinitionSource source)
+    private string? ValidateCheck(CheckType definition, DefinitionSource source)
     {
-        if (definition.Validate() is { } fault) return $"Check is not valid: {fault}";
+        if (definition.Validate() is { } error) return $"Check is not valid: {error}";
         if (!definition.IsScript) return null;
         if (source == DefinitionSource.Local) return settings.EnableLocalScripts ? null : LocalScriptsDisabled;
         return settings.EnableRemoteScripts ? null : RemoteScriptsDisabled;
@@ -128,10 +128,10 @@ internal sealed partial class LocalAgent
     /// Returns an error if the check ID belongs to another service or to the node, otherwise null. A service that lost its check to another
     /// owner would be reported as healthy from then on.
     /// </summary>
-    private string? OwnerFault(string checkId, string serviceId)
+    private string? FindOwnerError(string checkId, string serviceId)
     {
         if (state.Check(checkId) is not { } check || check.ServiceId.Equals(serviceId, StringComparison.OrdinalIgnoreCase)) return null;
-        return ServiceRegistration.SharedIdFault(checkId, serviceId, check.ServiceId);
+        return ServiceRegistration.FindSharedIdError(checkId, serviceId, check.ServiceId);
     }
 
     /// <summary>
@@ -171,20 +171,20 @@ internal sealed partial class LocalAgent
             string other = OtherId(definition.CheckId, serviceId);
             if (state.Check(other) is null) continue;
             if (definitions.Any(own => own.CheckId.Equals(other, StringComparison.OrdinalIgnoreCase))) continue;
-            if (RemoveCheckInTurn(other) is { } fault) logger.CheckNotRemoved(other, fault);
+            if (RemoveCheckInTurn(other) is { } error) logger.CheckNotRemoved(other, error);
         }
     }
 
     /// <summary>Returns the ID unchanged, or the first free alternative if another service, the node or another check uses it.</summary>
     private string OwnId(string id, string serviceId, Func<string, bool> isTaken)
     {
-        string? fault = OwnerFault(id, serviceId);
-        if (fault is null && !isTaken(id)) return id;
+        string? error = FindOwnerError(id, serviceId);
+        if (error is null && !isTaken(id)) return id;
         string first = OtherId(id, serviceId);
         string renamed = first;
-        for (int number = 2; OwnerFault(renamed, serviceId) is not null || isTaken(renamed); number++) renamed = $"{first}:{number}";
+        for (int number = 2; FindOwnerError(renamed, serviceId) is not null || isTaken(renamed); number++) renamed = $"{first}:{number}";
         // Log only once, because clients re-register repeatedly.
-        if (state.Check(renamed) is null) logger.CheckRenamed(id, renamed, fault ?? "another check of the service has this ID");
+        if (state.Check(renamed) is null) logger.CheckRenamed(id, renamed, error ?? "another check of the service has this ID");
         return renamed;
     }
 
@@ -201,9 +201,9 @@ internal sealed partial class LocalAgent
         }
 
         check = WithSavedResult(check, definition);
-        if (persist && Save(() => store?.Save(null, [new PersistedCheck(check, definition, token, source)])) is { } fault) return fault;
+        if (persist && Save(() => store?.Save(null, [new PersistedCheck(check, definition, token, source)])) is { } error) return error;
         DropOtherSpelling(check.CheckId);
-        if (state.AddCheck(check, token) is { } refused) return refused;
+        if (state.AddCheck(check, token) is { } rejection) return rejection;
         Run(check, definition);
         return null;
     }
@@ -230,7 +230,7 @@ internal sealed partial class LocalAgent
     {
         if (checkId.Length == 0) return "CheckID missing";
         checkId = state.Check(checkId)?.CheckId ?? checkId;
-        if (DeleteFiles(checkId) is { } fault) return fault;
+        if (DeleteFiles(checkId) is { } error) return error;
         if (state.RemoveCheck(checkId)) StopRunning(checkId);
         return null;
     }

@@ -72,7 +72,7 @@ internal sealed partial class LocalAgent
         foreach (HealthCheck check in state.Checks())
         {
             if (!check.ServiceId.Equals(serviceId, StringComparison.OrdinalIgnoreCase)) continue;
-            CheckType? own = _exposed.TryGetValue(check.CheckId, out var exposed) ? exposed.Own : checks.TypeOf(check.CheckId);
+            CheckType? own = _exposed.TryGetValue(check.CheckId, out var exposed) ? exposed.Own : checks.GetType(check.CheckId);
             if (own?.Kind is CheckKind.Http or CheckKind.Grpc)
                 checks.Start(ThroughProxy(serviceId, own with { Status = check.Status }), check.Output);
         }
@@ -89,8 +89,8 @@ internal sealed partial class LocalAgent
             state.SetExposedPort(id, port);
             return own with
             {
-                ProxyHttp = own.Http.Length > 0 ? ExposedTarget.OfUrl(own.Http, address, port) : "",
-                ProxyGrpc = own.Grpc.Length > 0 ? ExposedTarget.OfGrpc(own.Grpc, address, port) : "",
+                ProxyHttp = own.Http.Length > 0 ? ExposedTarget.FromUrl(own.Http, address, port) : "",
+                ProxyGrpc = own.Grpc.Length > 0 ? ExposedTarget.FromGrpc(own.Grpc, address, port) : "",
             };
         }
 

@@ -44,15 +44,15 @@ internal sealed partial class LocalAgent
                 ConfiguredDefinitions? before = _configured;
                 _carriedOver = state.Checks().ToDictionary(static check => check.CheckId, StringComparer.OrdinalIgnoreCase);
                 Unload();
-                if (LoadInTurn(configured) is not { } fault) return null;
+                if (LoadInTurn(configured) is not { } error) return null;
                 beforeRollback();
-                if (before is null) return fault;
+                if (before is null) return error;
                 Unload();
-                return LoadInTurn(before) is { } lost ? $"{fault}; rolling back to the previous configuration failed: {lost}" : fault;
+                return LoadInTurn(before) is { } lost ? $"{error}; rolling back to the previous configuration failed: {lost}" : error;
             }
             finally
             {
-                checks.StopDoubtful();
+                checks.StopStale();
                 central?.ForgetOthers(state.ServiceExists);
                 HideOthers();
                 _carriedOver = [];
@@ -74,7 +74,7 @@ internal sealed partial class LocalAgent
     /// <summary>Removes all registrations. Checks keep running until it is known which of them are permanently removed.</summary>
     private void Unload()
     {
-        checks.DoubtAll();
+        checks.MarkAllStale();
         _reapAfter.Clear();
         foreach (HealthCheck check in state.Checks()) state.RemoveCheck(check.CheckId);
         foreach (NodeService service in state.Services()) state.RemoveService(service.Id);
@@ -84,19 +84,19 @@ internal sealed partial class LocalAgent
     {
         foreach (ServiceDefinition definition in configured.Services)
         {
-            DefinitionFault? fault = AddDefinitionInTurn(
+            DefinitionError? error = AddDefinitionInTurn(
                 definition, definition.Token, DefinitionSource.Local, persist: false, replaceExistingChecks: false);
-            if (fault is null) continue;
-            string doing = fault.IsOfSidecar ? "validate sidecar for" : "register";
-            return $"Failed to {doing} service {GoText.Quote(definition.Name)}: {fault.Text}";
+            if (error is null) continue;
+            string doing = error.IsOfSidecar ? "validate sidecar for" : "register";
+            return $"Failed to {doing} service {GoText.Quote(definition.Name)}: {error.Text}";
         }
 
-        if (LoadSavedServices() is { } serviceFault) return serviceFault;
+        if (LoadSavedServices() is { } serviceError) return serviceError;
         foreach (CheckType definition in configured.Checks)
         {
-            if (AddCheck(definition, definition.Token, DefinitionSource.Local, persist: false) is { } fault)
+            if (AddCheck(definition, definition.Token, DefinitionSource.Local, persist: false) is { } error)
             {
-                return $"Failed to register check '{definition.Name}': {fault}";
+                return $"Failed to register check '{definition.Name}': {error}";
             }
         }
 
@@ -118,9 +118,9 @@ internal sealed partial class LocalAgent
             }
 
             logger.RestoredService(saved.Service.Id);
-            if (AddServiceInTurn(saved.Service, [], saved.Token, saved.Source, persist: false, replaceExistingChecks: false) is { } fault)
+            if (AddServiceInTurn(saved.Service, [], saved.Token, saved.Source, persist: false, replaceExistingChecks: false) is { } error)
             {
-                return $"failed adding service {GoText.Quote(saved.Service.Id)}: {fault}";
+                return $"failed adding service {GoText.Quote(saved.Service.Id)}: {error}";
             }
         }
 
@@ -172,17 +172,17 @@ internal sealed partial class LocalAgent
             Status = before?.Status ?? CheckStatus.Critical,
             Output = before?.Output ?? saved.Check.Output,
         };
-        string? fault = saved.Type is null ? null : CheckFault(saved.Type, saved.Source);
-        fault ??= RegisterCheck(check, saved.Type, saved.Token, saved.Source, persist: false);
-        if (fault is null)
+        string? error = saved.Type is null ? null : ValidateCheck(saved.Type, saved.Source);
+        error ??= RegisterCheck(check, saved.Type, saved.Token, saved.Source, persist: false);
+        if (error is null)
         {
             logger.RestoredCheck(id);
             return;
         }
 
-        logger.CheckNotRestored(id, fault);
+        logger.CheckNotRestored(id, error);
         RegisterCheck(
-            check with { Status = CheckStatus.Critical, Output = fault }, null, saved.Token, saved.Source, persist: false);
+            check with { Status = CheckStatus.Critical, Output = error }, null, saved.Token, saved.Source, persist: false);
     }
 
     /// <summary>Renames a persisted check whose ID the configuration has assigned to another owner.</summary>
@@ -195,7 +195,7 @@ internal sealed partial class LocalAgent
             Check = saved.Check with { CheckId = renamed },
             Type = saved.Type is { } type ? type with { CheckId = renamed } : null,
         };
-        if (Save(() => store!.Save(null, [moved])) is { } fault) logger.CheckNotRestored(renamed, fault);
+        if (Save(() => store!.Save(null, [moved])) is { } error) logger.CheckNotRestored(renamed, error);
         else store!.DeleteCheck(id);
         return moved;
     }

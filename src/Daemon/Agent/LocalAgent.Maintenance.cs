@@ -45,7 +45,7 @@ internal sealed partial class LocalAgent
                 Status = CheckStatus.Critical,
                 Type = MaintenanceType,
             };
-            if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: true) is { } fault) return fault;
+            if (RegisterCheck(check, null, token, DefinitionSource.Local, persist: true) is { } error) return error;
             logger.EnteredMaintenance(checkId);
             return null;
         }
@@ -56,9 +56,9 @@ internal sealed partial class LocalAgent
         lock (_gate)
         {
             if (state.Check(checkId) is null) return null;
-            string? fault = RemoveCheckInTurn(checkId);
-            if (fault is null) logger.LeftMaintenance(checkId);
-            return fault;
+            string? error = RemoveCheckInTurn(checkId);
+            if (error is null) logger.LeftMaintenance(checkId);
+            return error;
         }
     }
 }

@@ -51,12 +51,12 @@ internal sealed partial class LocalAgent(
     }
 
     /// <summary>Fetches the central service configuration for a definition's services before they are added.</summary>
-    public async ValueTask<string?> AskSettingsAsync(ServiceDefinition definition, string token)
+    public async ValueTask<string?> FetchSettingsAsync(ServiceDefinition definition, string token)
     {
         if (central is null) return null;
         NodeService service = ServiceConversion.ToService(definition);
-        if (await central.AskAsync(service, token) is { } fault) return fault;
-        return SidecarRegistration.WhoOf(definition, token) is var (sidecar, its) ? await central.AskAsync(sidecar, its) : null;
+        if (await central.QueryAsync(service, token) is { } error) return error;
+        return SidecarRegistration.GetIdentity(definition, token) is var (sidecar, its) ? await central.QueryAsync(sidecar, its) : null;
     }
 
     /// <summary>Updates a service in the local state with its current central configuration.</summary>
@@ -74,7 +74,7 @@ internal sealed partial class LocalAgent(
     /// <summary>Adds a definition's service with its checks and, if requested, its sidecar.</summary>
     /// <param name="token">The token used to sync them, unless the sidecar has its own.</param>
     /// <param name="persist">Whether to persist them across restarts. True for all API registrations.</param>
-    public DefinitionFault? AddDefinition(
+    public DefinitionError? AddDefinition(
         ServiceDefinition definition, string token, DefinitionSource source, bool persist, bool replaceExistingChecks = false)
     {
         lock (_gate) return AddDefinitionInTurn(definition, token, source, persist, replaceExistingChecks);
@@ -92,17 +92,17 @@ internal sealed partial class LocalAgent(
         lock (_gate) checks.StopAll();
     }
 
-    private DefinitionFault? AddDefinitionInTurn(
+    private DefinitionError? AddDefinitionInTurn(
         ServiceDefinition definition, string token, DefinitionSource source, bool persist, bool replaceExistingChecks)
     {
-        var sidecar = SidecarRegistration.Of(definition, token, settings, state.Services(), out string? invalid);
-        if (invalid is not null) return new DefinitionFault(invalid, IsOfSidecar: true);
-        string? refused = AddServiceInTurn(
-            ServiceConversion.ToService(definition), ServiceRegistration.ChecksOf(definition), token, source, persist,
+        var sidecar = SidecarRegistration.Create(definition, token, settings, state.Services(), out string? invalid);
+        if (invalid is not null) return new DefinitionError(invalid, IsOfSidecar: true);
+        string? rejection = AddServiceInTurn(
+            ServiceConversion.ToService(definition), ServiceRegistration.GetChecks(definition), token, source, persist,
             replaceExistingChecks);
-        if (refused is null && sidecar is not null)
-            refused = AddServiceInTurn(sidecar.Service, sidecar.Checks, sidecar.Token, source, persist, replaceExistingChecks);
-        return refused is null ? null : new DefinitionFault(refused, IsOfSidecar: false);
+        if (rejection is null && sidecar is not null)
+            rejection = AddServiceInTurn(sidecar.Service, sidecar.Checks, sidecar.Token, source, persist, replaceExistingChecks);
+        return rejection is null ? null : new DefinitionError(rejection, IsOfSidecar: false);
     }
 
     private string? AddServiceInTurn(
@@ -111,16 +111,17 @@ internal sealed partial class LocalAgent(
     {
         if (service.Service.Length == 0) return "Service name missing";
         definitions = source == DefinitionSource.Local ? WithOwnIds(service.Id, definitions) : WithOwnIdsIfRun(service.Id, definitions);
-        if (ServiceRegistration.TaggedAddressFault(service) is { } addressFault) return addressFault;
+        if (ServiceRegistration.FindTaggedAddressError(service) is { } addressError) return addressError;
         foreach (CheckType definition in definitions)
         {
-            if ((CheckFault(definition, source) ?? OwnerFault(definition.CheckId, service.Id)) is { } fault) return fault;
+            if ((ValidateCheck(definition, source) ?? FindOwnerError(definition.CheckId, service.Id)) is { } error) return error;
         }
 
-        if (ServiceRegistration.RepeatedIdFault(definitions) is { } repeated) return repeated;
+        if (ServiceRegistration.FindRepeatedIdError(definitions) is { } repeated) return repeated;
         definitions = [.. definitions.DistinctBy(static definition => definition.CheckId, StringComparer.OrdinalIgnoreCase)];
         HealthCheck[] records = [.. definitions.Select(definition => WithSavedResult(CheckOf(definition, service), definition))];
-        if (persist && Save(() => store?.Save(new PersistedService(service, token, source), Persisted())) is { } refused) return refused;
+        if (persist && Save(() => store?.Save(new PersistedService(service, token, source), Persisted())) is { } rejection)
+            return rejection;
         syncer.Pause();
         try
         {
@@ -150,7 +151,7 @@ internal sealed partial class LocalAgent(
         if (serviceId.Length == 0) return "ServiceID missing";
         NodeService? removed = state.Service(serviceId);
         serviceId = removed?.Id ?? serviceId;
-        if (Save(() => store?.DeleteService(serviceId)) is { } fault) return fault;
+        if (Save(() => store?.DeleteService(serviceId)) is { } error) return error;
         syncer.Pause();
         try
         {
@@ -175,7 +176,7 @@ internal sealed partial class LocalAgent(
             logger.RemovedService(serviceId);
         }
 
-        string sidecar = SidecarRegistration.IdOf(serviceId);
+        string sidecar = SidecarRegistration.GetId(serviceId);
         return state.Service(sidecar) is { LocallyRegisteredAsSidecar: true } ? RemoveServiceInTurn(sidecar) : null;
     }
 
@@ -183,13 +184,13 @@ internal sealed partial class LocalAgent(
     /// Removes the service's unlisted checks. The maintenance check is controlled by the operator, so it is kept when a client replaces the
     /// checks.
     /// </summary>
-    private void RemoveOtherChecks(string serviceId, HealthCheck[] kept)
+    private void RemoveOtherChecks(string serviceId, HealthCheck[] stored)
     {
         foreach (HealthCheck check in state.Checks())
         {
-            if (check.ServiceId != serviceId || kept.Any(other => other.CheckId == check.CheckId)) continue;
+            if (check.ServiceId != serviceId || stored.Any(other => other.CheckId == check.CheckId)) continue;
             if (check.CheckId.StartsWith(ServiceMaintenancePrefix, StringComparison.Ordinal)) continue;
-            if (RemoveCheckInTurn(check.CheckId) is { } fault) logger.CheckNotRemoved(check.CheckId, fault);
+            if (RemoveCheckInTurn(check.CheckId) is { } error) logger.CheckNotRemoved(check.CheckId, error);
         }
     }
 
@@ -245,13 +246,13 @@ internal sealed partial class LocalAgent(
             change();
             return null;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            return fault.Message;
+            return ex.Message;
         }
     }
 }
 
 /// <summary>The reason a definition was not registered.</summary>
 /// <param name="IsOfSidecar">True if the error is in the sidecar definition, in which case nothing was registered.</param>
-internal sealed record DefinitionFault(string Text, bool IsOfSidecar);
+internal sealed record DefinitionError(string Text, bool IsOfSidecar);

@@ -65,7 +65,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             Tls = new CheckTls(tls),
         };
         _environment.Tls.UseAgent(NameForChecks(config));
-        var checks = new CheckSet(_environment, config.Node.Name, id => TokenOf(state, id));
+        var checks = new CheckSet(_environment, config.Node.Name, id => GetToken(state, id));
         AgentStore? store = config.Node.DevMode || config.Node.DataDir.Length == 0
             ? null : new AgentStore(config.Node.DataDir, wheel.Time, logger);
         var settings = new AgentSettings
@@ -137,7 +137,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         return config.Tls.ServerName.Length > 0 ? config.Tls.ServerName : config.Node.Name;
     }
 
-    private string TokenOf(LocalState state, string checkId)
+    private string GetToken(LocalState state, string checkId)
     {
         string own = state.CheckToken(checkId);
         return own.Length > 0 ? own : Tokens.User;

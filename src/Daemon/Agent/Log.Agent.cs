@@ -127,16 +127,16 @@ internal static partial class LogAgent
     public static partial void MonitorDroppedLines(this ILogger logger, long count);
 
     [LoggerMessage(5641, LogLevel.Warning, "Syncing node info failed.: node={Node} error={Error}")]
-    public static partial void NodeInfoRefused(this ILogger logger, string node, string error);
+    public static partial void NodeInfoRejected(this ILogger logger, string node, string error);
 
     [LoggerMessage(5643, LogLevel.Warning, "service file was damaged, restored from its backup: service={ServiceId}")]
-    public static partial void ServiceFileMended(this ILogger logger, string serviceId);
+    public static partial void ServiceFileRepaired(this ILogger logger, string serviceId);
 
     [LoggerMessage(5644, LogLevel.Warning, "check file was damaged, restored from its backup: check={CheckId}")]
-    public static partial void CheckFileMended(this ILogger logger, string checkId);
+    public static partial void CheckFileRepaired(this ILogger logger, string checkId);
 
     [LoggerMessage(5645, LogLevel.Warning, "failed to back up a registration: file={File} error={Error}")]
-    public static partial void CopyNotKept(this ILogger logger, string file, string error);
+    public static partial void BackupNotPersisted(this ILogger logger, string file, string error);
 
     [LoggerMessage(5646, LogLevel.Warning, "check was assigned a new ID: check={CheckId} new_id={NewId} error={Error}")]
     public static partial void CheckRenamed(this ILogger logger, string checkId, string newId, string error);
@@ -156,7 +156,7 @@ internal static partial class LogAgent
     public static partial void SettingsUnknown(this ILogger logger, string serviceId, string error);
 
     [LoggerMessage(5651, LogLevel.Warning, "failed to persist central service config: service={ServiceId} error={Error}")]
-    public static partial void SettingsNotKept(this ILogger logger, string serviceId, string error);
+    public static partial void SettingsNotPersisted(this ILogger logger, string serviceId, string error);
 
     [LoggerMessage(5652, LogLevel.Error, "no ports available to expose check: check={CheckId}")]
     public static partial void NoPortToExpose(this ILogger logger, string checkId);

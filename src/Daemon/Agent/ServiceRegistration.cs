@@ -16,10 +16,10 @@ internal static class ServiceRegistration
     {
         foreach (ServiceDefinition service in services)
         {
-            if (TaggedAddressFault(ServiceConversion.ToService(service)) is { } tagged) yield return $"{Describe(service)}: {tagged}";
+            if (FindTaggedAddressError(ServiceConversion.ToService(service)) is { } tagged) yield return $"{Describe(service)}: {tagged}";
         }
 
-        foreach (CheckType check in services.SelectMany(ChecksOf).Concat(checks))
+        foreach (CheckType check in services.SelectMany(GetChecks).Concat(checks))
         {
             if (check.Validate() is { } error) yield return $"{Describe(check)}: {error}";
         }
@@ -33,22 +33,22 @@ internal static class ServiceRegistration
     {
         foreach (ServiceDefinition service in services)
         {
-            if (ServiceAddress.Fault(service.Address) is { } address) yield return $"{Describe(service)}: {address}: {service.Address}";
-            if (RepeatedIdFault(ChecksOf(service)) is { } repeated) yield return $"{Describe(service)}: {repeated}";
+            if (ServiceAddress.Validate(service.Address) is { } address) yield return $"{Describe(service)}: {address}: {service.Address}";
+            if (FindRepeatedIdError(GetChecks(service)) is { } repeated) yield return $"{Describe(service)}: {repeated}";
         }
 
-        foreach (CheckType check in services.SelectMany(ChecksOf).Concat(checks))
+        foreach (CheckType check in services.SelectMany(GetChecks).Concat(checks))
         {
             if (check.Status is not ("" or CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical))
                 yield return $"{Describe(check)}: the status must be passing, warning or critical, not {GoText.Quote(check.Status)}";
         }
 
         var owners = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (CheckType check in services.SelectMany(ChecksOf).Concat(checks))
+        foreach (CheckType check in services.SelectMany(GetChecks).Concat(checks))
         {
             string id = check.CheckId.Length > 0 ? check.CheckId : check.Name;
             if (owners.TryAdd(id, check.ServiceId) || owners[id].Equals(check.ServiceId, StringComparison.OrdinalIgnoreCase)) continue;
-            yield return SharedIdFault(id, check.ServiceId, owners[id]);
+            yield return FindSharedIdError(id, check.ServiceId, owners[id]);
         }
     }
 
@@ -57,27 +57,29 @@ internal static class ServiceRegistration
         Enumerable.Range(1, 16).Select(number => DefaultCheckId(serviceId, number)).Prepend(DefaultCheckId(serviceId, 0));
 
     /// <summary>Returns a service's checks, with default IDs and names filled in.</summary>
-    public static IReadOnlyList<CheckType> ChecksOf(ServiceDefinition definition)
+    public static IReadOnlyList<CheckType> GetChecks(ServiceDefinition definition)
     {
         string serviceId = definition.Id.Length > 0 ? definition.Id : definition.Name;
-        CheckType[] given = [.. definition.AllChecks];
-        for (int i = 0; i < given.Length; i++)
+        CheckType[] specified = [.. definition.AllChecks];
+        for (int i = 0; i < specified.Length; i++)
         {
-            given[i] = given[i] with
+            specified[i] = specified[i] with
             {
-                CheckId = given[i].CheckId.Length > 0 ? given[i].CheckId : DefaultCheckId(serviceId, given.Length == 1 ? 0 : i + 1),
-                Name = given[i].Name.Length > 0 ? given[i].Name : $"Service '{definition.Name}' check",
+                CheckId = specified[i].CheckId.Length > 0
+                    ? specified[i].CheckId
+                    : DefaultCheckId(serviceId, specified.Length == 1 ? 0 : i + 1),
+                Name = specified[i].Name.Length > 0 ? specified[i].Name : $"Service '{definition.Name}' check",
                 ServiceId = serviceId,
             };
         }
 
-        return given;
+        return specified;
     }
 
     /// <summary>
     /// Returns the error for a check ID that already belongs to another service or, if the owner ID is empty, to the node.
     /// </summary>
-    public static string SharedIdFault(string checkId, string serviceId, string ownerId)
+    public static string FindSharedIdError(string checkId, string serviceId, string ownerId)
     {
         return $"CheckID {GoText.Quote(checkId)} of {Name(serviceId)} belongs to {Name(ownerId)} already; "
             + "check IDs must be unique per agent";
@@ -88,7 +90,7 @@ internal static class ServiceRegistration
     /// <summary>
     /// Returns an error if different checks of a service share an ID, because only the last would run. Otherwise returns null.
     /// </summary>
-    public static string? RepeatedIdFault(IReadOnlyList<CheckType> checks)
+    public static string? FindRepeatedIdError(IReadOnlyList<CheckType> checks)
     {
         for (int i = 1; i < checks.Count; i++)
         {
@@ -107,7 +109,7 @@ internal static class ServiceRegistration
     /// Returns an error if a tagged address does not match the address family in its name, otherwise null. As in Consul, wan_ipv6 is not
     /// validated.
     /// </summary>
-    public static string? TaggedAddressFault(NodeService service)
+    public static string? FindTaggedAddressError(NodeService service)
     {
         foreach ((string name, ServiceAddress address) in service.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty)
         {

@@ -17,22 +17,22 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
     public required ServiceDefinition Definition { get; init; }
 
     /// <summary>Returns the sidecar ID, which is derived from the service ID because a sidecar shares its service's lifecycle.</summary>
-    public static string IdOf(string serviceId) => serviceId + Suffix;
+    public static string GetId(string serviceId) => serviceId + Suffix;
 
     /// <summary>Returns the fields needed to authorize a sidecar registration: its ID, name, destination service and token.</summary>
-    public static (NodeService Service, string Token)? WhoOf(ServiceDefinition definition, string token)
+    public static (NodeService Service, string Token)? GetIdentity(ServiceDefinition definition, string token)
     {
-        if (definition.Connect?.SidecarService is not { } asked) return null;
+        if (definition.Connect?.SidecarService is not { } sidecar) return null;
         string serviceId = definition.Id.Length > 0 ? definition.Id : definition.Name;
         return (
             new NodeService
             {
-                Kind = KindOf(asked),
-                Id = IdOf(serviceId),
-                Service = NameOf(definition, asked),
-                Proxy = Complete(asked.Proxy ?? ServiceProxy.None, definition, serviceId),
+                Kind = GetKind(sidecar),
+                Id = GetId(serviceId),
+                Service = GetName(definition, sidecar),
+                Proxy = Complete(sidecar.Proxy ?? ServiceProxy.None, definition, serviceId),
             },
-            asked.Token.Length > 0 ? asked.Token : token);
+            sidecar.Token.Length > 0 ? sidecar.Token : token);
     }
 
     /// <summary>
@@ -40,54 +40,54 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
     /// </summary>
     /// <param name="token">The service's token, used unless the sidecar has its own.</param>
     /// <param name="registered">The registered services, whose ports are taken.</param>
-    public static SidecarRegistration? Of(
-        ServiceDefinition definition, string token, AgentSettings settings, IReadOnlyList<NodeService> registered, out string? fault)
+    public static SidecarRegistration? Create(
+        ServiceDefinition definition, string token, AgentSettings settings, IReadOnlyList<NodeService> registered, out string? error)
     {
-        fault = null;
-        if (definition.Connect?.SidecarService is not { } asked) return null;
-        fault = ServiceMeta.Check(asked.Kind, asked.Meta);
-        if (fault is not null) return null;
+        error = null;
+        if (definition.Connect?.SidecarService is not { } sidecar) return null;
+        error = ServiceMeta.Check(sidecar.Kind, sidecar.Meta);
+        if (error is not null) return null;
         string serviceId = definition.Id.Length > 0 ? definition.Id : definition.Name;
-        string id = IdOf(serviceId);
-        long port = asked.Port > 0 ? asked.Port : FreePort(id, settings, registered);
+        string id = GetId(serviceId);
+        long port = sidecar.Port > 0 ? sidecar.Port : FreePort(id, settings, registered);
         if (port == 0)
         {
-            fault = settings.SidecarPortMin < 1 || settings.SidecarPortMax < 1
+            error = settings.SidecarPortMin < 1 || settings.SidecarPortMax < 1
                 ? "no port provided for sidecar_service and auto-assignment disabled in config"
                 : "no port provided for sidecar_service and none left in the configured range "
                     + $"[{settings.SidecarPortMin}, {settings.SidecarPortMax}]";
             return null;
         }
 
-        ServiceProxy proxy = Complete(asked.Proxy ?? ServiceProxy.None, definition, serviceId);
-        string address = asked.Address.Length > 0 ? asked.Address : definition.Address;
-        ServiceDefinition complete = asked with
+        ServiceProxy proxy = Complete(sidecar.Proxy ?? ServiceProxy.None, definition, serviceId);
+        string address = sidecar.Address.Length > 0 ? sidecar.Address : definition.Address;
+        ServiceDefinition complete = sidecar with
         {
-            Kind = KindOf(asked),
+            Kind = GetKind(sidecar),
             Id = id,
-            Name = NameOf(definition, asked),
-            Tags = asked.Tags is { Count: > 0 } ? asked.Tags : definition.Tags,
-            Meta = asked.Meta is { Count: > 0 } ? asked.Meta : definition.Meta,
-            Locality = asked.Locality ?? definition.Locality,
+            Name = GetName(definition, sidecar),
+            Tags = sidecar.Tags is { Count: > 0 } ? sidecar.Tags : definition.Tags,
+            Meta = sidecar.Meta is { Count: > 0 } ? sidecar.Meta : definition.Meta,
+            Locality = sidecar.Locality ?? definition.Locality,
             Address = address,
             Port = port,
             Proxy = proxy,
-            Checks = asked.AllChecks.Any()
-                ? asked.Checks : DefaultChecks(serviceId, address.Length > 0 ? address : proxy.LocalServiceAddress, port),
+            Checks = sidecar.AllChecks.Any()
+                ? sidecar.Checks : DefaultChecks(serviceId, address.Length > 0 ? address : proxy.LocalServiceAddress, port),
         };
         return new SidecarRegistration(
             ServiceConversion.ToService(complete) with { LocallyRegisteredAsSidecar = true },
-            ServiceRegistration.ChecksOf(complete),
-            asked.Token.Length > 0 ? asked.Token : token)
+            ServiceRegistration.GetChecks(complete),
+            sidecar.Token.Length > 0 ? sidecar.Token : token)
         {
             Definition = complete,
         };
     }
 
-    private static string KindOf(ServiceDefinition asked) => asked.Kind.Length > 0 ? asked.Kind : ServiceKinds.ConnectProxy;
+    private static string GetKind(ServiceDefinition sidecar) => sidecar.Kind.Length > 0 ? sidecar.Kind : ServiceKinds.ConnectProxy;
 
-    private static string NameOf(ServiceDefinition service, ServiceDefinition asked) =>
-        asked.Name.Length > 0 ? asked.Name : service.Name + Suffix;
+    private static string GetName(ServiceDefinition service, ServiceDefinition sidecar) =>
+        sidecar.Name.Length > 0 ? sidecar.Name : service.Name + Suffix;
 
     private static ServiceProxy Complete(ServiceProxy proxy, ServiceDefinition service, string serviceId)
     {

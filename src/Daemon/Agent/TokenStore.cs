@@ -62,13 +62,13 @@ internal sealed class TokenStore(ILogger? logger = null)
         lock (_changing)
         {
             _file = keeps ? new TokenFile(config.Node.DataDir) : null;
-            _set = Kept();
+            _set = GetPersisted();
             AclTokens tokens = config.Acl.Tokens;
             foreach (AgentTokenKind kind in AgentTokenKind.All)
             {
-                if (kind.Get(_set) is not { Length: > 0 } kept) continue;
+                if (kind.Get(_set) is not { Length: > 0 } persisted) continue;
                 if (kind.Get(tokens).Length > 0) TokenLog.FileWins(_logger, kind.Name);
-                tokens = kind.With(tokens, kept);
+                tokens = kind.With(tokens, persisted);
             }
 
             _tokens = tokens;
@@ -98,23 +98,23 @@ internal sealed class TokenStore(ILogger? logger = null)
     public string? Set(AgentTokenKind kind, string token)
     {
         bool isNew;
-        string? fault;
+        string? error;
         lock (_changing)
         {
             isNew = kind.Get(_tokens) != token;
             _tokens = kind.With(_tokens, token);
             _set = kind.With(_set, token);
-            fault = Keep();
+            error = Keep();
         }
 
         if (isNew && kind.DecidesSync) SyncWanted?.Invoke();
-        return fault;
+        return error;
     }
 
     /// <summary>Replaces the server-issued agent token with its successor, unless the operator has set a different token.</summary>
-    public Task ReplaceGivenAsync(string last, string next) => _changes.RunAsync(() => ReplaceGiven(last, next));
+    public Task ReplaceAutoConfigTokensAsync(string last, string next) => _changes.RunAsync(() => ReplaceAutoConfigTokens(last, next));
 
-    private void ReplaceGiven(string last, string next)
+    private void ReplaceAutoConfigTokens(string last, string next)
     {
         lock (_changing)
         {
@@ -125,12 +125,12 @@ internal sealed class TokenStore(ILogger? logger = null)
         SyncWanted?.Invoke();
     }
 
-    private AclTokens Kept()
+    private AclTokens GetPersisted()
     {
         if (_file is null) return new AclTokens();
-        AclTokens kept = _file.Read(out string? fault);
-        if (fault is not null) TokenLog.FileUnreadable(_logger, fault);
-        return kept;
+        AclTokens persisted = _file.Read(out string? error);
+        if (error is not null) TokenLog.FileUnreadable(_logger, error);
+        return persisted;
     }
 
     private string? Keep()
@@ -140,11 +140,11 @@ internal sealed class TokenStore(ILogger? logger = null)
             _file?.Write(_set);
             return null;
         }
-        catch (Exception exception) when (GoErrors.IsFileFault(exception))
+        catch (Exception exception) when (GoErrors.IsFileError(exception))
         {
-            string fault = GoErrors.File("open", _file!.Path, exception);
-            TokenLog.FileNotWritten(_logger, fault);
-            return $"Failed to persist tokens - {fault}";
+            string error = GoErrors.File("open", _file!.Path, exception);
+            TokenLog.FileNotWritten(_logger, error);
+            return $"Failed to persist tokens - {error}";
         }
     }
 }

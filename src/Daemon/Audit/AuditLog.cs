@@ -48,7 +48,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
             var file = new FileLogOutput(audit.File, time, audit.Mode);
             return new AuditLog(file, config.Node.Name, time, metrics, loggers.CreateLogger("agent.audit"));
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             throw new IOException($"Failed to open the audit log: {GoErrors.File("open", audit.File.File, ex)}", ex);
         }
@@ -60,7 +60,7 @@ internal sealed partial class AuditLog : IAsyncDisposable
         try
         {
             return Interlocked.Increment(ref _lookups) <= LookupsMax
-                ? await tokens.AccessorOfAsync(secret) : tokens.FindLastKnown(secret)?.AccessorId ?? "";
+                ? await tokens.GetAccessorAsync(secret) : tokens.FindLastKnown(secret)?.AccessorId ?? "";
         }
         catch (Exception ex) when (ex is OperationCanceledException or ObjectDisposedException)
         {
@@ -114,21 +114,21 @@ internal sealed partial class AuditLog : IAsyncDisposable
 
         public string Name => "audit";
 
-        public TimeSpan RetryPause => file.RetryPause;
+        public TimeSpan RetryInterval => file.RetryInterval;
 
-        public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+        public int Write(ReadOnlySpan<LogLine> lines, out string? error)
         {
             // The batch comes first, because a retry must overwrite a partial write with the same lines.
-            int written = file.Write(lines, out fault);
+            int written = file.Write(lines, out error);
             long dropped = log._pump.Dropped;
-            if (fault is null && dropped > _reported)
+            if (error is null && dropped > _reported)
             {
                 DateTimeOffset now = log._time.GetUtcNow();
                 var notice = new LogLine(now, LogLevel.Warning, AuditEvent.FormatDrops(now, log._node, dropped - _reported));
-                if (file.Write([notice], out fault) == 1) _reported = dropped;
+                if (file.Write([notice], out error) == 1) _reported = dropped;
             }
 
-            if (fault is not null) log._metrics.IncrCounter("audit.write_errors");
+            if (error is not null) log._metrics.IncrCounter("audit.write_errors");
             return written;
         }
 

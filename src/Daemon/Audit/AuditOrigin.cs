@@ -66,6 +66,6 @@ internal sealed record AuditOrigin(string Source, IPEndPoint? Client = null)
 
         public bool IsEnough(ReadOnlySpan<byte> body) => service.IsEnough(body);
 
-        public Task AnswerAsync(Http2Stream stream) => origin.Run(service.AnswerAsync, stream);
+        public Task HandleAsync(Http2Stream stream) => origin.Run(service.HandleAsync, stream);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
         try
         {
             RpcResult<AutoConfigResponse> result = await configure(request);
-            audited.Outcome = AuditOutcome.Of(result.Error);
+            audited.Outcome = AuditOutcome.Classify(result.Error);
             return result;
         }
         finally
@@ -71,7 +71,7 @@ internal sealed class AuditedServices(RpcServices services, AuditLog log, IToken
         try
         {
             RpcResult<TReply> result = await call(request);
-            audited.Outcome = AuditOutcome.Of(result.Error);
+            audited.Outcome = AuditOutcome.Classify(result.Error);
             reply = result.Value;
             return result;
         }

@@ -26,7 +26,7 @@ internal sealed class CloudHttp(DiscoveryEnvironment environment)
             Headers = [.. request.Headers, new("User-Agent", "consul-fast")],
             Body = request.Body,
         };
-        if (message.Fault() is { } invalid) throw new DiscoveryException($"{request.Action}: {invalid}");
+        if (message.Validate() is { } invalid) throw new DiscoveryException($"{request.Action}: {invalid}");
         for (int attempt = 1; ; attempt++)
         {
             try

@@ -70,18 +70,18 @@ internal sealed class AgentCache(
         return cached with
         {
             Result = RpcResult<TReply>.Ok(cached.Result.Value, contact.Apply(cached.Result.Meta)),
-            Age = contact.AgeOf(cached.Age),
+            Age = contact.GetAge(cached.Age),
         };
     }
 
     /// <summary>Returns the cached result if it satisfies the request and the token can be authorized without waiting.</summary>
-    public bool TryGet<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, out CacheResult<TReply> answer)
+    public bool TryGet<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, out CacheResult<TReply> result)
         where TRequest : QueryRequest
     {
-        answer = default;
+        result = default;
         ValueTask<ResolvedToken?> resolving = ResolveAsync(type.Rules, request);
         return resolving.IsCompletedSuccessfully && resolving.Result is var caller && caller?.Error is null
-            && TryGetCached(type, request, caller, out answer);
+            && TryGetCached(type, request, caller, out result);
     }
 
     /// <summary>Waits for a result after <see cref="TryGet"/> missed.</summary>
@@ -136,23 +136,23 @@ internal sealed class AgentCache(
         rules.IsPublic ? default : authorizer.ResolveAsync(request.Token, request.Datacenter);
 
     private bool TryGetCached<TRequest, TReply>(
-        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheResult<TReply> answer)
+        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheResult<TReply> result)
         where TRequest : QueryRequest
     {
-        CacheDemand demand = DemandOf(request, type.Rules);
-        CacheKey key = type.KeyOf(request, datacenter);
+        CacheDemand demand = GetDemand(request, type.Rules);
+        CacheKey key = type.GetKey(request, datacenter);
         lock (Gate)
         {
             CachedReply<TRequest, TReply> entry = Open(key, type, request, caller);
             if (entry.Satisfies(demand, Now))
             {
                 entry.Metrics.NoteHit();
-                answer = Cached(entry, isHit: true);
+                result = Cached(entry, isHit: true);
                 return true;
             }
 
             entry.Metrics.NoteMiss(demand.MinIndex > 0);
-            answer = default;
+            result = default;
             return false;
         }
     }
@@ -162,9 +162,9 @@ internal sealed class AgentCache(
         CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest
     {
-        CacheDemand demand = DemandOf(request, type.Rules);
-        CacheKey key = type.KeyOf(request, datacenter);
-        TimeSpan limit = LocalWait.Of(request);
+        CacheDemand demand = GetDemand(request, type.Rules);
+        CacheKey key = type.GetKey(request, datacenter);
+        TimeSpan limit = LocalWait.Get(request);
         TimeSpan start = Now;
         ulong? known = null;
         while (true)
@@ -204,7 +204,7 @@ internal sealed class AgentCache(
         }
     }
 
-    private static CacheDemand DemandOf(QueryRequest request, CacheRules rules)
+    private static CacheDemand GetDemand(QueryRequest request, CacheRules rules)
     {
         var demand = new CacheDemand(request.MinQueryIndex, request.MaxAge, request.MustRevalidate, request.StaleIfError);
         bool hasPolicy = request.MaxAge > TimeSpan.Zero || request.MustRevalidate || request.StaleIfError > TimeSpan.Zero;

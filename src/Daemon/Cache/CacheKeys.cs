@@ -10,26 +10,26 @@ namespace Consul.Fast.Daemon.Cache;
 internal static class CacheKeys
 {
     /// <summary>Builds a key that is shared by all tokens and datacenters.</summary>
-    public static CacheKey OfAll(string type, string datacenter, DatacentersRequest request) => new(type, "", "", "", "");
+    public static CacheKey ForAll(string type, string datacenter, DatacentersRequest request) => new(type, "", "", "", "");
 
-    public static CacheKey OfDatacenter(string type, string datacenter, DcSpecificRequest request) =>
+    public static CacheKey ForDatacenter(string type, string datacenter, DcSpecificRequest request) =>
         new(type, datacenter, request.Token, "", Narrowing(request, null));
 
     /// <summary>Builds a service key. Service names are case-insensitive.</summary>
-    public static CacheKey OfService(string type, string datacenter, ServiceSpecificRequest request) =>
+    public static CacheKey ForService(string type, string datacenter, ServiceSpecificRequest request) =>
         new(type, datacenter, request.Token, request.ServiceName.ToLowerInvariant(), Narrowing(request, null));
 
     /// <summary>Builds a key for a query in which the case of the service name matters.</summary>
-    public static CacheKey OfExactService(string type, string datacenter, ServiceSpecificRequest request) =>
+    public static CacheKey ForExactService(string type, string datacenter, ServiceSpecificRequest request) =>
         new(type, datacenter, request.Token, request.ServiceName, Narrowing(request, null));
 
-    public static CacheKey OfServiceKind(string type, string datacenter, ServiceDumpRequest request) =>
+    public static CacheKey ForServiceKind(string type, string datacenter, ServiceDumpRequest request) =>
         new(type, datacenter, request.Token, request.ServiceKind, request.UseServiceKind ? "k" : "");
 
-    public static CacheKey OfConfigEntry(string type, string datacenter, ConfigEntryQuery request) =>
+    public static CacheKey ForConfigEntry(string type, string datacenter, ConfigEntryQuery request) =>
         new(type, datacenter, request.Token, request.Name, request.Kind);
 
-    public static CacheKey OfNode(string type, string datacenter, NodeSpecificRequest request)
+    public static CacheKey ForNode(string type, string datacenter, NodeSpecificRequest request)
     {
         StringBuilder? text = null;
         AddShared(ref text, request);
@@ -37,7 +37,7 @@ internal static class CacheKeys
     }
 
     /// <summary>Builds a prepared query key. It includes the source, which may determine the order of the instances.</summary>
-    public static CacheKey OfQuery(string type, string datacenter, PreparedQueryExecuteRequest request)
+    public static CacheKey ForQuery(string type, string datacenter, PreparedQueryExecuteRequest request)
     {
         StringBuilder? text = null;
         AddShared(ref text, request);
@@ -48,7 +48,7 @@ internal static class CacheKeys
     }
 
     /// <summary>Builds an intention match key. The order of the names matters, because it is the order of the results.</summary>
-    public static CacheKey OfIntentions(string type, string datacenter, IntentionQueryRequest request)
+    public static CacheKey ForIntentions(string type, string datacenter, IntentionQueryRequest request)
     {
         StringBuilder? text = null;
         foreach (IntentionMatchEntry entry in request.Match?.Entries ?? [])
@@ -60,7 +60,7 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.Match?.Type ?? "", text?.ToString() ?? "");
     }
 
-    public static CacheKey OfChain(string type, string datacenter, DiscoveryChainRequest request)
+    public static CacheKey ForChain(string type, string datacenter, DiscoveryChainRequest request)
     {
         StringBuilder? text = null;
         Add(ref text, 'd', request.EvaluateInDatacenter);
@@ -73,7 +73,7 @@ internal static class CacheKeys
     }
 
     /// <summary>Builds a service config key. The order of the upstreams is ignored.</summary>
-    public static CacheKey OfServiceConfig(string type, string datacenter, ServiceConfigRequest request)
+    public static CacheKey ForServiceConfig(string type, string datacenter, ServiceConfigRequest request)
     {
         StringBuilder? text = null;
         Add(ref text, 'm', request.Mode);
@@ -84,7 +84,7 @@ internal static class CacheKeys
     }
 
     /// <summary>Returns the part of the key that selects a subset of a service's instances.</summary>
-    public static string NarrowingOf(ServiceSpecificRequest request) => Narrowing(request, null);
+    public static string GetNarrowing(ServiceSpecificRequest request) => Narrowing(request, null);
 
     private static string Narrowing(DcSpecificRequest request, StringBuilder? text)
     {

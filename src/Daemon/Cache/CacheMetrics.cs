@@ -12,7 +12,7 @@ internal sealed class CacheMetrics(IMetrics metrics)
     private readonly IMetricSeries _entries = metrics.Series(MetricKind.Gauge, Prefix + "entries_count");
     private readonly IMetricSeries _expired = metrics.Series(MetricKind.Counter, Prefix + "evict_expired");
 
-    public TypeMetrics Of(string type) => _types.GetOrAdd(type, static (type, metrics) => new TypeMetrics(metrics, type), metrics);
+    public TypeMetrics Get(string type) => _types.GetOrAdd(type, static (type, metrics) => new TypeMetrics(metrics, type), metrics);
 
     public void NoteEntries(int count) => _entries.Record(count);
 

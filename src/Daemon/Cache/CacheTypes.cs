@@ -12,56 +12,56 @@ namespace Consul.Fast.Daemon.Cache;
 internal static class CacheTypes
 {
     public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceTags>> CatalogListServices = new(
-        CacheRules.Refreshed("catalog-list-services") with { IsDiscovery = true }, CatalogMethods.ListServices, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("catalog-list-services") with { IsDiscovery = true }, CatalogMethods.ListServices, CacheKeys.ForDatacenter);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> CatalogServices = new(
-        CacheRules.Refreshed("catalog-services") with { IsDiscovery = true }, CatalogMethods.ServiceNodes, CacheKeys.OfService);
+        CacheRules.Refreshed("catalog-services") with { IsDiscovery = true }, CatalogMethods.ServiceNodes, CacheKeys.ForService);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> HealthServices = new(
-        CacheRules.Refreshed("health-services") with { IsDiscovery = true }, HealthMethods.ServiceNodes, CacheKeys.OfService);
+        CacheRules.Refreshed("health-services") with { IsDiscovery = true }, HealthMethods.ServiceNodes, CacheKeys.ForService);
 
     public static readonly CacheType<DatacentersRequest, IReadOnlyList<string>> CatalogDatacenters = new(
-        CacheRules.Simple("catalog-datacenters") with { IsPublic = true }, CatalogMethods.ListDatacenters, CacheKeys.OfAll);
+        CacheRules.Simple("catalog-datacenters") with { IsPublic = true }, CatalogMethods.ListDatacenters, CacheKeys.ForAll);
 
     public static readonly CacheType<NodeSpecificRequest, NodeServiceList> NodeServices = new(
-        CacheRules.Refreshed("node-services"), CatalogMethods.NodeServiceList, CacheKeys.OfNode);
+        CacheRules.Refreshed("node-services"), CatalogMethods.NodeServiceList, CacheKeys.ForNode);
 
     public static readonly CacheType<DcSpecificRequest, IndexedCARoots> ConnectCaRoots = new(
-        CacheRules.Refreshed("connect-ca-root") with { IsPublic = true }, ConnectCaMethods.Roots, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("connect-ca-root") with { IsPublic = true }, ConnectCaMethods.Roots, CacheKeys.ForDatacenter);
 
     public static readonly CacheType<DiscoveryChainRequest, CompiledDiscoveryChain?> DiscoveryChain = new(
-        CacheRules.Refreshed("compiled-discovery-chain"), DiscoveryChainMethods.Get, CacheKeys.OfChain);
+        CacheRules.Refreshed("compiled-discovery-chain"), DiscoveryChainMethods.Get, CacheKeys.ForChain);
 
     public static readonly CacheType<ServiceConfigRequest, ServiceConfigResponse> ServiceConfig = new(
-        CacheRules.Refreshed("resolved-service-config"), ConfigEntryMethods.ResolveServiceConfig, CacheKeys.OfServiceConfig);
+        CacheRules.Refreshed("resolved-service-config"), ConfigEntryMethods.ResolveServiceConfig, CacheKeys.ForServiceConfig);
 
     public static readonly CacheType<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> PreparedQuery = new(
-        CacheRules.Simple("prepared-query") with { ExpiresByDefault = true }, PreparedQueryMethods.Execute, CacheKeys.OfQuery)
+        CacheRules.Simple("prepared-query") with { ExpiresByDefault = true }, PreparedQueryMethods.Execute, CacheKeys.ForQuery)
     {
-        IsGone = PreparedQueryMethods.IsNotFound,
+        IsDeleted = PreparedQueryMethods.IsNotFound,
     };
 
     public static readonly CacheType<IntentionQueryRequest, IndexedIntentionMatches> IntentionMatch = new(
-        CacheRules.Refreshed("intention-match"), IntentionMethods.Match, CacheKeys.OfIntentions);
+        CacheRules.Refreshed("intention-match"), IntentionMethods.Match, CacheKeys.ForIntentions);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
-        CacheRules.Refreshed("intention-upstreams"), MeshViewMethods.IntentionUpstreams, CacheKeys.OfExactService);
+        CacheRules.Refreshed("intention-upstreams"), MeshViewMethods.IntentionUpstreams, CacheKeys.ForExactService);
 
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<GatewayService>> GatewayServices = new(
-        CacheRules.Refreshed("gateway-services"), MeshViewMethods.GatewayServices, CacheKeys.OfExactService);
+        CacheRules.Refreshed("gateway-services"), MeshViewMethods.GatewayServices, CacheKeys.ForExactService);
 
     public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceName>> ServiceNames = new(
-        CacheRules.Refreshed("catalog-services-list"), CatalogMethods.ServiceList, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("catalog-services-list"), CatalogMethods.ServiceList, CacheKeys.ForDatacenter);
 
     public static readonly CacheType<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
-        CacheRules.Refreshed("service-dump"), InternalMethods.ServiceDump, CacheKeys.OfServiceKind);
+        CacheRules.Refreshed("service-dump"), InternalMethods.ServiceDump, CacheKeys.ForServiceKind);
 
     public static readonly CacheType<DcSpecificRequest, DatacenterIndexedCheckServiceNodes> FederatedGateways = new(
-        CacheRules.Refreshed("federation-state-list-mesh-gateways"), FederationMethods.ListMeshGateways, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("federation-state-list-mesh-gateways"), FederationMethods.ListMeshGateways, CacheKeys.ForDatacenter);
 
     public static readonly CacheType<ConfigEntryQuery, IConfigEntry?> ConfigEntry = new(
-        CacheRules.Refreshed("config-entry"), ConfigEntryMethods.Get, CacheKeys.OfConfigEntry);
+        CacheRules.Refreshed("config-entry"), ConfigEntryMethods.Get, CacheKeys.ForConfigEntry);
 
     public static readonly CacheType<ConfigEntryQuery, ConfigEntryList> ConfigEntries = new(
-        CacheRules.Refreshed("config-entries"), ConfigEntryMethods.List, CacheKeys.OfConfigEntry);
+        CacheRules.Refreshed("config-entries"), ConfigEntryMethods.List, CacheKeys.ForConfigEntry);
 }

@@ -28,13 +28,13 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         _request = (TRequest)request.Copy();
         _request.Cancellation = default;
         _loop = new QueryLoop(CacheCore.Retries, cache.Time, Stopping);
-        Metrics = cache.Metrics.Of(type.Rules.Name);
+        Metrics = cache.Metrics.Get(type.Rules.Name);
     }
 
     public CacheMetrics.TypeMetrics Metrics { get; }
 
     /// <summary>The last successful reply. Valid only if there is one, and requires the cache's lock.</summary>
-    public RpcResult<TReply> Reply => ((Answer)Value!).Reply;
+    public RpcResult<TReply> Reply => ((CachedResult)Value!).Reply;
 
     /// <summary>Triggers the next fetch and returns a task for its outcome. Requires the cache's lock.</summary>
     public Task<FetchEnd> FetchAsync(TimeSpan now)
@@ -104,20 +104,20 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <returns>Whether to fetch again.</returns>
     private bool Complete(RpcResult<TReply> reply)
     {
-        bool isRefused = reply.Error is { } error && RpcErrors.IsAclDenied(error);
-        bool isGone = reply.Error is not null && _type.IsGone(reply.Error);
+        bool isRejected = reply.Error is { } error && RpcErrors.IsAclDenied(error);
+        bool isRemoved = reply.Error is not null && _type.IsDeleted(reply.Error);
         bool notModified = reply.Error is null && reply.Meta.NotModified;
-        long bytes = reply.Error is null && !notModified ? EncodedSize.Of(_type.Method, reply) : 0;
+        long bytes = reply.Error is null && !notModified ? EncodedSize.Measure(_type.Method, reply) : 0;
         double chance = Random.Shared.NextDouble();
         TaskCompletionSource<FetchEnd> ended;
         FetchEnd end;
-        bool goesOn;
+        bool continues;
         lock (_cache.Gate)
         {
             bool wasDropped = IsEnded;
-            goesOn = reply.Error is null
-                ? _cache.Core.Succeeded(this, notModified ? null : new Answer(reply), reply.Meta.Index, bytes, _cache.Now, chance)
-                : _cache.Core.Failed(this, isRefused || isGone, _cache.Now, chance);
+            continues = reply.Error is null
+                ? _cache.Core.Succeeded(this, notModified ? null : new CachedResult(reply), reply.Meta.Index, bytes, _cache.Now, chance)
+                : _cache.Core.Failed(this, isRejected || isRemoved, _cache.Now, chance);
             end = reply.Error is null ? new FetchEnd(Reply, IsLost: false) : new FetchEnd(reply, wasDropped);
             _loop.Delay(CacheCore.TimeToFetch(this, _cache.Now));
             ended = _ended;
@@ -126,9 +126,9 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         }
 
         if (reply.Error is null) Metrics.NoteFetched(notModified);
-        else if (!Stopping.IsCancellationRequested) Metrics.NoteFailed(isRefused);
+        else if (!Stopping.IsCancellationRequested) Metrics.NoteFailed(isRejected);
         ended.SetResult(end);
-        return goesOn && !Stopping.IsCancellationRequested;
+        return continues && !Stopping.IsCancellationRequested;
     }
 
     /// <summary>The outcome of a fetch.</summary>
@@ -136,7 +136,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <param name="IsLost">True if the entry was evicted, so waiting requests must retry.</param>
     internal readonly record struct FetchEnd(RpcResult<TReply> Reply, bool IsLost);
 
-    private sealed class Answer(RpcResult<TReply> reply)
+    private sealed class CachedResult(RpcResult<TReply> reply)
     {
         public RpcResult<TReply> Reply => reply;
     }

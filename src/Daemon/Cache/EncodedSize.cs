@@ -11,6 +11,6 @@ internal static class EncodedSize
     /// <summary>The overhead of an entry without its reply: the key, the request, and the blocking query's state on both ends.</summary>
     private const int EntryBytes = 2048;
 
-    public static long Of<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, in RpcResult<TReply> reply) =>
+    public static long Measure<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, in RpcResult<TReply> reply) =>
         EntryBytes + (ByteCounter.Measure(method.WriteReply, reply) * MemoryPerByte);
 }

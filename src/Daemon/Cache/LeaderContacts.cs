@@ -34,7 +34,7 @@ internal sealed class LeaderContacts(RpcServices services, string datacenter, Ti
     /// <param name="server">The server that feeds the result; null on a server agent, or if there is none.</param>
     public async ValueTask<LeaderContact> GetAsync(RpcServerAddress? server, QueryRequest request)
     {
-        Source source = SourceOf(server, request);
+        Source source = GetSource(server, request);
         TimeSpan now = Now;
         Sample? sample = source.Last;
         if (sample is not null && now - sample.TakenAt <= SampleLifetime && !request.IsTooStale(now - sample.CurrentAt))
@@ -54,12 +54,12 @@ internal sealed class LeaderContacts(RpcServices services, string datacenter, Ti
     }
 
     /// <summary>Probes a server now. If the server is unresponsive, the hedged probe makes the agent switch to another server.</summary>
-    public void Check(RpcServerAddress? server, QueryRequest request) => Probe(SourceOf(server, request));
+    public void Check(RpcServerAddress? server, QueryRequest request) => Probe(GetSource(server, request));
 
     /// <summary>Without any sample, a result can be as old as the agent.</summary>
     private LeaderContact UpperBound(Sample? sample, bool knownLeader) => new(Now - (sample?.CurrentAt ?? TimeSpan.Zero), knownLeader);
 
-    private Source SourceOf(RpcServerAddress? server, QueryRequest request) => _sources.GetOrAdd(
+    private Source GetSource(RpcServerAddress? server, QueryRequest request) => _sources.GetOrAdd(
         (server, request.Datacenter.Length == 0 ? datacenter : request.Datacenter), static key => new Source(key.Server, key.Datacenter));
 
     /// <summary>Starts a probe, or joins the probe in flight.</summary>
@@ -122,5 +122,5 @@ internal readonly record struct LeaderContact(TimeSpan LastContact, bool KnownLe
         meta with { LastContactNs = LastContact.Ticks * TimeSpan.NanosecondsPerTick, KnownLeader = KnownLeader };
 
     /// <summary>Returns the age of a cached result, which grows while the feed is disconnected or its server has no leader.</summary>
-    public TimeSpan AgeOf(TimeSpan disconnected) => KnownLeader || disconnected > TimeSpan.Zero ? disconnected : LastContact;
+    public TimeSpan GetAge(TimeSpan disconnected) => KnownLeader || disconnected > TimeSpan.Zero ? disconnected : LastContact;
 }

@@ -9,7 +9,7 @@ internal static class LocalWait
     private static readonly TimeSpan s_default = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_longest = TimeSpan.FromMinutes(10);
 
-    public static TimeSpan Of(QueryRequest request) =>
+    public static TimeSpan Get(QueryRequest request) =>
         request.MaxQueryTime <= TimeSpan.Zero ? s_default : request.MaxQueryTime > s_longest ? s_longest : request.MaxQueryTime;
 
     /// <summary>Returns the error for a wait that ends without any result.</summary>

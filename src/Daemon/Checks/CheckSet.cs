@@ -6,11 +6,11 @@ namespace Consul.Fast.Daemon.Checks;
 /// <summary>
 /// The agent's running checks, by check ID. Not thread safe, except <see cref="Ttl"/> and the counts; callers must serialize access.
 /// </summary>
-internal sealed class CheckSet(CheckEnvironment environment, string localNode, Func<string, string> tokenOf)
+internal sealed class CheckSet(CheckEnvironment environment, string localNode, Func<string, string> getToken)
 {
     private readonly Dictionary<string, (IRunningCheck Runner, CheckType Type)> _running = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TtlCheck> _ttls = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _doubtful = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
 
     /// <summary>Number of checks that the agent executes itself (all but TTL checks).</summary>
     public int Monitors { get; private set; }
@@ -24,7 +24,7 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
     /// <param name="type">The definition, including the check's current status.</param>
     public void Start(CheckType type, string lastOutput)
     {
-        _doubtful.Remove(type.CheckId);
+        _stale.Remove(type.CheckId);
         if (_running.TryGetValue(type.CheckId, out var current))
         {
             if (CheckKinds.SameDefinition(current.Type, type))
@@ -52,15 +52,15 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
     }
 
     /// <summary>
-    /// Begins a reload by marking all checks. They keep running, and <see cref="StopDoubtful"/> stops the checks that were not started
+    /// Begins a reload by marking all checks. They keep running, and <see cref="StopStale"/> stops the checks that were not started
     /// again. A reload therefore neither interrupts a run nor resets the consecutive result counts.
     /// </summary>
-    public void DoubtAll() => _doubtful.UnionWith(_running.Keys);
+    public void MarkAllStale() => _stale.UnionWith(_running.Keys);
 
-    public void StopDoubtful()
+    public void StopStale()
     {
-        foreach (string id in _doubtful) Stop(id);
-        _doubtful.Clear();
+        foreach (string id in _stale) Stop(id);
+        _stale.Clear();
     }
 
     public void StopAll()
@@ -69,7 +69,7 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
     }
 
     /// <summary>Returns the definition of a running check, or null.</summary>
-    public CheckType? TypeOf(string checkId) => _running.TryGetValue(checkId, out var running) ? running.Type : null;
+    public CheckType? GetType(string checkId) => _running.TryGetValue(checkId, out var running) ? running.Type : null;
 
     /// <summary>Returns the TTL check with the given ID, or null. Thread safe.</summary>
     public TtlCheck? Ttl(string checkId) => _ttls.GetValueOrDefault(checkId);
@@ -85,7 +85,7 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
         CheckKind.Docker => new DockerCheck(environment, type),
         CheckKind.Script => new ScriptCheck(environment, type),
         CheckKind.Alias when type.AliasNode.Length > 0 && !type.AliasNode.Equals(localNode, StringComparison.OrdinalIgnoreCase) =>
-            new RemoteAliasCheck(environment, type, () => tokenOf(type.CheckId)),
+            new RemoteAliasCheck(environment, type, () => getToken(type.CheckId)),
         CheckKind.Alias => new LocalAliasCheck(environment.Aliases, type),
         _ => throw new InvalidOperationException($"no way to run a check of kind {type.Kind}"),
     };

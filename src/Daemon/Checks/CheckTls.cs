@@ -15,7 +15,7 @@ internal sealed class CheckTls(TlsContext agent)
     /// <param name="name">The default server name for checks that specify none; null to not use the agent's certificates.</param>
     public void UseAgent(string? name) => _name = name;
 
-    public ProbeTls Of(CheckType type, SslApplicationProtocol? protocol = null)
+    public ProbeTls Create(CheckType type, SslApplicationProtocol? protocol = null)
     {
         string? name = _name;
         return new ProbeTls(type.TlsServerName.Length > 0 ? type.TlsServerName : name ?? "", type.TlsSkipVerify, protocol)

@@ -41,7 +41,7 @@ internal sealed class ChildProcess : IDisposable
     public void EndWith(Action<string> failed, CancellationToken stop) => _end = stop.UnsafeRegister(
         _ =>
         {
-            if (_process.Kill() is { } fault) failed(fault);
+            if (_process.Kill() is { } error) failed(error);
         },
         null);
 

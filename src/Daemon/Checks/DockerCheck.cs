@@ -12,7 +12,7 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type with { TimeoutNs = 0 }, NoTimeout)
 {
     /// <summary>The Docker engine's responses to exec requests are small.</summary>
-    private const int AnswerBytesMax = 64 * 1024;
+    private const int ResponseBytesMax = 64 * 1024;
 
     /// <summary>
     /// Consul applies no timeout to Docker checks, regardless of the configuration. This is the longest practical timer duration.
@@ -36,10 +36,10 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
             };
             Publish(status, output.ToCapturedText());
         }
-        catch (Exception fault) when (fault is IOException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException)
         {
-            if (!Stopped) Environment.Logger.CheckFailedToStart(Type.CheckId, fault.Message);
-            Publish(CheckStatus.Critical, fault.Message);
+            if (!Stopped) Environment.Logger.CheckFailedToStart(Type.CheckId, ex.Message);
+            Publish(CheckStatus.Critical, ex.Message);
         }
     }
 
@@ -57,16 +57,16 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
             writer.WriteEndArray();
         });
         const string Failed = "create exec failed";
-        (int code, string answer) = await CallAsync(
+        (int code, string response) = await CallAsync(
             $"{Failed} for container {_container}", "POST", $"/containers/{Uri.EscapeDataString(_container)}/exec", body, deadline)
             .ConfigureAwait(false);
         return code switch
         {
-            201 => Property(answer, "Id") is { ValueKind: JsonValueKind.String } id
-                ? id.GetString()! : throw new IOException($"create exec response for container {_container} cannot be parsed: {answer}"),
+            201 => Property(response, "Id") is { ValueKind: JsonValueKind.String } id
+                ? id.GetString()! : throw new IOException($"create exec response for container {_container} cannot be parsed: {response}"),
             404 => throw new IOException($"{Failed} for unknown container {_container}"),
             409 => throw new IOException($"{Failed} since container {_container} is paused or stopped"),
-            _ => throw new IOException($"{Failed} for container {_container} with status {code}: {answer}"),
+            _ => throw new IOException($"{Failed} for container {_container} with status {code}: {response}"),
         };
     }
 
@@ -93,21 +93,21 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
     private async Task<int> ExitCodeAsync(string execution, Deadline deadline)
     {
         const string Failed = "inspect exec failed";
-        (int code, string answer) = await CallAsync(
+        (int code, string response) = await CallAsync(
             $"{Failed} for container {_container}", "GET", $"/exec/{execution}/json", null, deadline).ConfigureAwait(false);
         if (code == 404) throw new IOException($"{Failed} for container {_container}: invalid exec id {execution}");
-        if (code != 200) throw new IOException($"{Failed} for container {_container} with status {code}: {answer}");
+        if (code != 200) throw new IOException($"{Failed} for container {_container} with status {code}: {response}");
         // An engine that has no exit code yet returns null. A null or missing exit code counts as success.
-        if (Property(answer, "ExitCode") is not { ValueKind: not JsonValueKind.Null } exit) return 0;
+        if (Property(response, "ExitCode") is not { ValueKind: not JsonValueKind.Null } exit) return 0;
         return exit.ValueKind == JsonValueKind.Number && exit.TryGetInt32(out int number)
-            ? number : throw new IOException($"inspect exec response for container {_container} cannot be parsed: {answer}");
+            ? number : throw new IOException($"inspect exec response for container {_container} cannot be parsed: {response}");
     }
 
-    private async Task<(int Code, string Answer)> CallAsync(string failed, string method, string path, byte[]? body, Deadline deadline)
+    private async Task<(int Code, string Response)> CallAsync(string failed, string method, string path, byte[]? body, Deadline deadline)
     {
-        var answer = new TailBuffer(AnswerBytesMax);
-        int code = await CallAsync(failed, method, path, body, answer, deadline).ConfigureAwait(false);
-        return (code, answer.ToString());
+        var response = new TailBuffer(ResponseBytesMax);
+        int code = await CallAsync(failed, method, path, body, response, deadline).ConfigureAwait(false);
+        return (code, response.ToString());
     }
 
     private async Task<int> CallAsync(string failed, string method, string path, byte[]? body, TailBuffer output, Deadline deadline)
@@ -116,18 +116,18 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
         {
             return await Environment.Docker.CallAsync(method, path, body, output, deadline).ConfigureAwait(false);
         }
-        catch (IOException fault)
+        catch (IOException ex)
         {
-            throw new IOException($"{failed}: {fault.Message}", fault);
+            throw new IOException($"{failed}: {ex.Message}", ex);
         }
     }
 
     /// <summary>Returns a property of a JSON response, or null if the response is not a JSON object or lacks the property.</summary>
-    private static JsonElement? Property(string answer, string name)
+    private static JsonElement? Property(string response, string name)
     {
         try
         {
-            using JsonDocument document = JsonDocument.Parse(answer);
+            using JsonDocument document = JsonDocument.Parse(response);
             JsonElement root = document.RootElement;
             return root.ValueKind == JsonValueKind.Object && root.TryGetProperty(name, out JsonElement value) ? value.Clone() : null;
         }

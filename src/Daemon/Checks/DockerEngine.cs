@@ -12,7 +12,7 @@ internal sealed class DockerEngine
     private static readonly ProbeTls Tls = new("", SkipVerify: false);
 
     private readonly ProbeClient _client;
-    private readonly string? _fault;
+    private readonly string? _error;
 
     /// <summary>Null when the engine listens on TCP.</summary>
     private readonly string? _socket;
@@ -24,7 +24,7 @@ internal sealed class DockerEngine
         _client = client;
         string host = string.IsNullOrEmpty(address) ? Default : address;
         string[] parts = host.Split("://", 2);
-        if (parts.Length == 1) _fault = $"unable to parse docker host `{host}`";
+        if (parts.Length == 1) _error = $"unable to parse docker host `{host}`";
         else if (parts[0] == "unix") _socket = parts[1];
         else _base = "http://" + parts[1].TrimEnd('/');
     }
@@ -36,7 +36,7 @@ internal sealed class DockerEngine
     /// <returns>The status code.</returns>
     public async Task<int> CallAsync(string method, string path, ReadOnlyMemory<byte> json, TailBuffer output, Deadline deadline)
     {
-        if (_fault is not null) throw new IOException(_fault);
+        if (_error is not null) throw new IOException(_error);
         string address = (_socket is null ? _base : "http://docker") + path;
         if (!ProbeUrl.TryParse(address, out ProbeUrl url, out string error)) throw new IOException(error);
         var request = new ProbeRequest(method, url) { Headers = [new("Content-Type", "application/json")], Body = json };
@@ -45,7 +45,7 @@ internal sealed class DockerEngine
         {
             await output.FillAsync(exchange.Response.Body, deadline.Token).ConfigureAwait(false);
         }
-        catch (IOException fault) when (fault.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        catch (IOException ex) when (ex.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
             // The engine ends some responses with a connection reset, after the whole body has arrived.
         }
@@ -62,10 +62,10 @@ internal sealed class DockerEngine
             Connection connection = await Connection.OpenAsync(_socket, dialling.Token).ConfigureAwait(false);
             return await ProbeExchange.StartAsync(connection, request, null, deadline.Token).ConfigureAwait(false);
         }
-        catch (IOException fault)
+        catch (IOException ex)
         {
             string url = $"http://{Uri.EscapeDataString(_socket)}{request.Url.Target}";
-            throw new IOException($"{ProbeClient.Verb(request.Method)} {GoText.Quote(url)}: {fault.Message}", fault);
+            throw new IOException($"{ProbeClient.Verb(request.Method)} {GoText.Quote(url)}: {ex.Message}", ex);
         }
     }
 }

@@ -7,19 +7,19 @@ namespace Consul.Fast.Daemon.Checks;
 internal static class ExposedTarget
 {
     /// <summary>Rewrites an HTTP check's URL, preserving the scheme, path and query.</summary>
-    public static string OfUrl(string url, string address, int port)
+    public static string FromUrl(string url, string address, int port)
     {
         int scheme = url.IndexOf("://", StringComparison.Ordinal);
         int start = scheme < 0 ? 0 : scheme + 3;
         int length = url.AsSpan(start).IndexOfAny('/', '?', '#');
-        return url[..start] + Place(address, port) + (length < 0 ? "" : url[(start + length)..]);
+        return url[..start] + FormatAddress(address, port) + (length < 0 ? "" : url[(start + length)..]);
     }
 
     /// <summary>Rewrites a gRPC check's target, preserving the service name after the slash.</summary>
-    public static string OfGrpc(string target, string address, int port)
+    public static string FromGrpc(string target, string address, int port)
     {
         int slash = target.IndexOf('/', StringComparison.Ordinal);
-        return Place(address, port) + (slash < 0 ? "" : target[slash..]);
+        return FormatAddress(address, port) + (slash < 0 ? "" : target[slash..]);
     }
 
     /// <summary>Returns the path that a proxy must expose for an HTTP or gRPC check, or null if the check's target has no port.</summary>
@@ -33,6 +33,6 @@ internal static class ExposedTarget
             : new ExposePath(listenerPort, "/grpc.health.v1.Health/Check", target.Port, "http2", ParsedFromCheck: true);
     }
 
-    private static string Place(string address, int port) =>
+    private static string FormatAddress(string address, int port) =>
         string.Create(CultureInfo.InvariantCulture, $"{(address.Contains(':') ? $"[{address}]" : address)}:{port}");
 }

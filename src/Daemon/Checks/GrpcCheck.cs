@@ -39,19 +39,19 @@ internal sealed class GrpcCheck : PeriodicCheck
     /// <summary>The service's address, or the address of the proxy that exposes the check.</summary>
     private string Target => Type.ProxyGrpc.Length > 0 ? Type.ProxyGrpc : Type.Grpc;
 
-    private ProbeTls? Tls => Type.GrpcUseTls ? Environment.Tls.Of(Type, SslApplicationProtocol.Http2) : null;
+    private ProbeTls? Tls => Type.GrpcUseTls ? Environment.Tls.Create(Type, SslApplicationProtocol.Http2) : null;
 
     protected override async Task ProbeAsync(Deadline deadline)
     {
-        string? fault;
+        string? problem;
         try
         {
             using Connection connection = await ConnectAsync(deadline).ConfigureAwait(false);
-            fault = await CallAsync(connection, deadline.Token).ConfigureAwait(false);
+            problem = await CallAsync(connection, deadline.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException)
         {
-            fault = deadline.IsOver ? "rpc error: code = DeadlineExceeded desc = context deadline exceeded" : Unavailable + error switch
+            problem = deadline.IsOver ? "rpc error: code = DeadlineExceeded desc = context deadline exceeded" : Unavailable + error switch
             {
                 HandshakeException => $"connection error: desc = \"transport: authentication handshake failed: {error.Message}\"",
                 DialException => $"connection error: desc = \"transport: Error while dialing {error.Message}\"",
@@ -59,8 +59,8 @@ internal sealed class GrpcCheck : PeriodicCheck
             };
         }
 
-        if (fault is null) Publish(CheckStatus.Passing, $"gRPC check {Target}: success");
-        else Publish(CheckStatus.Critical, fault);
+        if (problem is null) Publish(CheckStatus.Passing, $"gRPC check {Target}: success");
+        else Publish(CheckStatus.Critical, problem);
     }
 
     private Task<Connection> ConnectAsync(Deadline deadline)

@@ -26,16 +26,16 @@ internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
         try
         {
             if (!Dialer.TrySplit(Type.H2Ping, out string host, out int port, out string error)) throw new DialException(error);
-            ProbeTls? tls = Type.H2PingUseTls is false ? null : Environment.Tls.Of(Type, SslApplicationProtocol.Http2);
+            ProbeTls? tls = Type.H2PingUseTls is false ? null : Environment.Tls.Create(Type, SslApplicationProtocol.Http2);
             connection = await Connection.OpenAsync(new Route(host, port, Tls: tls), deadline).ConfigureAwait(false);
             await connection.Stream.WriteAsync(Opening.ToArray(), deadline.Token).ConfigureAwait(false);
             await WaitForAckAsync(connection.Stream, deadline.Token).ConfigureAwait(false);
             Publish(CheckStatus.Passing, "HTTP2 ping was successful");
         }
-        catch (Exception fault) when (fault is IOException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException)
         {
-            string reason = deadline.IsOver && fault is not DialException ? "context deadline exceeded"
-                : connection?.Describe(fault) ?? fault.Message;
+            string reason = deadline.IsOver && ex is not DialException ? "context deadline exceeded"
+                : connection?.Describe(ex) ?? ex.Message;
             Publish(
                 CheckStatus.Critical,
                 connection is null ? $"Failed to dial to {Type.H2Ping}: {reason}" : $"HTTP2 ping failed: {reason}");

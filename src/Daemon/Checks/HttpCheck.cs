@@ -11,14 +11,14 @@ internal sealed class HttpCheck : PeriodicCheck
     private readonly ProbeRequest? _request;
 
     /// <summary>The error that prevented building the request.</summary>
-    private readonly string _fault;
+    private readonly string _error;
 
     public HttpCheck(CheckEnvironment environment, CheckType type)
         : base(environment, type, TimeSpan.FromSeconds(10))
     {
         string method = type.Method.Length > 0 ? type.Method : "GET";
-        if (!ProbeRequest.IsToken(method)) _fault = $"net/http: invalid method {GoText.Quote(method)}";
-        else if (ProbeUrl.TryParse(Target, out ProbeUrl url, out _fault)) _request = CreateRequest(method, url, type);
+        if (!ProbeRequest.IsToken(method)) _error = $"net/http: invalid method {GoText.Quote(method)}";
+        else if (ProbeUrl.TryParse(Target, out ProbeUrl url, out _error)) _request = CreateRequest(method, url, type);
     }
 
     /// <summary>The service's URL, or the URL of the proxy that exposes the check.</summary>
@@ -28,24 +28,24 @@ internal sealed class HttpCheck : PeriodicCheck
     {
         if (_request is null)
         {
-            Publish(CheckStatus.Critical, _fault);
+            Publish(CheckStatus.Critical, _error);
             return;
         }
 
         try
         {
             using ProbeExchange exchange = await Environment.Web.SendAsync(
-                _request, Environment.Tls.Of(Type), followsRedirects: !Type.DisableRedirects, deadline).ConfigureAwait(false);
+                _request, Environment.Tls.Create(Type), followsRedirects: !Type.DisableRedirects, deadline).ConfigureAwait(false);
             ProbeResponse response = exchange.Response;
             string body = await ReadTailAsync(response, deadline).ConfigureAwait(false);
             string status = response.Code is >= 200 and < 300 ? CheckStatus.Passing
                 : response.Code == 429 ? CheckStatus.Warning : CheckStatus.Critical;
             Publish(status, $"HTTP {_request.Method} {Target}: {response.Status} Output: {body}");
         }
-        catch (ProbeException fault)
+        catch (ProbeException ex)
         {
-            if (!Stopped) Environment.Logger.HttpRequestFailed(Type.CheckId, fault.Message);
-            Publish(CheckStatus.Critical, fault.Message);
+            if (!Stopped) Environment.Logger.HttpRequestFailed(Type.CheckId, ex.Message);
+            Publish(CheckStatus.Critical, ex.Message);
         }
     }
 
@@ -70,10 +70,10 @@ internal sealed class HttpCheck : PeriodicCheck
         {
             await tail.FillAsync(response.Body, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception fault) when (fault is IOException or OperationCanceledException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException or InvalidDataException)
         {
             // The status code has already determined the result; report the partial body.
-            if (!Stopped) Environment.Logger.HttpBodyFailed(Type.CheckId, fault.Message);
+            if (!Stopped) Environment.Logger.HttpBodyFailed(Type.CheckId, ex.Message);
         }
 
         return tail.ToString();

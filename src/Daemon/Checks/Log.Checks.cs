@@ -24,7 +24,7 @@ internal static partial class LogChecks
     public static partial void CheckIntervalTooShort(this ILogger logger, string checkId, string minimum);
 
     [LoggerMessage(5705, LogLevel.Error, "Check failed unexpectedly: check={CheckId}")]
-    public static partial void CheckFailedUnexpectedly(this ILogger logger, Exception fault, string checkId);
+    public static partial void CheckFailedUnexpectedly(this ILogger logger, Exception ex, string checkId);
 
     [LoggerMessage(5706, LogLevel.Warning, "Check missed TTL, is now critical: check={CheckId}")]
     public static partial void CheckMissedTtl(this ILogger logger, string checkId);

@@ -73,7 +73,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     protected abstract Task ProbeAsync(Deadline deadline);
 
     /// <summary>Acquires a resource that is held for the duration of a run. The timeout starts after it is acquired.</summary>
-    protected virtual ValueTask<IDisposable?> TakePlaceAsync(CancellationToken stop) => default;
+    protected virtual ValueTask<IDisposable?> AcquireSlotAsync(CancellationToken stop) => default;
 
     /// <summary>Publishes a result unless the check is stopped, because another check may have reused the ID.</summary>
     protected void Publish(string status, string output)
@@ -108,8 +108,8 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         {
             // Each run needs a file descriptor. Wait for one: thousands of hung checks must not starve the cluster, and a late run is not a
             // failure.
-            await OpenFiles.OfProcess.WaitForRoomAsync(ConnectionUse.Client, Environment.Logger, deadline).ConfigureAwait(false);
-            using IDisposable? place = await TakePlaceAsync(deadline).ConfigureAwait(false);
+            await OpenFiles.OfProcess.WaitForCapacityAsync(ConnectionUse.Client, Environment.Logger, deadline).ConfigureAwait(false);
+            using IDisposable? slot = await AcquireSlotAsync(deadline).ConfigureAwait(false);
             lock (_gate)
             {
                 if (!_stopped) Environment.Wheel.Schedule(this, Timeout);
@@ -122,11 +122,11 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
             // The check was stopped, so the result is not needed.
         }
 #pragma warning disable CA1031 // An unexpected exception must make the check critical, not crash the agent.
-        catch (Exception fault)
+        catch (Exception ex)
 #pragma warning restore CA1031
         {
-            if (!_stopped) Environment.Logger.CheckFailedUnexpectedly(fault, Type.CheckId);
-            Publish(CheckStatus.Critical, fault.Message);
+            if (!_stopped) Environment.Logger.CheckFailedUnexpectedly(ex, Type.CheckId);
+            Publish(CheckStatus.Critical, ex.Message);
         }
 
         lock (_gate)

@@ -75,11 +75,11 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
     private async Task<bool> ExistsAsync(CancellationToken stop)
     {
         var request = new NodeSpecificRequest { Node = type.AliasNode, AllowStale = true, Token = token(), Cancellation = stop };
-        RpcResult<NodeServiceList> answer = await environment.Services
+        RpcResult<NodeServiceList> result = await environment.Services
             .CallAsync(CatalogMethods.NodeServiceList, request).ConfigureAwait(false);
-        if (answer.Error is not null) return true;
-        if (answer.Value.Node is null) return false;
-        return type.AliasService.Length == 0 || answer.Value.Services?.Any(service => service.Id == type.AliasService) == true;
+        if (result.Error is not null) return true;
+        if (result.Value.Node is null) return false;
+        return type.AliasService.Length == 0 || result.Value.Services?.Any(service => service.Id == type.AliasService) == true;
     }
 
     private void Publish(string status, string output)

@@ -8,8 +8,8 @@ namespace Consul.Fast.Daemon.Checks;
 internal sealed class ScriptCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type, TimeSpan.FromSeconds(30))
 {
-    protected override async ValueTask<IDisposable?> TakePlaceAsync(CancellationToken stop) =>
-        await Environment.Scripts.TakePlaceAsync(stop).ConfigureAwait(false);
+    protected override async ValueTask<IDisposable?> AcquireSlotAsync(CancellationToken stop) =>
+        await Environment.Scripts.AcquireSlotAsync(stop).ConfigureAwait(false);
 
     protected override async Task ProbeAsync(Deadline deadline)
     {
@@ -35,7 +35,7 @@ internal sealed class ScriptCheck(CheckEnvironment environment, CheckType type)
     private async Task<(string Status, string Error)> RunAsync(TailBuffer output, CancellationToken deadline)
     {
         (ChildProcess? started, string error) = await Environment.Scripts.StartAsync(
-            new ScriptCommand(Type.ScriptArgs!), fault => Environment.Logger.CheckNotKilled(Type.CheckId, fault), deadline)
+            new ScriptCommand(Type.ScriptArgs!), problem => Environment.Logger.CheckNotKilled(Type.CheckId, problem), deadline)
             .ConfigureAwait(false);
         if (started is null)
         {

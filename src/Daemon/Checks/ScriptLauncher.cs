@@ -13,22 +13,22 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
     private const int RunningMax = 1024;
     private const int ThreadsMax = 8;
     private const int StackBytes = 256 * 1024;
-    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan CapacityBackoff = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan EndWaitMax = TimeSpan.FromSeconds(2);
 
     private readonly object _gate = new();
     private readonly Queue<Order> _orders = new();
-    private readonly SemaphoreSlim _places = new(runningMax);
+    private readonly SemaphoreSlim _slots = new(runningMax);
     private int _threads;
     private int _idle;
     private bool _disposed;
 
     /// <summary>Waits for a slot to run a command. Dispose the result to release the slot.</summary>
-    public async ValueTask<IDisposable> TakePlaceAsync(CancellationToken stop)
+    public async ValueTask<IDisposable> AcquireSlotAsync(CancellationToken stop)
     {
-        await _places.WaitAsync(stop).ConfigureAwait(false);
-        return new Place(_places);
+        await _slots.WaitAsync(stop).ConfigureAwait(false);
+        return new Slot(_slots);
     }
 
     /// <summary>Starts a command. Returns an error message if it cannot be started.</summary>
@@ -67,7 +67,8 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
         while (Take() is { } order)
         {
             // Check again for free file descriptors: many runs may have passed the first check concurrently.
-            while (!order.Stop.IsCancellationRequested && !OpenFiles.OfProcess.HasRoom(ConnectionUse.Client)) Thread.Sleep(RoomPause);
+            while (!order.Stop.IsCancellationRequested && !OpenFiles.OfProcess.HasCapacity(ConnectionUse.Client))
+                Thread.Sleep(CapacityBackoff);
             if (order.Stop.IsCancellationRequested)
             {
                 order.SetResult((null, "stopped"));
@@ -111,8 +112,8 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
         public Action<string> NotEnded { get; } = notEnded;
     }
 
-    private sealed class Place(SemaphoreSlim places) : IDisposable
+    private sealed class Slot(SemaphoreSlim slots) : IDisposable
     {
-        public void Dispose() => places.Release();
+        public void Dispose() => slots.Release();
     }
 }

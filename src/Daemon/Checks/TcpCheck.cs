@@ -15,7 +15,7 @@ internal sealed class TcpCheck(CheckEnvironment environment, CheckType type)
             if (!Dialer.TrySplit(Type.Tcp, out string host, out int port, out string error)) throw new DialException(error);
             if (Type.TcpUseTls)
             {
-                var route = new Route(host, port, Tls: Environment.Tls.Of(Type));
+                var route = new Route(host, port, Tls: Environment.Tls.Create(Type));
                 using Connection connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);
                 Publish(CheckStatus.Passing, $"TCP+TLS connect {Type.Tcp}: Success");
                 return;
@@ -24,10 +24,10 @@ internal sealed class TcpCheck(CheckEnvironment environment, CheckType type)
             using Socket socket = await Dialer.ConnectAsync(host, port, deadline).ConfigureAwait(false);
             Publish(CheckStatus.Passing, $"TCP connect {Type.Tcp}: Success");
         }
-        catch (DialException fault)
+        catch (DialException ex)
         {
-            if (!Stopped) Environment.Logger.SocketConnectionFailed(Type.CheckId, fault.Message);
-            Publish(CheckStatus.Critical, fault.Message);
+            if (!Stopped) Environment.Logger.SocketConnectionFailed(Type.CheckId, ex.Message);
+            Publish(CheckStatus.Critical, ex.Message);
         }
     }
 }

@@ -87,7 +87,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
         int total = Encoding.UTF8.GetByteCount(output);
         if (total <= _outputMaxSize) return output;
         // Truncates at a character boundary.
-        _ = Utf8.FromUtf16(output, new byte[_outputMaxSize], out int kept, out _);
-        return $"{output.AsSpan(0, kept)} ... (captured {_outputMaxSize} of {total} bytes)";
+        _ = Utf8.FromUtf16(output, new byte[_outputMaxSize], out int retained, out _);
+        return $"{output.AsSpan(0, retained)} ... (captured {_outputMaxSize} of {total} bytes)";
     }
 }

@@ -27,14 +27,14 @@ internal sealed class UdpCheck(CheckEnvironment environment, CheckType type)
         {
             // A timeout without an error counts as passing.
         }
-        catch (DialException fault)
+        catch (DialException ex)
         {
-            Publish(CheckStatus.Critical, fault.Message);
+            Publish(CheckStatus.Critical, ex.Message);
             return;
         }
-        catch (SocketException fault) when (fault.SocketErrorCode != SocketError.MessageSize)
+        catch (SocketException ex) when (ex.SocketErrorCode != SocketError.MessageSize)
         {
-            Publish(CheckStatus.Critical, $"dial udp {Type.Udp}: {Dialer.Describe(fault.SocketErrorCode)}");
+            Publish(CheckStatus.Critical, $"dial udp {Type.Udp}: {Dialer.Describe(ex.SocketErrorCode)}");
             return;
         }
 

@@ -27,7 +27,7 @@ internal abstract class ClientCommand : FlagCommand
     }
 
     /// <summary>Returns the value of a flag, or of its environment variable if the flag is empty.</summary>
-    protected static string Given(Flag<string> flag, string variable, CommandContext context) =>
+    protected static string GetFlagOrVariable(Flag<string> flag, string variable, CommandContext context) =>
         flag.Value.Length > 0 ? flag.Value : context.Environment(variable) ?? "";
 
     /// <summary>Returns an error message if there are more than <paramref name="expected"/> positional arguments, otherwise null.</summary>

@@ -68,7 +68,7 @@ internal sealed class CommandContext
     }
 
     /// <summary>Returns the environment variables whose names start with the prefix.</summary>
-    public Dictionary<string, string> VariablesOf(string prefix)
+    public Dictionary<string, string> GetVariables(string prefix)
     {
         var found = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (string name in VariableNames())

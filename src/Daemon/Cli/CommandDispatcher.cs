@@ -22,18 +22,18 @@ internal sealed class CommandDispatcher
         {
             return await DispatchAsync(args, context);
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
             // Either a bug or a closed output stream. Return an exit code instead of crashing with a core dump.
-            return Fail(context, fault);
+            return Fail(context, ex);
         }
     }
 
-    private static int Fail(CommandContext context, Exception fault)
+    private static int Fail(CommandContext context, Exception ex)
     {
         try
         {
-            return context.Fail($"Error: {fault.Message}");
+            return context.Fail($"Error: {ex.Message}");
         }
         catch (IOException)
         {
@@ -52,7 +52,7 @@ internal sealed class CommandDispatcher
         }
 
         if (args is [ShellFiles.InstallFlag or ShellFiles.UninstallFlag]) return ShellFiles.ForUser(context).Run(args[0], context);
-        if (RefusedCommands.Reason(args) is { } refused) return context.Fail(refused);
+        if (UnsupportedCommands.Reason(args) is { } rejection) return context.Fail(rejection);
         Invocation call = Invocation.Read(args, _commands.ContainsKey);
         if (call.Version) return await _commands["version"].RunAsync([], context);
         if (call.Help && call.Command is null)
@@ -85,7 +85,7 @@ internal sealed class CommandDispatcher
     /// <param name="group">The parent command name with a trailing space, or empty for a top-level command.</param>
     public static string Unknown(string group, string word, IEnumerable<string> commands)
     {
-        string? near = Nearest.To(word, commands.Where(name => name.StartsWith(group, StringComparison.Ordinal))
+        string? near = SpellingSuggestion.To(word, commands.Where(name => name.StartsWith(group, StringComparison.Ordinal))
             .Select(name => name[group.Length..]).Where(static name => !name.Contains(' ', StringComparison.Ordinal)));
         return $"Unknown command: {group}{word}{(near is null ? "" : $" (did you mean {group}{near}?)")}";
     }

@@ -32,7 +32,7 @@ internal sealed class EventCommand : ClientCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (_name.Value.Length == 0) return FailWithHelp(context, "Event name must be specified");
-        if (_filters.Fault() is { } fault) return context.Fail(fault);
+        if (_filters.Validate() is { } problem) return context.Fail(problem);
         if (arguments.Length > 1) return FailWithHelp(context, "Too many command line arguments.");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

@@ -14,11 +14,11 @@ internal sealed class EventFilters(FlagSet flags)
         flags.String("tag", "Regular expression to filter on service tags. Requires -service.");
 
     /// <summary>Validates the filters. Returns an error message, or null if they are valid.</summary>
-    public string? Fault()
+    public string? Validate()
     {
-        if (Fault("node", _node.Value) is { } node) return node;
-        if (Fault("service", _service.Value) is { } service) return service;
-        if (Fault("tag", _tag.Value) is { } tag) return tag;
+        if (Validate("node", _node.Value) is { } node) return node;
+        if (Validate("service", _service.Value) is { } service) return service;
+        if (Validate("tag", _tag.Value) is { } tag) return tag;
         return _tag.Value.Length > 0 && _service.Value.Length == 0 ? "Cannot provide tag filter without service filter." : null;
     }
 
@@ -27,6 +27,6 @@ internal sealed class EventFilters(FlagSet flags)
         .AddIf(_service.Value.Length > 0, "service", _service.Value)
         .AddIf(_tag.Value.Length > 0, "tag", _tag.Value);
 
-    private static string? Fault(string what, string filter) =>
+    private static string? Validate(string what, string filter) =>
         filter.Length == 0 || GoRegex.TryParse(filter, out _, out string error) ? null : $"Failed to compile {what} filter regexp: {error}";
 }

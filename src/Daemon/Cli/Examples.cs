@@ -83,6 +83,6 @@ internal static class Examples
     };
 
     /// <summary>Returns a command's examples preceded by a blank line, or an empty string if it has none.</summary>
-    public static string Of(string name) => !s_all.TryGetValue(name, out string[]? lines) ? ""
+    public static string Format(string name) => !s_all.TryGetValue(name, out string[]? lines) ? ""
         : "\n\n" + string.Join('\n', lines.Select(static line => $"      $ consul-fast {line}"));
 }

@@ -9,7 +9,7 @@ internal abstract class FlagCommand : ICommand
 
     public abstract string Synopsis { get; }
 
-    public string Help => HelpText.ForCommand(Usage.Trim() + Examples.Of(Name), Flags);
+    public string Help => HelpText.ForCommand(Usage.Trim() + Examples.Format(Name), Flags);
 
     public IEnumerable<string> FlagNames => Flags.All.Select(static flag => flag.Name);
 

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cli;
 /// </summary>
 internal sealed class Interrupts : IAsyncDisposable
 {
-    private readonly ProcessSignals _signals = ProcessSignals.OfEnd();
+    private readonly ProcessSignals _signals = ProcessSignals.ForEnd();
     private readonly CancellationTokenSource _ended;
     private readonly Task _taking;
     private readonly Lock _gate = new();

@@ -38,8 +38,8 @@ internal sealed class MembersCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (!GoRegex.TryParse(_status.Value, out GoRegex? status, out string fault))
-            return context.Fail($"Failed to compile status regexp: {fault}");
+        if (!GoRegex.TryParse(_status.Value, out GoRegex? status, out string problem))
+            return context.Fail($"Failed to compile status regexp: {problem}");
 
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

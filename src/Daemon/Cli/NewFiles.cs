@@ -34,7 +34,7 @@ internal sealed class NewFiles
             {
                 CreateFile(Path.GetFullPath(path), content, mode);
             }
-            catch (Exception ex) when (GoErrors.IsFileFault(ex))
+            catch (Exception ex) when (GoErrors.IsFileError(ex))
             {
                 string error = GoErrors.File("create", path, ex);
                 foreach (FileSystemInfo created in _created) created.Delete();

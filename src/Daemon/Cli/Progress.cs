@@ -3,7 +3,7 @@ namespace Consul.Fast.Daemon.Cli;
 /// <summary>Progress messages of a command, for verbose output.</summary>
 internal sealed class Progress(TextWriter output, bool isWanted)
 {
-    public void Tell(string message)
+    public void Report(string message)
     {
         if (isWanted) output.WriteLine(message);
     }

@@ -45,7 +45,7 @@ internal sealed class RttCommand : ClientCommand
         if (arguments.Length < 2)
         {
             Reply self = await client.GetAsync("/v1/agent/self");
-            if (!self.TryRead(OwnName, out string? own, out string fault)) return context.Fail(LookupFailed + fault);
+            if (!self.TryRead(OwnName, out string? own, out string problem)) return context.Fail(LookupFailed + problem);
             second = own;
         }
 

@@ -20,13 +20,13 @@ internal static class ShellCompletion
         string[] words = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         bool begins = line.Length == 0 || char.IsWhiteSpace(line[^1]);
         string last = begins || words.Length == 0 ? "" : words[^1];
-        string command = CommandOf(words.Skip(1).SkipLast(begins ? 0 : 1), commands);
-        IEnumerable<string> possible = last.StartsWith('-') ? FlagsOf(command, commands) : Subcommands(command, commands);
+        string command = GetCommand(words.Skip(1).SkipLast(begins ? 0 : 1), commands);
+        IEnumerable<string> possible = last.StartsWith('-') ? GetFlags(command, commands) : Subcommands(command, commands);
         return possible.Where(word => word.StartsWith(last, StringComparison.Ordinal)).Order(StringComparer.Ordinal);
     }
 
     /// <summary>Returns the longest command name that is a prefix of the words.</summary>
-    private static string CommandOf(IEnumerable<string> words, IReadOnlyCollection<ICommand> commands)
+    private static string GetCommand(IEnumerable<string> words, IReadOnlyCollection<ICommand> commands)
     {
         string found = "";
         string name = "";
@@ -39,7 +39,7 @@ internal static class ShellCompletion
         return found;
     }
 
-    private static IEnumerable<string> FlagsOf(string name, IReadOnlyCollection<ICommand> commands) =>
+    private static IEnumerable<string> GetFlags(string name, IReadOnlyCollection<ICommand> commands) =>
         name.Length == 0 ? s_ofProgram : commands.Single(command => command.Name == name).FlagNames.Select(static flag => $"-{flag}");
 
     private static IEnumerable<string> Subcommands(string name, IReadOnlyCollection<ICommand> commands)

@@ -28,7 +28,7 @@ internal sealed class ShellFiles(string home, string program, string name)
         int exit = ExitCode.Success;
         foreach ((string file, string[] lines) in targets)
         {
-            if ((flag == InstallFlag ? Install(file, lines) : Uninstall(file, lines)) is { } fault) exit = context.Fail(fault);
+            if ((flag == InstallFlag ? Install(file, lines) : Uninstall(file, lines)) is { } error) exit = context.Fail(error);
         }
 
         return exit;

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Cli;
 internal static class StatusLine
 {
     /// <summary>The update interval. It is also the initial delay, so fast operations show nothing.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(400);
 
     /// <param name="work">Must not write to the terminal itself.</param>
     /// <param name="status">Called while the work runs, from another thread.</param>
@@ -26,7 +26,7 @@ internal static class StatusLine
     {
         long start = Stopwatch.GetTimestamp();
         int width = 0;
-        while (await Task.WhenAny(work, Task.Delay(s_pause)) != work)
+        while (await Task.WhenAny(work, Task.Delay(s_interval)) != work)
         {
             string line = $"{status()} ({(int)Stopwatch.GetElapsedTime(start).TotalSeconds}s)".PadRight(width);
             width = line.Length;

@@ -29,7 +29,7 @@ internal static class TextInput
         {
             return (TextFile.ReadUtf8(path), null);
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex) || ex is ArgumentException)
+        catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {
             return (default, GoErrors.File("open", path, ex));
         }

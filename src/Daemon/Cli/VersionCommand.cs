@@ -28,7 +28,7 @@ internal sealed class VersionCommand : FlagCommand
     private int Execute(CommandContext context)
     {
         string variable = EnvironmentSource.Variable("api-version");
-        string name = context.Environment(variable) is { Length: > 0 } given ? given : ApiVersion.V110.Name;
+        string name = context.Environment(variable) is { Length: > 0 } specified ? specified : ApiVersion.V110.Name;
         if (ApiVersion.Find(name) is not { } version) return context.Fail(ApiVersion.DescribeInvalid(variable, name));
         switch (_format.Value)
         {

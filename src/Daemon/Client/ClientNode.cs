@@ -144,7 +144,7 @@ internal sealed class ClientNode : IAgentRole
         var response = await _pool.CallAsync(server, HealthMethods.NodeChecks.Call, request, timeout.Token);
         if (response.Error is not { } error) return ServerLag.Measure(response.Value.Meta);
         // A server that rejects the probe, as under a rate limit, shows no lag. Leaving it would only shift the load.
-        return response.Outcome == RpcOutcome.Refused && !RetryRule.IsServerSpecific(error) ? TimeSpan.Zero : null;
+        return response.Outcome == RpcOutcome.Rejected && !RetryRule.IsServerSpecific(error) ? TimeSpan.Zero : null;
     }
 
     private async Task<bool> IsHealthyAsync(RpcServerAddress server) => await MeasureLagAsync(server) <= ServerLag.Max;

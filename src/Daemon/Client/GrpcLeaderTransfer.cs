@@ -53,7 +53,7 @@ internal sealed class GrpcLeaderTransfer(IMethodBinder methods, ServerList serve
         {
             using HttpResponseMessage response = await client.SendAsync(call, timeout.Token);
             await response.Content.CopyToAsync(Stream.Null, timeout.Token);
-            return SubscriptionCall.StatusOf(response);
+            return SubscriptionCall.GetStatus(response);
         }
         catch (Exception ex) when (ex is HttpRequestException or IOException or OperationCanceledException)
         {
@@ -65,7 +65,7 @@ internal sealed class GrpcLeaderTransfer(IMethodBinder methods, ServerList serve
     {
         DialResult dialed = await dialer.DialAsync(server.EndPoint, server.Datacenter, ProtocolMode.Grpc, cancellation);
         return dialed.Connection is { } connection
-            ? new ServerStream(connection, onRefused: static () => { }, onClosed: static () => { })
+            ? new ServerStream(connection, onRejected: static () => { }, onClosed: static () => { })
             : throw new HttpRequestException(dialed.Error);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         return request => request is QueryRequest { MinQueryIndex: > 0 } ? send(request) : CallIfLargeAsync(method, request, send);
     }
 
-    private static ulong HashOf<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
+    private static ulong ComputeHash<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         ArrayBufferWriter<byte> encoded = _scratch ??= new ArrayBufferWriter<byte>();
         encoded.ResetWrittenCount();
@@ -79,7 +79,7 @@ internal sealed class HeldResults(TimeProvider time, long limit = HeldResults.De
         if (method.AsRead(request) is not { MinQueryIndex: 0 } read || read.RebuildsRows()) return send(request);
         QueryRequest copy = read.Copy();
         copy.Token = "";
-        var key = new QueryKey(HashOf(method, (TRequest)(object)copy), read.Token.GetHashCode(StringComparison.Ordinal));
+        var key = new QueryKey(ComputeHash(method, (TRequest)(object)copy), read.Token.GetHashCode(StringComparison.Ordinal));
         copy.Token = read.Token;
         Query? query = _queries.Find(key) ?? _queries.Find(key.ForAllTokens);
         // The rows of a read that is never repeated are not worth holding.

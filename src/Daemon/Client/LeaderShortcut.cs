@@ -37,7 +37,7 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
     /// <summary>Stops using a server as the leader after a failed RPC, unless the error concerns only the request.</summary>
     public void NoteFailed(RpcServerAddress server, RpcOutcome outcome, string error)
     {
-        if (outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error)) servers.ForgetLeader(server);
+        if (outcome != RpcOutcome.Rejected || RetryRule.IsServerSpecific(error)) servers.ForgetLeader(server);
     }
 
     private bool IsForLeader<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
@@ -49,7 +49,7 @@ internal sealed class LeaderShortcut(RpcPool pool, ServerList servers, TimerWhee
             _ => false,
         };
         if (!needsLeader || method.AsRead(request) is { MinQueryIndex: > 0 } or { Affinity: not null }) return false;
-        string datacenter = method.DatacenterOf(request);
+        string datacenter = method.GetDatacenter(request);
         return datacenter.Length == 0 || datacenter == servers.Head?.Datacenter;
     }
 

@@ -7,7 +7,7 @@ internal static partial class ClientAccessLog
 {
     [LoggerMessage(5492, LogLevel.Error,
         "Error resolving token: error=\"Error communicating with the ACL Datacenter: {Error}\"")]
-    public static partial void Unanswered(ILogger logger, string error);
+    public static partial void LookupFailed(ILogger logger, string error);
 
     [LoggerMessage(5493, LogLevel.Debug, "ACLs disabled on upstream servers, will retry")]
     public static partial void Off(ILogger logger);

@@ -83,7 +83,7 @@ internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter li
             RpcResponse<RpcResult<TReply>> response = await CallAsync(next, cancellation);
             if (RpcErrors.IsClientOverload(response.Error ?? "")) break;
             bool isUnusable = response.Error is { } error
-                ? response.Outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error)
+                ? response.Outcome != RpcOutcome.Rejected || RetryRule.IsServerSpecific(error)
                 : ServerLag.IsShownBy(next.Server, slow.Read, response.Value.Meta);
             if (!isUnusable) return Accept(next.Server, response);
             passedOver.Add(next.Server);

@@ -24,20 +24,20 @@ internal sealed class RemoteTokenResolver(
     /// <summary>Limits the retries for a token that changes while its policies are being fetched.</summary>
     private const int RoundsMax = 5;
 
-    private static readonly TimeSpan RoleTtlUsual = KeyDefaults.Duration("acl.role_ttl");
+    private static readonly TimeSpan DefaultRoleTtl = KeyDefaults.Duration("acl.role_ttl");
 
     /// <summary>How long ACLs are assumed to be disabled after a server reported that they are.</summary>
     private static readonly TimeSpan OffTime = TimeSpan.FromSeconds(120);
 
     private readonly AclConfig _config = config.Acl;
-    private readonly PolicyCompiler _rights = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+    private readonly PolicyCompiler _compiler = new(
+        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy),
         config.ApiVersion.RestrictsByMeshRead);
 
     private readonly AgedCache<AclToken> _tokens = new(TokensMax, config.Acl.TokenTtl, time);
     private readonly AgedCache<AclPolicy> _policies = new(LinkedMax, config.Acl.PolicyTtl, time);
     private readonly AgedCache<AclRole> _roles = new(
-        LinkedMax, config.Acl.RoleTtl > TimeSpan.Zero ? config.Acl.RoleTtl : RoleTtlUsual, time);
+        LinkedMax, config.Acl.RoleTtl > TimeSpan.Zero ? config.Acl.RoleTtl : DefaultRoleTtl, time);
 
     private readonly ConcurrentDictionary<string, Ready> _ready = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TaskCompletionSource<ResolvedToken>> _running = new(StringComparer.Ordinal);
@@ -47,7 +47,7 @@ internal sealed class RemoteTokenResolver(
         {
             "deny" => Authorizer.DenyAll,
             "allow" => Authorizer.AllowAll,
-            _ => Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+            _ => Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy),
         },
         PermissionsVersion = "down",
         IsFromDownPolicy = true,
@@ -80,7 +80,7 @@ internal sealed class RemoteTokenResolver(
         if (secret.Length == 0) secret = Anonymous;
         long now = time.GetTimestamp();
         if (now < Volatile.Read(ref _offUntil)) return new(ResolvedToken.Unchecked);
-        if (PolicyCompiler.IsMaster(secret, master())) return new(_rights.Master);
+        if (PolicyCompiler.IsMaster(secret, master())) return new(_compiler.Master);
         if (AccessErrors.IsReserved(secret)) return new(ResolvedToken.Reserved);
         if (_ready.TryGetValue(secret, out Ready? ready))
         {
@@ -112,7 +112,7 @@ internal sealed class RemoteTokenResolver(
         ResolvedToken found = _down;
         try
         {
-            found = await AskAsync(secret);
+            found = await QueryAsync(secret);
             return found;
         }
         finally
@@ -122,7 +122,7 @@ internal sealed class RemoteTokenResolver(
         }
     }
 
-    private async Task<ResolvedToken> AskAsync(string secret)
+    private async Task<ResolvedToken> QueryAsync(string secret)
     {
         for (int round = 0; round < RoundsMax; round++)
         {
@@ -133,7 +133,7 @@ internal sealed class RemoteTokenResolver(
             switch (outcome)
             {
                 case Outcome.Found:
-                    ResolvedToken found = _rights.Resolve(links.Token!, links.Roles, links.Policies);
+                    ResolvedToken found = _compiler.Resolve(links.Token!, links.Roles, links.Policies);
                     return Keep(secret, UnlessExpired(found), links.FreshUntil);
                 case Outcome.Unknown: return Keep(secret, ResolvedToken.NotFound, links.FreshUntil);
                 case Outcome.Down: return _down;
@@ -159,13 +159,13 @@ internal sealed class RemoteTokenResolver(
         bool isKnown = _tokens.TryGet(secret, out AclToken? token, out long freshUntil);
         if (!isKnown || time.GetTimestamp() >= freshUntil)
         {
-            RpcResult<AclToken?> asked = await source.TokenAsync(secret);
-            if (asked.Error is null) token = asked.Value;
-            else if (RpcErrors.IsTokenNotFound(asked.Error)) token = null;
-            else if (AccessErrors.IsDisabled(asked.Error)) return Outcome.Off;
+            RpcResult<AclToken?> result = await source.TokenAsync(secret);
+            if (result.Error is null) token = result.Value;
+            else if (RpcErrors.IsTokenNotFound(result.Error)) token = null;
+            else if (AccessErrors.IsDisabled(result.Error)) return Outcome.Off;
             else
             {
-                ClientAccessLog.Unanswered(logger, asked.Error);
+                ClientAccessLog.LookupFailed(logger, result.Error);
                 if (!isKnown || !ExtendsCache) return Outcome.Down;
             }
 
@@ -178,19 +178,19 @@ internal sealed class RemoteTokenResolver(
     }
 
     private ValueTask<Outcome> FindRolesAsync(string secret, Links links) => FindLinkedAsync(
-        secret, links, _roles, IdsOf(links.Token!.Roles), source.RolesAsync, static role => role.Id, links.Roles);
+        secret, links, _roles, GetIds(links.Token!.Roles), source.RolesAsync, static role => role.Id, links.Roles);
 
     private ValueTask<Outcome> FindPoliciesAsync(string secret, Links links) => FindLinkedAsync(
-        secret, links, _policies, IdsOf([.. links.Token!.Policies ?? [], .. links.Roles.SelectMany(static role => role.Policies ?? [])]),
+        secret, links, _policies, GetIds([.. links.Token!.Policies ?? [], .. links.Roles.SelectMany(static role => role.Policies ?? [])]),
         source.PoliciesAsync, static policy => policy.Id, links.Policies);
 
-    private static string[] IdsOf(IReadOnlyList<AclLink>? all) =>
+    private static string[] GetIds(IReadOnlyList<AclLink>? all) =>
         [.. (all ?? []).Select(static link => link.Id).Distinct(StringComparer.Ordinal)];
 
     /// <summary>Looks up linked roles or policies, fetching only those that are missing from the cache or expired.</summary>
     private async ValueTask<Outcome> FindLinkedAsync<T>(
         string secret, Links links, AgedCache<T> cache, string[] ids,
-        Func<string, IReadOnlyList<string>, ValueTask<RpcResult<IReadOnlyList<T>>>> ask, Func<T, string> idOf, List<T> found)
+        Func<string, IReadOnlyList<string>, ValueTask<RpcResult<IReadOnlyList<T>>>> fetch, Func<T, string> getId, List<T> found)
         where T : class
     {
         long now = time.GetTimestamp();
@@ -205,8 +205,8 @@ internal sealed class RemoteTokenResolver(
 
         if (wanted.Count > 0)
         {
-            RpcResult<IReadOnlyList<T>> asked = await ask(secret, wanted);
-            if (asked.Error is { } error)
+            RpcResult<IReadOnlyList<T>> result = await fetch(secret, wanted);
+            if (result.Error is { } error)
             {
                 if (RpcErrors.IsAclDenied(error))
                 {
@@ -214,14 +214,14 @@ internal sealed class RemoteTokenResolver(
                     return Outcome.Again;
                 }
 
-                ClientAccessLog.Unanswered(logger, error);
+                ClientAccessLog.LookupFailed(logger, error);
                 if (!ExtendsCache || !wanted.TrueForAll(known.ContainsKey)) return Outcome.Down;
             }
 
             // If the RPC failed, extend the TTL of the cached values.
             foreach (string id in wanted)
             {
-                T? value = asked.Error is null ? asked.Value.FirstOrDefault(each => idOf(each) == id) : known[id].Value;
+                T? value = result.Error is null ? result.Value.FirstOrDefault(each => getId(each) == id) : known[id].Value;
                 known[id] = (value, cache.Set(id, value));
             }
         }

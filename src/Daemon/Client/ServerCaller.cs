@@ -90,7 +90,7 @@ internal sealed class ServerCaller(
             if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return retry.Fail<TReply>(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
             bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && read is { IsUrgent: true };
-            if (!retriesNow) await held.PauseAsync(cancellation);
+            if (!retriesNow) await held.BackOffAsync(cancellation);
             // A server that has joined since the first attempt could drop the ID.
             if (retry.HasId && WriteIds is { IsForwarded: false }) return retry.Fail<TReply>(error);
         }
@@ -112,7 +112,7 @@ internal sealed class ServerCaller(
         IReadOnlyList<RpcServerAddress> order = isFirst && read is { AllowStale: true } ? servers.ForStaleReads : servers.All;
         RpcServerAddress? head = order is [var first, ..] ? first : null;
         if (read?.Affinity is not { } affinity) return head;
-        bool isKept = isFirst && affinity.Server is { } preferred && order.Contains(preferred);
-        return isKept ? affinity.Server : affinity.Server = head;
+        bool isRetained = isFirst && affinity.Server is { } preferred && order.Contains(preferred);
+        return isRetained ? affinity.Server : affinity.Server = head;
     }
 }

@@ -11,10 +11,10 @@ internal sealed class ServerFinder(ServerList servers, string datacenter, ILogge
     public event Action? ServerUp;
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
-        switch (happened.Kind)
+        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
+        switch (memberEvent.Kind)
         {
             case MemberEventKind.Join or MemberEventKind.Update when server.Datacenter != datacenter:
                 PoolLog.WrongDatacenter(logger, server.Name, server.Datacenter);

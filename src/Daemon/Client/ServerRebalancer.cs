@@ -13,11 +13,11 @@ internal sealed class ServerRebalancer(
     ServerList servers, Func<RpcServerAddress, Task<bool>> isHealthy, Func<int> clusterSize, TimeProvider time, ILogger logger)
     : IAsyncDisposable
 {
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan PauseSpread = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IntervalMin = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan IntervalSpread = TimeSpan.FromMinutes(1);
 
     /// <summary>How much each node in the cluster adds to the rebalance interval.</summary>
-    private static readonly TimeSpan PausePerNode = TimeSpan.FromSeconds(1.0 / 64);
+    private static readonly TimeSpan IntervalPerNode = TimeSpan.FromSeconds(1.0 / 64);
 
     private readonly BackgroundTask _task = new("server rebalancer", time, logger);
 
@@ -43,20 +43,20 @@ internal sealed class ServerRebalancer(
     }
 
     /// <summary>Returns the time until the next rebalance.</summary>
-    internal static TimeSpan Pause(int nodes, int servers, double chance)
+    internal static TimeSpan GetInterval(int nodes, int servers, double chance)
     {
-        TimeSpan spread = PauseMin + (PauseSpread * chance);
-        TimeSpan scaled = PausePerNode * nodes / Math.Max(1, servers);
+        TimeSpan spread = IntervalMin + (IntervalSpread * chance);
+        TimeSpan scaled = IntervalPerNode * nodes / Math.Max(1, servers);
         return scaled > spread ? scaled : spread;
     }
 
     private async Task RunAsync(CancellationToken stop)
     {
-        await Task.Delay(PauseMin, time, stop);
+        await Task.Delay(IntervalMin, time, stop);
         while (true)
         {
             await RebalanceAsync();
-            await Task.Delay(Pause(clusterSize(), servers.All.Count, Random.Shared.NextDouble()), time, stop);
+            await Task.Delay(GetInterval(clusterSize(), servers.All.Count, Random.Shared.NextDouble()), time, stop);
         }
     }
 }

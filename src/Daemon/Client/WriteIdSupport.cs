@@ -21,12 +21,12 @@ internal sealed class WriteIdSupport(OutdatedServers outdated, string datacenter
         _isAnnounced && write.WriteId is null && (write.Datacenter.Length == 0 || write.Datacenter == datacenter) && IsForwarded;
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(happened.Member, out ServerTags server) || server.Datacenter != datacenter) return;
+        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server) || server.Datacenter != datacenter) return;
         lock (_gate)
         {
-            if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update && server.ClusterLevel >= WriteId.Level)
+            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update && server.ClusterLevel >= WriteId.Level)
                 _announcers.Add(server.Name);
             else _announcers.Remove(server.Name);
             _isAnnounced = _announcers.Count > 0;

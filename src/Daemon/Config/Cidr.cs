@@ -19,8 +19,8 @@ internal static class Cidr
         if (address.AddressFamily == AddressFamily.InterNetwork && text.AsSpan(0, slash).Count('.') != 3) return false;
         for (int i = 0; i < bytes.Length; i++)
         {
-            int kept = Math.Clamp(length - (i * 8), 0, 8);
-            bytes[i] &= (byte)(0xff << (8 - kept));
+            int retained = Math.Clamp(length - (i * 8), 0, 8);
+            bytes[i] &= (byte)(0xff << (8 - retained));
         }
 
         network = new IPNetwork(new IPAddress(bytes), length);

@@ -13,7 +13,7 @@ internal sealed record ConfigInput(
     ConfigObject Flags, IReadOnlyList<string> Files, string? Format, IReadOnlyList<string> Hcl, bool? Dev, bool DefinitionsOnly = false)
 {
     /// <summary>Settings received from the servers, not yet decoded. They have the lowest precedence.</summary>
-    public ConfigObject? Given { get; init; }
+    public ConfigObject? AutoConfig { get; init; }
 }
 
 /// <param name="Warnings">Warnings to print or log; they do not affect the configuration.</param>
@@ -63,7 +63,7 @@ internal static class ConfigLoader
 
         // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
         List<ConfigObject> sources = [TopLevelLists(flags, wanted: true), TopLevelLists(variableValues, wanted: true)];
-        if (input.Given is { } given) sources.Insert(0, SourceDecoder.Decode(given, "the settings from the servers"));
+        if (input.AutoConfig is { } autoConfig) sources.Insert(0, SourceDecoder.Decode(autoConfig, "the settings from the servers"));
         string[] paths = [.. variables.ConfigFiles(), .. input.Files];
         List<string> skipped = [];
         sources.AddRange(FileSource.Read(paths, format, Skip));

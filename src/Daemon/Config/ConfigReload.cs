@@ -48,7 +48,7 @@ internal static class ConfigReload
             object? before = startup?[key.Name], after = next?[key.Name];
             object? value = key.Reloadable ? after : before;
             if (key.Type == KeyType.Block) value = Combine(before as ConfigObject, after as ConfigObject, child, waiting);
-            else if (key.Effect == KeyEffect.Effective && GoValueText.Of(value) != GoValueText.Of(after)) waiting.Add(key.Path);
+            else if (key.Effect == KeyEffect.Effective && GoValueText.Format(value) != GoValueText.Format(after)) waiting.Add(key.Path);
             if (value is not null) result[key.Name] = value;
         }
 

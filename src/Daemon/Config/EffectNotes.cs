@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Config;
 internal static class EffectNotes
 {
     /// <summary>Returns one line per key with a specific explanation, and one line for all remaining keys.</summary>
-    public static IEnumerable<string> Of(LoadedConfig loaded)
+    public static IEnumerable<string> Describe(LoadedConfig loaded)
     {
         IReadOnlyList<string> keys = loaded.NotYetEffective;
         if (keys.Contains("peering")) yield return $"peering.enabled has no effect: {Unsupported.Peering}";

@@ -28,7 +28,7 @@ internal sealed class DatacenterRoutes(
     private readonly ILogger _checkLogger = loggers.CreateLogger("agent.router.manager");
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
-    private readonly Dictionary<string, Way> _ways = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, DatacenterState> _datacenters = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly LogThrottle _noPathLog = LogThrottle.OncePer(TimeSpan.FromSeconds(1), time);
     private readonly List<Task> _checks = [];
@@ -43,12 +43,12 @@ internal sealed class DatacenterRoutes(
     {
         foreach (Member member in wan.Members)
         {
-            if (member.Status != MemberStatus.Left) OnMemberEvent(new MemberEvent(MemberEventKind.Update, member), isTold: false);
+            if (member.Status != MemberStatus.Left) OnMemberEvent(new MemberEvent(MemberEventKind.Update, member), isReported: false);
         }
     }
 
     /// <summary>Handles a WAN member event. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened) => OnMemberEvent(happened, isTold: true);
+    public void OnMemberEvent(MemberEvent memberEvent) => OnMemberEvent(memberEvent, isReported: true);
 
     public RouteChoice Next(string datacenter)
     {
@@ -60,11 +60,11 @@ internal sealed class DatacenterRoutes(
 
         if (route.IsOffline)
         {
-            if (route.Way.OfflineLog.ShouldLog()) DatacenterLog.Offline(_callLogger, datacenter);
+            if (route.State.OfflineLog.ShouldLog()) DatacenterLog.Offline(_callLogger, datacenter);
             return new RouteChoice(null, route.Servers, RpcErrors.DatacenterUnreachable);
         }
 
-        route.Way.Calls.Record(1);
+        route.State.Calls.Record(1);
         return new RouteChoice(route.Front, route.Servers, null);
     }
 
@@ -89,34 +89,34 @@ internal sealed class DatacenterRoutes(
         _stop.Dispose();
     }
 
-    private void OnMemberEvent(MemberEvent happened, bool isTold)
+    private void OnMemberEvent(MemberEvent memberEvent, bool isReported)
     {
-        if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
-        if (isTold) DatacenterLog.ServerEvent(_serverLogger, NameOf(happened.Kind), server.Name);
+        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
+        if (isReported) DatacenterLog.ServerEvent(_serverLogger, GetName(memberEvent.Kind), server.Name);
         if (server.Datacenter == own) return;
         lock (_gate)
         {
-            _ways.TryGetValue(server.Datacenter, out Way? way);
-            if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update)
+            _datacenters.TryGetValue(server.Datacenter, out DatacenterState? state);
+            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update)
             {
-                if (way is null) _ways.Add(server.Datacenter, way = NewWay(server.Datacenter));
-                way.Route.Put(server.RpcAddress, Now);
+                if (state is null) _datacenters.Add(server.Datacenter, state = CreateState(server.Datacenter));
+                state.Route.Put(server.RpcAddress, Now);
             }
-            else if (way is not null && happened.Kind == MemberEventKind.Failed)
+            else if (state is not null && memberEvent.Kind == MemberEventKind.Failed)
             {
-                way.Route.Suspect(server.ShortName, Now);
+                state.Route.Suspect(server.ShortName, Now);
             }
-            else if (way is not null)
+            else if (state is not null)
             {
-                way.Route.Remove(server.ShortName);
-                if (way.Route.Servers.Count == 0) _ways.Remove(server.Datacenter);
+                state.Route.Remove(server.ShortName);
+                if (state.Route.Servers.Count == 0) _datacenters.Remove(server.Datacenter);
             }
 
             PublishLocked();
         }
     }
 
-    private static string NameOf(MemberEventKind kind) => kind switch
+    private static string GetName(MemberEventKind kind) => kind switch
     {
         MemberEventKind.Join => "member-join",
         MemberEventKind.Leave => "member-leave",
@@ -125,7 +125,7 @@ internal sealed class DatacenterRoutes(
         _ => "member-reap",
     };
 
-    private Way NewWay(string datacenter) => new(
+    private DatacenterState CreateState(string datacenter) => new(
         new DatacenterRoute(Now, Random.Shared.Next),
         metrics.Series(MetricKind.Counter, "rpc.cross-dc", new MetricLabel("datacenter", datacenter)),
         LogThrottle.OncePer(TimeSpan.FromSeconds(1), time));
@@ -134,19 +134,19 @@ internal sealed class DatacenterRoutes(
     {
         lock (_gate)
         {
-            if (!_ways.TryGetValue(server.Datacenter, out Way? way)) return;
-            RpcServerAddress before = way.Route.Servers[0];
-            change(way.Route, server, Now);
-            if (way.Route.Servers[0] != before) DatacenterLog.Cycled(_checkLogger, before);
+            if (!_datacenters.TryGetValue(server.Datacenter, out DatacenterState? state)) return;
+            RpcServerAddress before = state.Route.Servers[0];
+            change(state.Route, server, Now);
+            if (state.Route.Servers[0] != before) DatacenterLog.Cycled(_checkLogger, before);
             PublishLocked();
         }
     }
 
     private void PublishLocked()
     {
-        _published = _ways.ToFrozenDictionary(
+        _published = _datacenters.ToFrozenDictionary(
             static pair => pair.Key,
-            static pair => Published.Of(pair.Value),
+            static pair => Published.Create(pair.Value),
             StringComparer.Ordinal);
         ArmLocked();
     }
@@ -155,13 +155,13 @@ internal sealed class DatacenterRoutes(
     {
         if (_stopped) return;
         TimeSpan due = TimeSpan.MaxValue;
-        foreach (Way way in _ways.Values) due = way.Route.CheckDue < due ? way.Route.CheckDue : due;
+        foreach (DatacenterState state in _datacenters.Values) due = state.Route.CheckDue < due ? state.Route.CheckDue : due;
         if (due == TimeSpan.MaxValue) return;
-        TimeSpan pause = due - Now;
-        if (pause < TimeSpan.Zero) pause = TimeSpan.Zero;
+        TimeSpan delay = due - Now;
+        if (delay < TimeSpan.Zero) delay = TimeSpan.Zero;
         _timer ??= time.CreateTimer(
             static routes => ((DatacenterRoutes)routes!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _timer.Change(pause, Timeout.InfiniteTimeSpan);
+        _timer.Change(delay, Timeout.InfiniteTimeSpan);
     }
 
     private void OnDue()
@@ -170,10 +170,10 @@ internal sealed class DatacenterRoutes(
         {
             if (_stopped) return;
             _checks.RemoveAll(static check => check.IsCompleted);
-            foreach ((string datacenter, Way way) in _ways)
+            foreach ((string datacenter, DatacenterState state) in _datacenters)
             {
-                IReadOnlyList<RpcServerAddress> servers = way.Route.StartCheck(Now);
-                if (servers.Count > 0) _checks.Add(Task.Run(() => CheckAsync(datacenter, way.Route, servers)));
+                IReadOnlyList<RpcServerAddress> servers = state.Route.StartCheck(Now);
+                if (servers.Count > 0) _checks.Add(Task.Run(() => CheckAsync(datacenter, state.Route, servers)));
             }
 
             ArmLocked();
@@ -185,15 +185,15 @@ internal sealed class DatacenterRoutes(
         using var limit = new CancellationTokenSource(PingTimeout, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, _stop.Token);
         double?[] distances = await Task.WhenAll(servers.Select(server => PingAsync(server, ending.Token)));
-        (RpcServerAddress, double)[] answered = [.. servers.Zip(distances).Where(static each => each.Second is not null)
+        (RpcServerAddress, double)[] responsive = [.. servers.Zip(distances).Where(static each => each.Second is not null)
             .Select(static each => (each.First, each.Second!.Value))];
         lock (_gate)
         {
             if (_stopped) return;
             bool wasOffline = route.IsOffline;
-            route.EndCheck(answered, Now);
+            route.EndCheck(responsive, Now);
             if (route.Servers.Count == 0) return;
-            if (answered.Length == 0) DatacenterLog.NoneHealthy(_checkLogger, datacenter);
+            if (responsive.Length == 0) DatacenterLog.NoneHealthy(_checkLogger, datacenter);
             else DatacenterLog.Rebalanced(_checkLogger, route.Servers.Count, route.Servers[0]);
             if (wasOffline && !route.IsOffline) DatacenterLog.Back(_checkLogger, datacenter);
             PublishLocked();
@@ -218,10 +218,11 @@ internal sealed class DatacenterRoutes(
     }
 
     /// <summary>The state for one datacenter. The route is guarded by <c>_gate</c>.</summary>
-    private sealed record Way(DatacenterRoute Route, IMetricSeries Calls, LogThrottle OfflineLog);
+    private sealed record DatacenterState(DatacenterRoute Route, IMetricSeries Calls, LogThrottle OfflineLog);
 
-    private sealed record Published(Way Way, RpcServerAddress Front, int Servers, bool IsOffline)
+    private sealed record Published(DatacenterState State, RpcServerAddress Front, int Servers, bool IsOffline)
     {
-        public static Published Of(Way way) => new(way, way.Route.Servers[0], way.Route.Servers.Count, way.Route.IsOffline);
+        public static Published Create(DatacenterState state) =>
+            new(state, state.Route.Servers[0], state.Route.Servers.Count, state.Route.IsOffline);
     }
 }

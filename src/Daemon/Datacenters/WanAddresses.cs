@@ -29,13 +29,13 @@ internal static class WanAddresses
     public static CheckServiceNode Translate(CheckServiceNode instance) =>
         new(Translate(instance.Node), Translate(instance.Service), instance.Checks);
 
-    private static string? Pick<T>(SortedMap<T> tagged, Func<T, string> addressOf)
+    private static string? Pick<T>(SortedMap<T> tagged, Func<T, string> getAddress)
     {
         foreach (string[] tags in s_families)
         {
             // The first tag present determines the family's address, even if it is empty.
             string? tag = Array.Find(tags, each => tagged.TryGetValue(each, out _));
-            if (tag is not null && tagged.TryGetValue(tag, out T value) && addressOf(value) is { Length: > 0 } address) return address;
+            if (tag is not null && tagged.TryGetValue(tag, out T value) && getAddress(value) is { Length: > 0 } address) return address;
         }
 
         return null;

@@ -66,8 +66,8 @@ internal sealed class WanMap(IGossipPool? wan, string own)
     {
         try
         {
-            return await wan!.CoordinateAsync(name) is { } place
-                ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;
+            return await wan!.CoordinateAsync(name) is { } coordinate
+                ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
         }
         catch (OperationCanceledException)
         {

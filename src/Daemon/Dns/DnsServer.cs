@@ -12,7 +12,7 @@ internal sealed class DnsServer : IAsyncDisposable
 {
     private readonly IReadOnlyList<IPEndPoint> _addresses;
     private readonly Responder _responder;
-    private readonly LateAnswers _late;
+    private readonly PendingQueries _late;
     private readonly StreamListener _streams;
     private readonly ILogger _logger;
     private readonly List<DatagramListener> _datagrams = [];
@@ -22,7 +22,7 @@ internal sealed class DnsServer : IAsyncDisposable
     {
         _addresses = config.Addresses.Dns;
         _responder = responder;
-        _late = new LateAnswers(responder, logger);
+        _late = new PendingQueries(responder, logger);
         _streams = new StreamListener(_late, timers, logger);
         _logger = logger;
     }

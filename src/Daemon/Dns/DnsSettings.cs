@@ -16,9 +16,9 @@ internal sealed class DnsSettings
         Datacenter = config.Node.Datacenter;
         NodeName = config.Node.Name;
         TranslatesWanAddresses = running?.TranslatesWanAddresses ?? config.Node.TranslateWanAddresses;
-        Zone = new DnsZone(running?.Zone.Domain ?? NameOf(config.Dns.Domain), config.Dns.Soa);
+        Zone = new DnsZone(running?.Zone.Domain ?? GetName(config.Dns.Domain), config.Dns.Soa);
         byte[]? alt = running is not null ? running.AltZone?.Domain
-            : config.Dns.AltDomain.Length == 0 ? null : NameOf(config.Dns.AltDomain);
+            : config.Dns.AltDomain.Length == 0 ? null : GetName(config.Dns.AltDomain);
         AltZone = alt is null ? null : new DnsZone(alt, config.Dns.Soa);
         NodeTtl = Seconds(config.Dns.NodeTtl);
     }
@@ -74,6 +74,6 @@ internal sealed class DnsSettings
     /// <summary>Converts a TTL to whole seconds, rounding down.</summary>
     public static uint Seconds(TimeSpan ttl) => (uint)Math.Clamp(ttl.TotalSeconds, 0, int.MaxValue);
 
-    private static byte[] NameOf(string domain) =>
+    private static byte[] GetName(string domain) =>
         DnsName.Parse(domain.ToLowerInvariant()) ?? throw new ConfigException($"\"{domain}\" is not a valid domain name");
 }

@@ -22,13 +22,13 @@ internal sealed class DnsZone
     public ResourceRecord Authority { get; }
 
     /// <summary>The NXDOMAIN response: neither the name nor any name below it exists.</summary>
-    public StoredAnswer Unknown { get; }
+    public EncodedResponse Unknown { get; }
 
     /// <summary>The NODATA response: the name exists but has no records of the requested type.</summary>
-    public StoredAnswer NoData { get; }
+    public EncodedResponse NoData { get; }
 
     /// <summary>Returns the name <c>subject.kind.datacenter.domain</c>, or null if it is not a valid DNS name.</summary>
-    public byte[]? NameOf(string subject, string kind, string datacenter)
+    public byte[]? GetName(string subject, string kind, string datacenter)
     {
         Span<byte> name = stackalloc byte[DnsName.BytesMax];
         int length = 0;
@@ -37,5 +37,5 @@ internal sealed class DnsZone
         return isName ? [.. name[..length], .. Domain] : null;
     }
 
-    private StoredAnswer Negative(ResponseCode code) => new(code, AnswerSection.Empty, new AnswerSection([new AnswerPart(Authority)]));
+    private EncodedResponse Negative(ResponseCode code) => new(code, AnswerSection.Empty, new AnswerSection([new AnswerPart(Authority)]));
 }

@@ -13,7 +13,7 @@ internal static partial class DnsLog
     private static int s_lines;
 
     /// <summary>Returns whether a per-query message may be logged under the rate limit.</summary>
-    public static bool MayTell(ILogger logger, LogLevel level)
+    public static bool ShouldLog(ILogger logger, LogLevel level)
     {
         if (!logger.IsEnabled(level)) return false;
         long second = Environment.TickCount64 / 1000;
@@ -74,7 +74,7 @@ internal static partial class DnsLog
     public static partial void Shedding(ILogger logger, IPEndPoint address, long dropped);
 
     [LoggerMessage(5916, LogLevel.Error, "DNS query failed: client={Client}")]
-    public static partial void Broken(ILogger logger, Exception fault, string client);
+    public static partial void Broken(ILogger logger, Exception ex, string client);
 
     [LoggerMessage(5917, LogLevel.Error,
         "a recursor sends queries back to this agent; remove it from recursors: question={Question}")]

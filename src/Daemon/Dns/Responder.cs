@@ -30,9 +30,9 @@ internal sealed class Responder
     public const int StreamBytesMax = 65_523;
 
     /// <summary>The maximum number of answer records for clients without EDNS.</summary>
-    private const int PlainAnswersMax = 8;
+    private const int PlainResponsesMax = 8;
 
-    private readonly AnswerFinder _finder;
+    private readonly QueryResolver _finder;
     private readonly Recursors _recursors;
     private readonly Func<bool, ulong> _version;
     private readonly TimeProvider _time;
@@ -52,7 +52,7 @@ internal sealed class Responder
         _settings = new DnsSettings(config);
         _recursors = new Recursors(logger);
         _recursors.Use(config.Dns.Recursors);
-        _finder = new AnswerFinder(new ZoneSearch(catalog, _recursors, logger));
+        _finder = new QueryResolver(new ZoneSearch(catalog, _recursors, logger));
         _version = version;
         _time = time;
         var node = new MetricLabel("node", config.Node.Name);
@@ -72,7 +72,7 @@ internal sealed class Responder
     /// <param name="writer">A writer owned by the caller.</param>
     /// <param name="later">Set if the lookup is still pending; pass it to <see cref="FinishAsync"/>.</param>
     /// <returns>The response length in bytes; 0 if there is no response or it does not fit in <paramref name="target"/>.</returns>
-    public int TryAnswer(in DnsRequest request, ReadOnlySpan<byte> message, ReplyWriter writer, Span<byte> target, out Search? later)
+    public int TryRespond(in DnsRequest request, ReadOnlySpan<byte> message, ReplyWriter writer, Span<byte> target, out PendingQuery? later)
     {
         later = null;
         long start = Stopwatch.GetTimestamp();
@@ -85,44 +85,44 @@ internal sealed class Responder
         question = question[..WriteKey(query, question)];
         ulong version = _version(settings.Config.AllowStale);
         long now = _time.GetTickCount();
-        bool isKnown = _store.TryFind(question, version, settings, now, out StoredAnswer? answer, out object? rows) && version != 0;
+        bool isKnown = _store.TryFind(question, version, settings, now, out EncodedResponse? response, out object? rows) && version != 0;
         if (!isKnown)
         {
-            var search = new Search(request, settings, start);
-            answer = Look(search, question.ToArray(), query, version, answer, rows);
-            if (answer is null)
+            var pending = new PendingQuery(request, settings, start);
+            response = StartLookup(pending, question.ToArray(), query, version, response, rows);
+            if (response is null)
             {
-                later = search;
+                later = pending;
                 return 0;
             }
         }
 
-        int length = writer.Write(answer!, query, FormOf(query, settings, request.IsStream), target);
+        int length = writer.Write(response!, query, GetOptions(query, settings, request.IsStream), target);
         Served(query, request, writer.Last, start);
         return length;
     }
 
     /// <summary>Waits for a pending lookup and builds the response. Holds no buffer while waiting.</summary>
-    /// <param name="message">The message that was passed to <c>TryAnswer</c>.</param>
+    /// <param name="message">The message that was passed to <c>TryRespond</c>.</param>
     /// <returns>The response; empty if it cannot be sent.</returns>
-    public async ValueTask<byte[]> FinishAsync(Search search, ReadOnlyMemory<byte> message, ReplyWriter writer)
+    public async ValueTask<byte[]> FinishAsync(PendingQuery pending, ReadOnlyMemory<byte> message, ReplyWriter writer)
     {
-        StoredAnswer? answer = await search.Answer;
-        if (answer is null)
+        EncodedResponse? response = await pending.Result;
+        if (response is null)
         {
-            byte[] relayed = await _recursors.ForwardAsync(message, search.Request.IsStream, search.Settings.Config, search.Stop.Token);
+            byte[] relayed = await _recursors.ForwardAsync(message, pending.Request.IsStream, pending.Settings.Config, pending.Stop.Token);
             if (relayed.Length > 0) return relayed;
         }
 
-        return Write(search, answer ?? AnswerFinder.NobodyKnows, message.Span, writer);
+        return Write(pending, response ?? QueryResolver.s_serverFailure, message.Span, writer);
     }
 
-    private byte[] Write(Search search, StoredAnswer answer, ReadOnlySpan<byte> message, ReplyWriter writer)
+    private byte[] Write(PendingQuery pending, EncodedResponse response, ReadOnlySpan<byte> message, ReplyWriter writer)
     {
         DnsQuery.TryRead(message, out DnsQuery query);
         using IMemoryOwner<byte> target = PinnedBlockPool.Large.Rent();
-        int length = writer.Write(answer, query, FormOf(query, search.Settings, search.Request.IsStream), target.Memory.Span);
-        Served(query, search.Request, writer.Last, search.Start);
+        int length = writer.Write(response, query, GetOptions(query, pending.Settings, pending.Request.IsStream), target.Memory.Span);
+        Served(query, pending.Request, writer.Last, pending.Start);
         return target.Memory.Span[..length].ToArray();
     }
 
@@ -130,36 +130,37 @@ internal sealed class Responder
     /// Starts a lookup. Returns the result if it completes synchronously; otherwise returns null and continues in the background.
     /// </summary>
     /// <param name="old">The response cached for an earlier state, which was built from <c>rows</c>.</param>
-    private StoredAnswer? Look(Search search, byte[] key, in DnsQuery query, ulong version, StoredAnswer? old, object? rows)
+    private EncodedResponse? StartLookup(
+        PendingQuery pending, byte[] key, in DnsQuery query, ulong version, EncodedResponse? old, object? rows)
     {
-        var inquiry = new Inquiry(search.Settings, key[..query.NameLength], query.Type)
+        var lookup = new DnsLookup(pending.Settings, key[..query.NameLength], query.Type)
         {
-            Client = ClientOf(query, search.Request),
+            Client = GetClient(query, pending.Request),
             HasEdns = query.Edns.IsThere,
-            Cancellation = search.Stop.Token,
+            Cancellation = pending.Stop.Token,
             Known = old,
             KnownRows = rows,
         };
-        ValueTask<StoredAnswer?> finding = FindAsync(inquiry, key, version);
+        ValueTask<EncodedResponse?> finding = FindAsync(lookup, key, version);
         if (!finding.IsCompletedSuccessfully)
         {
-            search.Answer = finding.AsTask();
+            pending.Result = finding.AsTask();
             return null;
         }
 
         return finding.Result;
     }
 
-    private async ValueTask<StoredAnswer?> FindAsync(Inquiry inquiry, byte[] key, ulong version)
+    private async ValueTask<EncodedResponse?> FindAsync(DnsLookup lookup, byte[] key, ulong version)
     {
         long now = _time.GetTickCount();
-        StoredAnswer? answer = await _finder.FindAsync(inquiry);
-        if (answer is not null && inquiry.IsStorable && (inquiry.IsLocal || inquiry.Rows is not null))
-            _store.Keep(key, inquiry.IsLocal ? version : 0, inquiry.Settings, now, answer, inquiry.Rows);
-        return answer;
+        EncodedResponse? response = await _finder.FindAsync(lookup);
+        if (response is not null && lookup.IsStorable && (lookup.IsLocal || lookup.Rows is not null))
+            _store.Keep(key, lookup.IsLocal ? version : 0, lookup.Settings, now, response, lookup.Rows);
+        return response;
     }
 
-    private static IPAddress ClientOf(in DnsQuery query, in DnsRequest request)
+    private static IPAddress GetClient(in DnsQuery query, in DnsRequest request)
     {
         if (!query.Edns.HasSubnet) return request.Client.ToIPAddress();
         Span<byte> address = stackalloc byte[PeerAddress.AddressBytesMax];
@@ -176,26 +177,26 @@ internal sealed class Responder
         return length + 3;
     }
 
-    private AnswerForm FormOf(in DnsQuery query, DnsSettings settings, bool isStream)
+    private ResponseOptions GetOptions(in DnsQuery query, DnsSettings settings, bool isStream)
     {
         bool isPlain = !isStream && query.Edns.PayloadSize <= PlainBytesMax;
         int bytes = isStream ? StreamBytesMax : isPlain ? PlainBytesMax : Math.Min((int)query.Edns.PayloadSize, DatagramBytesMax);
-        return new AnswerForm(
+        return new ResponseOptions(
             bytes,
-            isPlain ? Math.Min(PlainAnswersMax, settings.Config.UdpAnswerLimit) : int.MaxValue,
+            isPlain ? Math.Min(PlainResponsesMax, settings.Config.UdpAnswerLimit) : int.MaxValue,
             settings.IsRecursive,
             !settings.Config.DisableCompression,
             settings.Config.EnableTruncate,
             (uint)_time.GetUtcNow().ToUnixTimeSeconds());
     }
 
-    private void Served(in DnsQuery query, in DnsRequest request, (int Kept, int Total) answers, long start)
+    private void Served(in DnsQuery query, in DnsRequest request, (int Retained, int Total) answers, long start)
     {
         double elapsed = Stopwatch.GetElapsedTime(start).TotalMilliseconds;
         (query.Type == RecordType.Ptr ? _reverseTimes : _zoneTimes).Record(elapsed);
         if (!_logger.IsEnabled(LogLevel.Debug)) return;
         string name = DnsName.Format(query.Name), network = request.IsStream ? "tcp" : "udp";
-        if (answers.Kept < answers.Total) DnsLog.Trimmed(_logger, network, name, $"{answers.Kept}/{answers.Total}");
+        if (answers.Retained < answers.Total) DnsLog.Trimmed(_logger, network, name, $"{answers.Retained}/{answers.Total}");
         DnsLog.Served(_logger, name, query.Type.ToString().ToUpperInvariant(), $"{elapsed:0.###}ms", request.Client.ToString(), network);
     }
 }

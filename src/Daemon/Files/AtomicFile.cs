@@ -23,7 +23,7 @@ internal sealed class AtomicFile : IDisposable
     public static void Write(string path, ReadOnlySpan<byte> content, bool durable)
     {
         using AtomicFile file = Prepare(path, content, durable);
-        file.Place();
+        file.Replace();
         if (durable) DiskSync.SyncParentDirectory(path);
     }
 
@@ -49,7 +49,7 @@ internal sealed class AtomicFile : IDisposable
     }
 
     /// <summary>Renames the new file over the old one. The rename is not synced: a power failure may undo it.</summary>
-    public void Place()
+    public void Replace()
     {
         File.Move(_temporary, _path, overwrite: true);
         _placed = true;

@@ -12,7 +12,7 @@ internal sealed class FilterLexer(string text)
     /// <summary>The current position; the parser resets it to backtrack.</summary>
     public int Position { get; set; }
 
-    public FilterFaults Faults { get; } = new(text);
+    public FilterErrors Errors { get; } = new(text);
 
     public bool Literal(string literal)
     {
@@ -22,7 +22,7 @@ internal sealed class FilterLexer(string text)
             return true;
         }
 
-        Faults.Expect(Position, literal, isLiteral: true);
+        Errors.Expect(Position, literal, isLiteral: true);
         return false;
     }
 
@@ -44,7 +44,7 @@ internal sealed class FilterLexer(string text)
     public bool End()
     {
         if (Position == text.Length) return true;
-        Faults.ExpectEnd(Position);
+        Errors.ExpectEnd(Position);
         return false;
     }
 
@@ -108,14 +108,14 @@ internal sealed class FilterLexer(string text)
         int mark = Position;
         if (Quoted() is not { } key)
         {
-            Faults.Add(mark, "index", "Invalid index");
+            Errors.Add(mark, "index", "Invalid index");
             return null;
         }
 
         OptionalSpace();
         mark = Position;
         if (Literal("]")) return key;
-        Faults.Add(mark, "index", "Unclosed index expression");
+        Errors.Add(mark, "index", "Unclosed index expression");
         return null;
     }
 
@@ -132,7 +132,7 @@ internal sealed class FilterLexer(string text)
         int whole = Position;
         if (!Literal(".") || !Digits()) Position = whole;
         if (AtNumberEnd()) return text[start..Position];
-        Faults.Add(Position, "number", "Invalid number literal");
+        Errors.Add(Position, "number", "Invalid number literal");
         return null;
     }
 
@@ -165,7 +165,7 @@ internal sealed class FilterLexer(string text)
         int end = text.IndexOf(quote, Position);
         if (end < 0)
         {
-            Faults.Add(text.Length, "string", "Unterminated string literal");
+            Errors.Add(text.Length, "string", "Unterminated string literal");
             return null;
         }
 
@@ -173,7 +173,7 @@ internal sealed class FilterLexer(string text)
         Position = end + 1;
         if (quote == '`') return content;
         if (GoUnquote.TryUnquote(content, out string unquoted)) return unquoted;
-        Faults.Add(start, "string", "invalid syntax");
+        Errors.Add(start, "string", "invalid syntax");
         return content;
     }
 
@@ -185,7 +185,7 @@ internal sealed class FilterLexer(string text)
             return true;
         }
 
-        Faults.Expect(Position, name);
+        Errors.Expect(Position, name);
         return false;
     }
 }

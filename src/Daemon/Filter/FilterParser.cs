@@ -3,7 +3,7 @@ namespace Consul.Fast.Daemon.Filter;
 /// <summary>
 /// Parses filter expressions with a parsing expression grammar (PEG). Alternatives are tried in order; on failure, the error lists what was
 /// expected at the farthest position that any alternative reached. Alternatives that exist only for better error messages add to
-/// <see cref="FilterFaults"/> and fail the parse.
+/// <see cref="FilterErrors"/> and fail the parse.
 /// </summary>
 internal sealed class FilterParser
 {
@@ -27,7 +27,7 @@ internal sealed class FilterParser
             complete = lexer.End();
         }
 
-        error = complete && !lexer.Faults.Any ? "" : lexer.Faults.ToString();
+        error = complete && !lexer.Errors.Any ? "" : lexer.Errors.ToString();
         return error.Length == 0;
     }
 
@@ -61,7 +61,7 @@ internal sealed class FilterParser
         int mark = _lexer.Position;
         if (depth > MaxDepth)
         {
-            _lexer.Faults.Add(mark, "grouping", "Expression is nested too deeply");
+            _lexer.Errors.Add(mark, "grouping", "Expression is nested too deeply");
             return null;
         }
 
@@ -89,7 +89,7 @@ internal sealed class FilterParser
         if (SelectorFirst() is { } selectorFirst) return selectorFirst;
         _lexer.Position = mark;
         if (ValueFirst() is { } valueFirst) return valueFirst;
-        if (unmatchedAt >= 0) _lexer.Faults.Add(unmatchedAt, "grouping", "Unmatched parentheses");
+        if (unmatchedAt >= 0) _lexer.Errors.Add(unmatchedAt, "grouping", "Unmatched parentheses");
         return null;
     }
 
@@ -126,7 +126,7 @@ internal sealed class FilterParser
         else return null;
         mark = _lexer.Position;
         if (_lexer.Selector() is { } selector) return new FilterMatch(selector, op, value);
-        _lexer.Faults.Add(mark, "match", "Invalid selector");
+        _lexer.Errors.Add(mark, "match", "Invalid selector");
         return null;
     }
 

@@ -32,9 +32,9 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
         _connections.Opened();
         IHttp2Service service = config.Audit is not null ? AuditOrigin.Track(methods, connection.RemoteEndPoint) : methods;
         using var served = new Http2Connection(connection.Stream, connection.Input, service, timers) { StreamsMax = streamsMax };
-        string? fault = await served.RunAsync();
+        string? error = await served.RunAsync();
         _connections.Closed();
-        if (fault is not null) GrpcLog.BadPeer(logger, connection.RemoteEndPoint, fault);
+        if (error is not null) GrpcLog.BadPeer(logger, connection.RemoteEndPoint, error);
     }
 
     /// <summary>Consumes the HTTP/2 connection preface, which must arrive in time.</summary>

@@ -29,7 +29,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>The limit of concurrent streams per connection, as in Consul.</summary>
     internal const int StreamsMax = 2048;
 
-    private readonly ConnectionLimiter _limiter = new(ConnectionLimitOf(config));
+    private readonly ConnectionLimiter _limiter = new(GetConnectionLimit(config));
     private readonly List<TcpAcceptor> _acceptors = [];
     private readonly List<KeyValuePair<string, string>> _tags = [];
 
@@ -64,7 +64,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     }
 
     /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
-    public void Reload(AgentConfig reloaded) => _limiter.Limit = ConnectionLimitOf(reloaded);
+    public void Reload(AgentConfig reloaded) => _limiter.Limit = GetConnectionLimit(reloaded);
 
     /// <summary>Closes the ports and their connections, which ends all streams.</summary>
     public async ValueTask DisposeAsync()
@@ -72,7 +72,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         foreach (TcpAcceptor acceptor in _acceptors) await acceptor.DisposeAsync();
     }
 
-    private static int ConnectionLimitOf(AgentConfig config) =>
+    private static int GetConnectionLimit(AgentConfig config) =>
         config.Limits.RpcMaxConnectionsPerClient is > 0 and int limit ? Math.Max(limit, ConnectionLimitMin) : 0;
 
     private SingleProtocolServer CreateServer(Func<TlsHandshake>? handshake, bool allowsPlaintext = false) => new(

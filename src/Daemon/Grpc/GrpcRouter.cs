@@ -30,7 +30,7 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
 
     public static HeaderField ContentType { get; } = new("content-type", "application/grpc");
 
-    public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.Answer(ContentType);
+    public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.EncodeResponse(ContentType);
 
     /// <summary>Sends one reply. A caller that has disconnected does not receive it.</summary>
     public static async ValueTask<GrpcStatus> ReplyAsync<T>(Http2Stream stream, T reply, ProtobufParts.PartWriter<T> write)
@@ -74,9 +74,9 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
 
     public bool RetainsHeader(string name) => name is TokenHeader or MinIndexHeader or MaxWaitHeader;
 
-    public bool IsEnough(ReadOnlySpan<byte> body) => GrpcFrame.Look(body, RequestBytesMax, out _) != GrpcFrameStatus.Incomplete;
+    public bool IsEnough(ReadOnlySpan<byte> body) => GrpcFrame.Peek(body, RequestBytesMax, out _) != GrpcFrameStatus.Incomplete;
 
-    public async Task AnswerAsync(Http2Stream stream)
+    public async Task HandleAsync(Http2Stream stream)
     {
         metrics.IncrCounter("grpc.server.request.count");
         streams.Opened();
@@ -109,10 +109,10 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
         if (!_methods.TryGetValue(stream.Path, out var handler))
             return new(new GrpcStatus(GrpcCode.Unimplemented, DescribeUnknown(stream.Path)));
         if (IsBidirectional(stream.Path)) return handler(stream, default);
-        GrpcFrameStatus status = GrpcFrame.Look(stream.Body.Span, RequestBytesMax, out uint length);
+        GrpcFrameStatus status = GrpcFrame.Peek(stream.Body.Span, RequestBytesMax, out uint length);
         return status == GrpcFrameStatus.Message
             ? handler(stream, stream.Body.Slice(GrpcFrame.HeaderBytes, (int)length))
-            : new(GrpcFrame.ErrorOf(status, length, RequestBytesMax) ?? new GrpcStatus(GrpcCode.Internal, "unexpected EOF"));
+            : new(GrpcFrame.GetError(status, length, RequestBytesMax) ?? new GrpcStatus(GrpcCode.Internal, "unexpected EOF"));
     }
 
     private string DescribeUnknown(string path)

@@ -12,11 +12,11 @@ internal static partial class GrpcLog
     [LoggerMessage(5474, LogLevel.Warning, "closed a gRPC connection that does not speak HTTP/2: conn=from={Peer}")]
     public static partial void NoHttp2(ILogger logger, EndPoint peer);
 
-    [LoggerMessage(5476, LogLevel.Warning, "closed a gRPC connection after an HTTP/2 protocol error: conn=from={Peer} error={Fault}")]
-    public static partial void BadPeer(ILogger logger, EndPoint peer, string fault);
+    [LoggerMessage(5476, LogLevel.Warning, "closed a gRPC connection after an HTTP/2 protocol error: conn=from={Peer} error={Error}")]
+    public static partial void BadPeer(ILogger logger, EndPoint peer, string error);
 
     [LoggerMessage(5475, LogLevel.Error, "a gRPC call failed")]
-    public static partial void Failed(ILogger logger, Exception fault);
+    public static partial void Failed(ILogger logger, Exception ex);
 
     [LoggerMessage(5478, LogLevel.Warning, "a gRPC listener stays closed: key={Key} error={Error}")]
     public static partial void Closed(ILogger logger, string key, string error);

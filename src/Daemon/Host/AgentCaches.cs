@@ -28,7 +28,7 @@ internal sealed class AgentCaches : IDisposable
         var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
         ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
         Contacts = new LeaderContacts(services, datacenter, context.Time);
-        Cache = new AgentCache(services, authorizer, Contacts, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
+        Cache = new AgentCache(services, authorizer, Contacts, datacenter, GetLimits(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
@@ -61,7 +61,7 @@ internal sealed class AgentCaches : IDisposable
     public EventStreams Events { get; }
 
     /// <summary>Applies the reloadable settings.</summary>
-    public void Reload(AgentConfig config) => Cache.Reload(LimitsOf(config));
+    public void Reload(AgentConfig config) => Cache.Reload(GetLimits(config));
 
     public void Dispose()
     {
@@ -72,6 +72,6 @@ internal sealed class AgentCaches : IDisposable
         Cache.Dispose();
     }
 
-    private static CacheLimits LimitsOf(AgentConfig config) =>
+    private static CacheLimits GetLimits(AgentConfig config) =>
         new(config.Limits.CacheEntryFetchRate, config.Limits.CacheEntryFetchMaxBurst);
 }

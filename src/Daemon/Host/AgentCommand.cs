@@ -36,7 +36,7 @@ internal sealed class AgentCommand : ICommand
     public string Help => HelpText.ForCommand(
         "Usage: consul-fast agent [options]\n\n"
         + "  Starts the Consul agent and runs until an interrupt is received. The\n  agent represents a single node in a cluster."
-        + Examples.Of(Name),
+        + Examples.Format(Name),
         _flagSet);
 
     public IEnumerable<string> FlagNames => _flagSet.All.Select(static flag => flag.Name);
@@ -47,23 +47,23 @@ internal sealed class AgentCommand : ICommand
         {
             context.Error.WriteLine(error);
             _flagSet.WriteUsage(context.Error);
-            return Refuse(context, $"error parsing flags: {error}{_flagSet.Hint}");
+            return Reject(context, $"error parsing flags: {error}{_flagSet.Hint}");
         }
 
-        if (_flagSet.Arguments.Length > 0) return Refuse(context, $"Unexpected extra arguments: [{string.Join(' ', _flagSet.Arguments)}]");
-        ConfigEnvironment environment = ConfigEnvironment.ForHost(context.VariablesOf(EnvironmentSource.Prefix));
+        if (_flagSet.Arguments.Length > 0) return Reject(context, $"Unexpected extra arguments: [{string.Join(' ', _flagSet.Arguments)}]");
+        ConfigEnvironment environment = ConfigEnvironment.ForHost(context.GetVariables(EnvironmentSource.Prefix));
         try
         {
             if (_demo.Value && (_flags.Dev ?? new EnvironmentSource(environment.Variables).Dev()) != true)
-                return Refuse(context, "-demo requires -dev");
+                return Reject(context, "-demo requires -dev");
             LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
-            if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Refuse(context, unsuitable);
+            if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Reject(context, unsuitable);
             await using AgentLogging logging = AgentLogging.Create(loaded.Config.Logging, context.RawOut);
             return await RunAsync(loaded, logging, environment, context);
         }
         catch (ConfigException e)
         {
-            return Refuse(context, e.Message);
+            return Reject(context, e.Message);
         }
     }
 
@@ -114,9 +114,9 @@ internal sealed class AgentCommand : ICommand
         return exitCode.Value;
 
         // Reloads the configuration, preserving the node ID.
-        LoadedConfig Load(ConfigObject? given)
+        LoadedConfig Load(ConfigObject? autoConfig)
         {
-            LoadedConfig next = ConfigLoader.Load(Input() with { Given = given }, environment);
+            LoadedConfig next = ConfigLoader.Load(Input() with { AutoConfig = autoConfig }, environment);
             return next with { Config = next.Config with { Node = next.Config.Node with { Id = config.Node.Id } } };
         }
 
@@ -167,8 +167,8 @@ internal sealed class AgentCommand : ICommand
 
     private static void LogRemarks(LoadedConfig loaded, ILogger logger)
     {
-        foreach (string warning in loaded.Warnings.Concat(EffectNotes.Of(loaded))) logger.ConfigWarning(warning);
+        foreach (string warning in loaded.Warnings.Concat(EffectNotes.Describe(loaded))) logger.ConfigWarning(warning);
     }
 
-    private static int Refuse(CommandContext context, string message) => context.Fail($"==> {message}");
+    private static int Reject(CommandContext context, string message) => context.Fail($"==> {message}");
 }

@@ -51,7 +51,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly TokenStore _tokens;
     private readonly AuditLog? _audit;
     private readonly IAgentRole _role;
-    private readonly AgentCaches _kept;
+    private readonly AgentCaches _caches;
     private readonly LocalAgentHost _local;
     private readonly GrpcPorts _grpc;
     private readonly AgentHistory? _history;
@@ -85,10 +85,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _audit = AuditLog.Open(config, context.Time, context.Metrics, context.Logging);
         _role = config.Server.Enabled ? CreateServer() : CreateClient();
         (RpcServices services, ITokenResolver callers) = (_role.Services, _role.Tokens);
-        _kept = new AgentCaches(config, services, callers, _role as ClientNode, _timers, context);
-        _certificate = _role is ClientNode client ? CertificateOf(client) : null;
+        _caches = new AgentCaches(config, services, callers, _role as ClientNode, _timers, context);
+        _certificate = _role is ClientNode client ? CreateCertificate(client) : null;
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
-        _trust = certifies ? new CaRootsWatcher(_kept.Cache, _tls, context.Time, _logger) : null;
+        _trust = certifies ? new CaRootsWatcher(_caches.Cache, _tls, context.Time, _logger) : null;
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
@@ -105,14 +105,15 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         var events = new UserEvents(
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
-        _coordinates = config.Node.DisableCoordinates ? null : CoordinateSenderOf(services, callers);
+        _coordinates = config.Node.DisableCoordinates ? null : CreateCoordinateSender(services, callers);
         var server = _role as ServerNode;
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
-            services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Watch);
+            services, _caches, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Sampler);
         if (_audit is not null) Routes.Audit = new HttpAudit(_audit, callers);
-        _http = new HttpServer(Routes, HttpSettingsOf(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
-        _dns = DnsServerOf(services);
+        _http = new HttpServer(
+            Routes, CreateHttpOptions(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
+        _dns = CreateDnsServer(services);
         _watches = new AgentWatches(_local.Scripts, context.Logging, context.Time);
         _certificates = new CertificateWatch(_tls, context.Metrics, context.Time, _logger, () => _ = RenewWatchesAsync());
     }
@@ -142,7 +143,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _pools.StartAsync(rpcPort, restoreChecksum, IsServer ? _grpc.Tags : null);
         _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
         await _role.StartAsync(_join.FirstLanAttempt);
-        if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);
+        if (await _local.Agent.Changes.RunAsync(_local.Load) is { } error) throw new ConfigException(error);
         if (_context.Demo) await new DemoData(_role.Services, _config, _context.Time).WriteAsync();
         cancellation.ThrowIfCancellationRequested();
         _dns.Start();
@@ -174,11 +175,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             _pools.Reload(config);
             _role.Reload(config);
             _role.Overload.Reload(config.Limits);
-            _kept.Reload(config);
+            _caches.Reload(config);
             _grpc.Reload(config);
-            _http.Reload(HttpSettingsOf(config));
+            _http.Reload(CreateHttpOptions(config));
             // Only new requests are checked against the blocked endpoints.
-            if (blocksMore) _kept.Events.EndAll();
+            if (blocksMore) _caches.Events.EndAll();
             _dns.Reload(config);
             _watches.Start(config, watches);
             return null;
@@ -219,11 +220,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     Task<string?> IAgentControl.ForceLeaveAsync(string node, bool prune, bool wan) => _pools.ForceLeaveAsync(node, prune, wan);
 
-    async Task<CoordinatePoint?> IAgentControl.PlaceAsync() => await _pools.Lan.CoordinateAsync() is { } place
-        ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;
+    async Task<CoordinatePoint?> IAgentControl.GetCoordinateAsync() => await _pools.Lan.CoordinateAsync() is { } coordinate
+        ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
 
     async Task<IReadOnlyList<StatGroup>> IAgentControl.StatsAsync() =>
-        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Of(_config), .. _join.GetStats()];
+        [.. _role.GetStats(), .. await _pools.StatsAsync(), .. SettingStats.Get(_config), .. _join.GetStats()];
 
     private Task<string?> ReloadTlsAsync(AgentConfig config) => ConfigFileQueue.Shared.RunAsync(() => _tls.Reload(config));
 
@@ -267,26 +268,26 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     }
 
     private ClientNode CreateClient() => new(
-        _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, OwnDialer.Create(_config, _tls.Cluster, _context.Network),
+        _config, () => _tokens.AgentMaster, () => _pools.Lan.Members.Count, ServerDialers.Create(_config, _tls.Cluster, _context.Network),
         _timers, _context.Time, _context.Metrics, _context.Logging, _audit);
 
-    private ClusterJoin CreateClusterJoin() => ClusterJoin.Of(
+    private ClusterJoin CreateClusterJoin() => ClusterJoin.Create(
         _pools, _config, () => _role is ServerNode { Consensus.Status.LeaderAddress.Length: > 0 }, _discovery, _context.Time,
         _context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
 
     private MeshWatcher CreateMeshWatcher() => new(
-        MeshAgents.From(_config), new MeshSources(_kept.Cache, _kept.Views, _kept.Leaves, _local.Agent, _tokens), _context.Time,
+        MeshAgents.From(_config), new MeshSources(_caches.Cache, _caches.Views, _caches.Leaves, _local.Agent, _tokens), _context.Time,
         _context.Logging.CreateLogger("agent.proxycfg"));
 
     private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {
         ILogger logger = _context.Logging.CreateLogger(IsServer ? "agent.server.grpc" : "agent.grpc");
         var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger);
-        AgentXds.AddTo(ports.Methods, Mesh, callers, _tokens, _kept, _timers, _context);
+        AgentXds.AddTo(ports.Methods, Mesh, callers, _tokens, _caches, _timers, _context);
         return ports;
     }
 
-    private HttpOptions HttpSettingsOf(AgentConfig config) =>
+    private HttpOptions CreateHttpOptions(AgentConfig config) =>
         HttpSettings.From(config) with { UserToken = () => _tokens.User, Overload = _role.Overload };
 
     /// <summary>
@@ -294,9 +295,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     /// </summary>
     private (ulong LogIndex, CheckCounts Checks) Progress() => _role is ServerNode server
         ? (server.Consensus.Status.AppliedIndex, server.Store.Current.CountChecks())
-        : (0, CheckCounts.Of(_local.Agent.State.Checks()));
+        : (0, CheckCounts.Create(_local.Agent.State.Checks()));
 
-    private CoordinateSender CoordinateSenderOf(RpcServices servers, ITokenResolver callers)
+    private CoordinateSender CreateCoordinateSender(RpcServices servers, ITokenResolver callers)
     {
         var options = new CoordinateSenderOptions
         {
@@ -309,21 +310,22 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     }
 
     /// <summary>Creates the client's certificate manager, or returns null if the certificate is not issued by the servers.</summary>
-    private AgentCertificate? CertificateOf(ClientNode client)
+    private AgentCertificate? CreateCertificate(ClientNode client)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
-        if (_context.AutoConfig is { } given) given.TokenReplaced = _tokens.ReplaceGivenAsync;
+        if (_context.AutoConfig is { } autoConfig) autoConfig.TokenReplaced = _tokens.ReplaceAutoConfigTokensAsync;
         Enrollment? enrollment = _config.AutoEncrypt.Tls
             ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _discovery, _context.Time, logger) { Network = _context.Network }
             : _context.AutoConfig;
         return enrollment is null ? null : new AgentCertificate(
-            enrollment, _tls, _kept.Leaves, _kept.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time, logger);
+            enrollment, _tls, _caches.Leaves, _caches.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time,
+            logger);
     }
 
-    private DnsServer DnsServerOf(RpcServices servers)
+    private DnsServer CreateDnsServer(RpcServices servers)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.dns");
-        var catalog = new CatalogReader(servers, IsServer ? null : _kept.Cache, () => _tokens.Dns, _context.Metrics, logger);
+        var catalog = new CatalogReader(servers, IsServer ? null : _caches.Cache, () => _tokens.Dns, _context.Metrics, logger);
         var responder = new Responder(_config, catalog, VersionToRead, _context.Time, _context.Metrics, logger);
         return new DnsServer(_config, responder, _timers, logger);
     }
@@ -362,7 +364,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _local.DisposeAsync();
         if (_certificate is not null) await _certificate.DisposeAsync();
         if (_trust is not null) await _trust.DisposeAsync();
-        _kept.Dispose();
+        _caches.Dispose();
         await _join.DisposeAsync();
         await _pools.DisposeAsync();
         await _role.DisposeAsync();

@@ -39,7 +39,7 @@ internal sealed record AgentProcessContext(
     public void ReloadTelemetry(AgentConfig config)
     {
         if (LogLevels.TryParse(config.Logging.Level, out LogLevel level)) Logging.Level = level;
-        else Logging.CreateLogger("agent").InvalidLogLevelKept(config.Logging.Level);
+        else Logging.CreateLogger("agent").InvalidLogLevelIgnored(config.Logging.Level);
         Metrics.Reload(config.Telemetry);
     }
 }

@@ -23,14 +23,14 @@ internal sealed class AgentRunner(
         var start = new StartStep(signals, _logger, context.StopExitCode);
         if (await start.RunAsync(process.StartAsync, cancellation) is { } startExitCode) return startExitCode;
         _logger.Running();
-        if (FirstSteps.AddressOf(context.Config) is { } address)
+        if (StartupHints.GetAddress(context.Config) is { } address)
         {
             _logger.ServesApi(address);
-            _logger.TryCommand(FirstSteps.Command(address));
+            _logger.TryCommand(StartupHints.Command(address));
         }
 
         if (HeapState.Limit is > 0 and var limit) _logger.MemoryLimited(limit >> 20);
-        using var heap = new HeapKeeper(context.Time);
+        using var heap = new HeapMonitor(context.Time);
         Task<int> ended = process.Ended;
         while (true)
         {
@@ -77,7 +77,7 @@ internal sealed class AgentRunner(
         {
             _logger.Reloading();
             AgentConfig config = await ConfigFileQueue.Shared.RunAsync(context.ReadConfig);
-            if (await process.ReloadAsync(config) is { } refused) _logger.ReloadFailed(refused);
+            if (await process.ReloadAsync(config) is { } rejection) _logger.ReloadFailed(rejection);
         }
         catch (ConfigException e)
         {
@@ -106,9 +106,9 @@ internal sealed class AgentRunner(
             return Cli.ExitCode.Error;
         }
 
-        if (leave.Exception?.GetBaseException() is { } fault)
+        if (leave.Exception?.GetBaseException() is { } ex)
         {
-            _logger.LeaveFailed(fault.Message);
+            _logger.LeaveFailed(ex.Message);
             return Cli.ExitCode.Error;
         }
 

@@ -15,33 +15,33 @@ namespace Consul.Fast.Daemon.Host;
 internal static class ApiRoutes
 {
     public static RouteTable Create(
-        RpcServices services, AgentCaches kept, LocalAgent agent, TokenStore tokens, ITokenResolver callers, UserEvents events,
-        IAgentControl control, Func<AgentConfig> config, AgentHistory? history, AgentProcessContext context, RequestWatch? watch)
+        RpcServices services, AgentCaches caches, LocalAgent agent, TokenStore tokens, ITokenResolver callers, UserEvents events,
+        IAgentControl control, Func<AgentConfig> config, AgentHistory? history, AgentProcessContext context, RequestSampler? sampler)
     {
         string datacenter = context.Config.Node.Datacenter;
-        var routes = new RouteTable(watch);
-        var rights = new AgentAuthorization(callers, kept.Cache.Authorizer, context.Config.Node.Name);
+        var routes = new RouteTable(sampler);
+        var authorization = new AgentAuthorization(callers, caches.Cache.Authorizer, context.Config.Node.Name);
         var memory = new ResponseCacheBudget();
         MapPage(routes, context.Config);
         if (context.Config.Acl.Enabled)
             AclEndpoint.Map(routes, services, callers, context.Config.Node.PrimaryDatacenter);
         else AclEndpoint.MapDisabled(routes, services);
-        new ProfileEndpoint(config, rights).Map(routes);
-        new KvEndpoint(services, memory) { Changes = new(kept.Changes, memory) }.Map(routes);
+        new ProfileEndpoint(config, authorization).Map(routes);
+        new KvEndpoint(services, memory) { Changes = new(caches.Changes, memory) }.Map(routes);
         new KvHistoryEndpoint(services).Map(routes);
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);
-        new PreparedQueryEndpoint(services, kept.Cache, memory).Map(routes);
-        new CatalogEndpoint(services, kept.Cache, memory).Map(routes);
+        new PreparedQueryEndpoint(services, caches.Cache, memory).Map(routes);
+        new CatalogEndpoint(services, caches.Cache, memory).Map(routes);
         new ConfigEntryEndpoint(services).Map(routes);
-        new DiscoveryChainEndpoint(kept.Cache).Map(routes);
-        new HealthEndpoint(services, kept.Cache, kept.Views, memory).Map(routes);
-        new StreamEndpoint(kept.Events, services, kept.Contacts).Map(routes);
-        new InternalUiEndpoint(services, history, rights, context.Time).Map(routes);
-        new MetricsProxyEndpoint(rights, context.Logging.CreateLogger("agent.ui_metrics_proxy")).Map(routes);
+        new DiscoveryChainEndpoint(caches.Cache).Map(routes);
+        new HealthEndpoint(services, caches.Cache, caches.Views, memory).Map(routes);
+        new StreamEndpoint(caches.Events, services, caches.Contacts).Map(routes);
+        new InternalUiEndpoint(services, history, authorization, context.Time).Map(routes);
+        new MetricsProxyEndpoint(authorization, context.Logging.CreateLogger("agent.ui_metrics_proxy")).Map(routes);
         new MeshUiEndpoint(services, datacenter, [context.Config.Dns.Domain, context.Config.Dns.AltDomain]).Map(routes);
-        new IntentionEndpoint(services, kept.Cache).Map(routes);
-        new AuthorizeEndpoint(kept.Cache, rights, context.Config.Connect.AllowsByDefault).Map(routes);
+        new IntentionEndpoint(services, caches.Cache).Map(routes);
+        new AuthorizeEndpoint(caches.Cache, authorization, context.Config.Connect.AllowsByDefault).Map(routes);
         new FederationEndpoint(services).Map(routes);
         new CoordinateEndpoint(services, () => context.Config.Node.DisableCoordinates).Map(routes);
         new StatusEndpoint(services).Map(routes);
@@ -50,14 +50,14 @@ internal static class ApiRoutes
         new OperatorKeyringEndpoint(services).Map(routes);
         new KvReplicationEndpoint(services).Map(routes);
         new UsageEndpoint(services).Map(routes);
-        new EventEndpoint(services, events, context.Time, rights).Map(routes);
+        new EventEndpoint(services, events, context.Time, authorization).Map(routes);
         new ConnectCaEndpoint(services).Map(routes);
-        new AgentConnectEndpoint(kept.Cache, kept.Leaves).Map(routes);
+        new AgentConnectEndpoint(caches.Cache, caches.Leaves).Map(routes);
         new SnapshotEndpoint(services.Snapshots).Map(routes);
-        new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, rights, context.Time).Map(routes);
-        new DnsAccessEndpoint(tokens, rights).Map(routes);
-        RefusedEndpoint.Map(routes);
-        new AgentTopEndpoint(routes.Watch, rights).Map(routes);
+        new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, authorization, context.Time).Map(routes);
+        new DnsAccessEndpoint(tokens, authorization).Map(routes);
+        UnsupportedEndpoint.Map(routes);
+        new AgentTopEndpoint(routes.Sampler, authorization).Map(routes);
         foreach (Route route in routes.Routes)
         {
             if (callers.IsEnabled && route.Traits.BodyPermission is { } resources) route.BodyGate = new BodyGate(callers, resources);

@@ -31,8 +31,8 @@ internal sealed class ConfigWatch : IDisposable
         _reload = reload;
         _logger = logger;
         _loaded = _seen = Fingerprint();
-        var look = new CoalescedWork(ConfigFileQueue.Shared, Look);
-        _timer = time.CreateTimer(_ => look.Request(), null, s_interval, s_interval);
+        var poll = new CoalescedWork(ConfigFileQueue.Shared, Poll);
+        _timer = time.CreateTimer(_ => poll.Request(), null, s_interval, s_interval);
     }
 
     public void Dispose()
@@ -41,7 +41,7 @@ internal sealed class ConfigWatch : IDisposable
         _timer.Dispose();
     }
 
-    private void Look()
+    private void Poll()
     {
         if (_isDisposed) return;
         string files = Fingerprint();
@@ -80,7 +80,7 @@ internal sealed class ConfigWatch : IDisposable
                     hash.AppendData(SHA256.HashData(File.ReadAllBytes(file)));
                 }
             }
-            catch (Exception fault) when (GoErrors.IsFileFault(fault))
+            catch (Exception ex) when (GoErrors.IsFileError(ex))
             {
                 // The files may be in the middle of an update. If the error persists, the reload reports it.
                 hash.AppendData([0]);

@@ -25,7 +25,7 @@ internal static class DataDirectory
             File.WriteAllBytes(probe, []);
             File.Delete(probe);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"data_dir \"{path}\" cannot be written: {GoErrors.Reason(e, "")}", e);
         }

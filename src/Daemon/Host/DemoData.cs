@@ -123,7 +123,7 @@ internal sealed class DemoData(RpcServices servers, AgentConfig config, TimeProv
         RpcResult<TReply> result;
         // Even a new cluster rejects intentions until its leader has recorded that there are none to migrate.
         while ((result = await servers.CallAsync(method, request)).Error == IntentionGate.NotMigrated && !held.IsOver)
-            await held.PauseAsync(CancellationToken.None);
+            await held.BackOffAsync(CancellationToken.None);
         if (result.Error is { } error) throw new ConfigException($"failed to write the -demo data: {error}");
     }
 

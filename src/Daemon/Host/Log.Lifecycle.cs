@@ -14,35 +14,35 @@ internal static partial class LogLifecycle
     public static partial void KeyWaitsForStart(this ILogger logger, string key);
 
     [LoggerMessage(5002, LogLevel.Error, "Error starting agent: error={Error}")]
-    private static partial void StartRefused(this ILogger logger, string error);
+    private static partial void StartRejected(this ILogger logger, string error);
 
     [LoggerMessage(5017, LogLevel.Error, "Error starting agent")]
-    private static partial void StartBroken(this ILogger logger, Exception fault);
+    private static partial void StartBroken(this ILogger logger, Exception ex);
 
     [LoggerMessage(5019, LogLevel.Error, "{Failures}")]
     private static partial void StartJoinFailed(this ILogger logger, string failures);
 
     [LoggerMessage(5018, LogLevel.Error, "Error running agent")]
-    public static partial void RunBroken(this ILogger logger, Exception fault);
+    public static partial void RunBroken(this ILogger logger, Exception ex);
 
     /// <summary>
     /// Logs why the agent failed to start. Expected disk, network and configuration errors are logged with their message only; any other
     /// exception is a bug and is logged with its stack trace.
     /// </summary>
-    public static void StartFailed(this ILogger logger, Exception fault)
+    public static void StartFailed(this ILogger logger, Exception ex)
     {
-        bool expected = fault is IOException or InvalidDataException or UnauthorizedAccessException or SocketException
+        bool expected = ex is IOException or InvalidDataException or UnauthorizedAccessException or SocketException
             or ConfigException or OperationCanceledException;
-        if (fault is StartJoinException) logger.StartJoinFailed(fault.Message);
-        else if (expected) logger.StartRefused(fault.Message);
-        else logger.StartBroken(fault);
+        if (ex is StartJoinException) logger.StartJoinFailed(ex.Message);
+        else if (expected) logger.StartRejected(ex.Message);
+        else logger.StartBroken(ex);
     }
 
     [LoggerMessage(5003, LogLevel.Information, "Caught: signal={Signal}")]
     public static partial void CaughtSignal(this ILogger logger, string signal);
 
     [LoggerMessage(5004, LogLevel.Error, "Caught: signal={Signal} error={Error}")]
-    public static partial void RefusedSignal(this ILogger logger, string signal, string error);
+    public static partial void RejectedSignal(this ILogger logger, string signal, string error);
 
     [LoggerMessage(5005, LogLevel.Information, "Graceful shutdown disabled. Exiting")]
     public static partial void GracefulShutdownDisabled(this ILogger logger);
@@ -72,7 +72,7 @@ internal static partial class LogLifecycle
     public static partial void Running(this ILogger logger);
 
     [LoggerMessage(5014, LogLevel.Warning, "Invalid log level in new configuration: level={Level}")]
-    public static partial void InvalidLogLevelKept(this ILogger logger, string level);
+    public static partial void InvalidLogLevelIgnored(this ILogger logger, string level);
 
     [LoggerMessage(5015, LogLevel.Warning, "Could not remove PID file: file={File} error={Error}")]
     public static partial void PidFileNotRemoved(this ILogger logger, string file, string error);

@@ -24,7 +24,7 @@ internal static class NodeIdFile
         {
             return node.Id.Length > 0 ? Parse(node.Id, InvalidSetting) : Stored(node);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             string file = Path.Combine(node.DataDir, Name);
             throw new ConfigException($"failed to setup node ID: {GoErrors.File("open", file, e)}", e);
@@ -48,10 +48,10 @@ internal static class NodeIdFile
         return id;
     }
 
-    private static string Parse(string text, string fault)
+    private static string Parse(string text, string error)
     {
         string id = text.ToLowerInvariant();
-        return Guid.TryParseExact(id, "D", out _) ? id : throw new ConfigException($"failed to setup node ID: {fault}: {text}");
+        return Guid.TryParseExact(id, "D", out _) ? id : throw new ConfigException($"failed to setup node ID: {error}: {text}");
     }
 
     private static string NewId(NodeConfig node)

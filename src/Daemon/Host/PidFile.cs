@@ -22,7 +22,7 @@ internal sealed class PidFile : IDisposable
         {
             File.WriteAllText(path, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"Could not open pid file: {GoErrors.File("open", path, e)}", e);
         }
@@ -35,7 +35,7 @@ internal sealed class PidFile : IDisposable
         {
             File.Delete(_path);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             _logger.PidFileNotRemoved(_path, GoErrors.Reason(e, _path));
         }

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Host;
 /// </summary>
 internal static class SettingStats
 {
-    public static IEnumerable<StatGroup> Of(AgentConfig config)
+    public static IEnumerable<StatGroup> Get(AgentConfig config)
     {
         if (config.WithoutEffect.Count == 0 && config.WaitForRestart.Count == 0) yield break;
         yield return new StatGroup("configuration",

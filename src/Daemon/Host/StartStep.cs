@@ -44,7 +44,7 @@ internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logg
             {
                 if (signal == PosixSignal.SIGHUP)
                 {
-                    logger.RefusedSignal(ProcessSignals.Name(signal), "cannot reload before agent started");
+                    logger.RejectedSignal(ProcessSignals.Name(signal), "cannot reload before agent started");
                     continue;
                 }
 

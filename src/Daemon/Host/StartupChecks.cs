@@ -27,7 +27,7 @@ internal static class StartupChecks
         CheckDefaultPolicy(config.Acl);
         CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
-        if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
+        if (IntroTokens.Check(config.AutoConfig) is { } problem) throw new ConfigException(problem);
         if (InitialTokens.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
@@ -38,7 +38,7 @@ internal static class StartupChecks
 
     /// <summary>Runs the checks of startup and of the agent's components, without creating files or opening sockets.</summary>
     /// <returns>The errors. TLS files may be provisioned later, so <see cref="ConfigPreflight"/> only warns about them.</returns>
-    public static string[] Rehearse(AgentConfig config)
+    public static string[] DryRun(AgentConfig config)
     {
         Action[] checks =
         [

@@ -46,12 +46,12 @@ internal sealed class ValidateCommand : FlagCommand
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
-            string[] startupErrors = StartupChecks.Rehearse(loaded.Config);
-            var preflight = ConfigPreflight.Of(loaded.Config);
+            string[] startupErrors = StartupChecks.DryRun(loaded.Config);
+            var preflight = ConfigPreflight.Run(loaded.Config);
             string[] errors = [.. startupErrors, .. preflight.Errors];
             if (errors.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(errors)}");
             if (_quiet.Value) return ExitCode.Success;
-            string[] warnings = [.. loaded.Warnings, .. preflight.Warnings, .. EffectNotes.Of(loaded)];
+            string[] warnings = [.. loaded.Warnings, .. preflight.Warnings, .. EffectNotes.Describe(loaded)];
             foreach (string warning in warnings) context.Error.WriteLine(warning);
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;

@@ -14,34 +14,34 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
     /// <summary>Allows every request.</summary>
     public static readonly AgentAuthorization Open = new(OpenAccess.Instance, DeliveryAuthorizer.Open, "");
 
-    public bool AreAsked => tokens.IsEnabled;
+    public bool IsEnabled => tokens.IsEnabled;
 
     public string Node => node;
 
     /// <summary>Wraps a handler to require read permission on the resource for this node.</summary>
     public HttpHandler Reads(AccessResource resource, HttpHandler handler) =>
-        Needs(handler, rights => rights.MayRead(resource, node));
+        Needs(handler, authorizer => authorizer.MayRead(resource, node));
 
     /// <summary>Wraps a handler to require write permission on the resource for this node.</summary>
     public HttpHandler Writes(AccessResource resource, HttpHandler handler) =>
-        Needs(handler, rights => rights.MayWrite(resource, node));
+        Needs(handler, authorizer => authorizer.MayWrite(resource, node));
 
     /// <summary>
     /// Wraps a handler that does its own authorization based on the data it finds. Unknown tokens are rejected before the handler runs.
     /// </summary>
-    public HttpHandler Asks(Func<HttpExchange, Authorizer, ValueTask> handler)
+    public HttpHandler WithAuthorizer(Func<HttpExchange, Authorizer, ValueTask> handler)
     {
-        if (!AreAsked) return exchange => handler(exchange, Authorizer.ManageAll);
+        if (!IsEnabled) return exchange => handler(exchange, Authorizer.ManageAll);
         return exchange =>
         {
             ValueTask<ResolvedToken> resolving = tokens.ResolveAsync(exchange.Token());
             return resolving.IsCompletedSuccessfully
-                ? Answer(exchange, resolving.Result, handler) : AnswerLaterAsync(exchange, resolving, handler);
+                ? Invoke(exchange, resolving.Result, handler) : InvokeLaterAsync(exchange, resolving, handler);
         };
     }
 
     /// <summary>Resolves a token other than the request's.</summary>
-    public ValueTask<ResolvedToken> OfAsync(string secret) => tokens.ResolveAsync(secret);
+    public ValueTask<ResolvedToken> ResolveAsync(string secret) => tokens.ResolveAsync(secret);
 
     /// <summary>Returns the permissions that apply to a result delivered after blocking.</summary>
     /// <param name="earlier">The permissions that the request started with.</param>
@@ -51,22 +51,23 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
 
     /// <summary>Returns the error for a token that may not read a service. It names the missing permission.</summary>
     public ValueTask<string> ExplainServiceDenialAsync(string token, string service) =>
-        ExplainDenialAsync(token, rights => rights.MayRead(AccessResource.Service, service));
+        ExplainDenialAsync(token, authorizer => authorizer.MayRead(AccessResource.Service, service));
 
-    private HttpHandler Needs(HttpHandler handler, Func<Authorizer, bool> isAllowed) => !AreAsked ? handler : Asks((exchange, rights) =>
-        isAllowed(rights) ? handler(exchange) : RefuseAsync(exchange, isAllowed));
+    private HttpHandler Needs(
+        HttpHandler handler, Func<Authorizer, bool> isAllowed) => !IsEnabled ? handler : WithAuthorizer((exchange, authorizer) =>
+        isAllowed(authorizer) ? handler(exchange) : DenyAsync(exchange, isAllowed));
 
-    private async ValueTask RefuseAsync(HttpExchange exchange, Func<Authorizer, bool> isAllowed) =>
+    private async ValueTask DenyAsync(HttpExchange exchange, Func<Authorizer, bool> isAllowed) =>
         exchange.Error(await ExplainDenialAsync(exchange.Token(), isAllowed));
 
     private async ValueTask<string> ExplainDenialAsync(string token, Func<Authorizer, bool> isAllowed) =>
-        Denial.Of(await tokens.ResolveAsync(token), isAllowed, static (rights, test) => test(rights));
+        Denial.Evaluate(await tokens.ResolveAsync(token), isAllowed, static (authorizer, test) => test(authorizer));
 
-    private static async ValueTask AnswerLaterAsync(
+    private static async ValueTask InvokeLaterAsync(
         HttpExchange exchange, ValueTask<ResolvedToken> resolving, Func<HttpExchange, Authorizer, ValueTask> handler) =>
-        await Answer(exchange, await resolving, handler);
+        await Invoke(exchange, await resolving, handler);
 
-    private static ValueTask Answer(HttpExchange exchange, ResolvedToken caller, Func<HttpExchange, Authorizer, ValueTask> handler)
+    private static ValueTask Invoke(HttpExchange exchange, ResolvedToken caller, Func<HttpExchange, Authorizer, ValueTask> handler)
     {
         if (caller.Error is { } unresolved)
         {
@@ -83,7 +84,7 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
         HttpExchange exchange, ResolvedToken caller, Func<HttpExchange, Authorizer, ValueTask> handler)
     {
         var denial = new Denial();
-        await handler(exchange, caller.Authorizer.Telling(denial));
+        await handler(exchange, caller.Authorizer.WithDenialRecorder(denial));
         if (denial.IsRecorded && exchange.ErrorText is { } error && RpcErrors.IsPermissionDenied(error))
             exchange.Error(denial.TextFor(caller));
     }

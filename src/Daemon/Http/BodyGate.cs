@@ -16,7 +16,8 @@ internal sealed class BodyGate(ITokenResolver tokens, AccessResource[] resources
     public async ValueTask<string?> CheckAsync(HttpExchange exchange, ReadOnlyMemory<byte> body)
     {
         string local = exchange.Options.Datacenter;
-        if ((exchange.Datacenter() is { Length: > 0 } asked && asked != local) || NamesOtherDatacenter(body.Span, local)) return null;
+        if ((exchange.Datacenter() is { Length: > 0 } requested && requested != local) || NamesOtherDatacenter(body.Span, local))
+            return null;
         ResolvedToken caller = await tokens.ResolveAsync(exchange.Token());
         // Other errors, such as unreachable servers, say nothing about the token.
         if (caller.Error is { } error) return caller.IsUnknown ? error : null;

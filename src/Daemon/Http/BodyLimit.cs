@@ -13,7 +13,7 @@ internal readonly record struct BodyLimit(long Bytes, string Setting = "")
 
     /// <summary>Returns the error message for an oversized body.</summary>
     /// <param name="declared">The request's declared length; null for a chunked request.</param>
-    public string Refusal(long? declared)
+    public string FormatError(long? declared)
     {
         string body = declared is { } length ? $"Request body({length} bytes)" : "Request body";
         string see = Setting.Length == 0 ? "" : $" See https://www.consul.io/docs/agent/options.html#{Setting}.";

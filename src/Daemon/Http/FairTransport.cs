@@ -11,20 +11,20 @@ internal sealed class FairTransport(PipeReader input, PipeWriter output, Socket 
 {
     public PipeReader Input { get; } = new Reader(input, socket);
 
-    public PipeWriter Output => Refusals;
+    public PipeWriter Output => Rejections;
 
-    public RefusalWriter Refusals { get; } = new(output);
+    public RejectionWriter Rejections { get; } = new(output);
 
     private sealed class Reader(PipeReader input, Socket socket) : PipeReader
     {
         /// <summary>The number of reads between two polls of the socket; a power of two. Each poll is a system call.</summary>
-        private const int ReadsPerLook = 32;
+        private const int ReadsPerPoll = 32;
 
         /// <summary>
         /// The connection yields after this many consecutive polls find data. A client that is merely fast does not have pending data that
         /// often.
         /// </summary>
-        private const int LooksPerTurn = 4;
+        private const int PollsPerTurn = 4;
 
         /// <summary>
         /// How long the connection yields. Meanwhile its buffer fills, which pauses reading from the socket; processing then resumes on the
@@ -33,10 +33,10 @@ internal sealed class FairTransport(PipeReader input, PipeWriter output, Socket 
         private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(1);
 
         private uint _reads;
-        private int _busyLooks;
+        private int _busyPolls;
 
         public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
-            ++_reads % ReadsPerLook == 0 && IsTurnOver() ? RestAndReadAsync(cancellationToken) : input.ReadAsync(cancellationToken);
+            ++_reads % ReadsPerPoll == 0 && IsTurnOver() ? RestAndReadAsync(cancellationToken) : input.ReadAsync(cancellationToken);
 
         public override bool TryRead(out ReadResult result) => input.TryRead(out result);
 
@@ -50,9 +50,9 @@ internal sealed class FairTransport(PipeReader input, PipeWriter output, Socket 
 
         private bool IsTurnOver()
         {
-            _busyLooks = HasData() ? _busyLooks + 1 : 0;
-            if (_busyLooks < LooksPerTurn) return false;
-            _busyLooks = 0;
+            _busyPolls = HasData() ? _busyPolls + 1 : 0;
+            if (_busyPolls < PollsPerTurn) return false;
+            _busyPolls = 0;
             return true;
         }
 

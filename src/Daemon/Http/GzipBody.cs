@@ -15,7 +15,7 @@ internal static class GzipBody
     private static readonly WeakReference<Compressed?> s_last = new(null);
 
     /// <summary>Compresses on the calling thread.</summary>
-    public static byte[] Of(ReadOnlySpan<byte> body)
+    public static byte[] Compress(ReadOnlySpan<byte> body)
     {
         var buffer = new PooledBuffer();
         try

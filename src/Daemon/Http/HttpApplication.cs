@@ -32,7 +32,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     }
 
     /// <summary>Whether every request is reported to a request watch or the debug log, which requires its exchange.</summary>
-    public bool ReportsEachRequest => routes.Watch.IsActive || logger.IsEnabled(LogLevel.Debug);
+    public bool ReportsEachRequest => routes.Sampler.IsActive || logger.IsEnabled(LogLevel.Debug);
 
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
@@ -60,7 +60,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
         catch (OutOfMemoryException exception) when (!context.HasStarted)
         {
-            return RefuseAsync(context, exception);
+            return RejectAsync(context, exception);
         }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
@@ -79,9 +79,9 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             {
                 await pending;
             }
-            catch (BodyTooLargeException refusal)
+            catch (BodyTooLargeException rejection)
             {
-                await exchange.RefuseBodyAsync(refusal.Message);
+                await exchange.RejectBodyAsync(rejection.Message);
             }
             catch (BodyDeniedException denial)
             {
@@ -94,7 +94,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
         catch (OutOfMemoryException exception) when (!exchange.HasStarted)
         {
-            await RefuseAsync(exchange, exception);
+            await RejectAsync(exchange, exception);
         }
         catch (Exception exception) when (exception is not BadHttpRequestException)
         {
@@ -215,11 +215,11 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
 
         if (exchange.Warning is { } warning) LogWarning(exchange, warning);
-        if (meter is not null && exchange.Route?.IsApi == true && !exchange.TakesItsTime) meter.Record(start);
+        if (meter is not null && exchange.Route?.IsApi == true && !exchange.IsLongRunning) meter.Record(start);
         exchange.Route?.Timings?.Record(exchange.Method, start, exchange.ErrorText is not null);
         if (exchange.Options.Overload is { IsCounting: true } overload && exchange.Route?.IsApi == true) overload.Count(exchange.Requester);
-        if (routes.Watch.IsActive && exchange.Route?.IsApi == true)
-            routes.Watch.Record(exchange.RemoteIp, exchange.Token(), $"{exchange.Method} {exchange.Path}", start);
+        if (routes.Sampler.IsActive && exchange.Route?.IsApi == true)
+            routes.Sampler.Record(exchange.RemoteIp, exchange.Token(), $"{exchange.Method} {exchange.Path}", start);
         if (!logger.IsEnabled(LogLevel.Debug)) return;
         string latency = GoDuration.Format(Stopwatch.GetElapsedTime(start));
         HttpLog.RequestFinished(logger, exchange.Method, LogUrl.Redact(exchange.RawTarget), exchange.RemoteEndPoint, latency);
@@ -233,7 +233,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     }
 
     /// <summary>Responds to a request that ran out of memory. Its memory has been released, so other requests can continue.</summary>
-    private async Task RefuseAsync(HttpExchange exchange, OutOfMemoryException exception)
+    private async Task RejectAsync(HttpExchange exchange, OutOfMemoryException exception)
     {
         try
         {

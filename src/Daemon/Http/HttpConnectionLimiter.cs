@@ -12,7 +12,7 @@ internal sealed class HttpConnectionLimiter(int limit)
 {
     private static readonly TimeSpan WriteBudget = TimeSpan.FromMilliseconds(10);
 
-    private static readonly byte[] Refusal =
+    private static readonly byte[] TooManyConnectionsResponse =
     [
         .. "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 81\r\nConnection: close\r\n\r\n"u8,
         .. "Your IP is issuing too many concurrent connections, please rate limit your calls\n"u8,
@@ -35,11 +35,11 @@ internal sealed class HttpConnectionLimiter(int limit)
     public void Leave(IPAddress address) => _limiter.Leave(address);
 
     /// <summary>Sends the 429 response to a client that has too many connections.</summary>
-    public static async Task RefuseAsync(ConnectionContext connection)
+    public static async Task RejectAsync(ConnectionContext connection)
     {
         try
         {
-            await connection.Transport.Output.WriteAsync(Refusal).AsTask().WaitAsync(WriteBudget);
+            await connection.Transport.Output.WriteAsync(TooManyConnectionsResponse).AsTask().WaitAsync(WriteBudget);
         }
         catch (TimeoutException)
         {

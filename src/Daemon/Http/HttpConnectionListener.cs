@@ -17,8 +17,8 @@ namespace Consul.Fast.Daemon.Http;
 /// </summary>
 internal sealed class HttpConnectionListener : IConnectionListener
 {
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(1);
 
     private readonly Socket _listener;
     private readonly bool _isEncrypted;
@@ -52,10 +52,10 @@ internal sealed class HttpConnectionListener : IConnectionListener
     /// <summary>Returns the next connection, or null if the listener is closed.</summary>
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        var backoff = new Backoff(PauseMin, PauseMax);
+        var backoff = new Backoff(BackoffMin, BackoffMax);
         while (!_stop.IsCancellationRequested)
         {
-            await OpenFiles.OfProcess.WaitForRoomAsync(ConnectionUse.Client, _logger, _stop.Token);
+            await OpenFiles.OfProcess.WaitForCapacityAsync(ConnectionUse.Client, _logger, _stop.Token);
             try
             {
                 ValueTask<Socket> arrival = _listener.AcceptAsync(_stop.Token);
@@ -67,7 +67,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
             {
                 return null;
             }
-            catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            catch (SocketException ex) when (ex.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
                 // The client disconnected while in the backlog; accept the next connection.
             }

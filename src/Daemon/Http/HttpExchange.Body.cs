@@ -15,7 +15,7 @@ internal sealed partial class HttpExchange
     /// How long the rest of a rejected body is drained. Most clients send the whole body before reading the response, and closing the
     /// connection earlier would lose the response.
     /// </summary>
-    private static readonly TimeSpan RefusedBodyTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RejectedBodyTime = TimeSpan.FromSeconds(30);
 
     /// <summary>Whether the body that was last read is expensive to decode.</summary>
     internal bool HasExpensiveBody { get; private set; }
@@ -57,14 +57,14 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>Responds 413, then drains the rest of the body so that an HTTP/1 client can read the response.</summary>
-    internal async ValueTask RefuseBodyAsync(string text)
+    internal async ValueTask RejectBodyAsync(string text)
     {
         Text(StatusCodes.Status413PayloadTooLarge, text);
         await CompleteAsync();
         // An HTTP/2 client stops sending at an error status and waits for the end of the stream, which Kestrel then resets.
         if (HttpProtocol.IsHttp2(_request.Protocol)) return;
         await _responseBody.Writer.FlushAsync();
-        using var enough = new CancellationTokenSource(RefusedBodyTime);
+        using var enough = new CancellationTokenSource(RejectedBodyTime);
         try
         {
             for (ReadResult part = default; !part.IsCompleted; BodyReader.AdvanceTo(part.Buffer.End))
@@ -89,7 +89,7 @@ internal sealed partial class HttpExchange
         return JsonBodyLimits.Check(body.Span) is { } error ? throw new BodyTooLargeException(error) : body;
     }
 
-    private BodyTooLargeException TooLarge(BodyLimit limit) => new(limit.Refusal(ContentLength));
+    private BodyTooLargeException TooLarge(BodyLimit limit) => new(limit.FormatError(ContentLength));
 
     private async ValueTask<ReadOnlyMemory<byte>> ReadBodySlowAsync(PipeReader reader, BodyLimit limit)
     {

@@ -58,7 +58,7 @@ internal sealed partial class HttpExchange
     internal bool HasStarted => _started;
 
     /// <summary>Whether this is a blocking query or a stream, whose duration depends on a change or on the client.</summary>
-    internal bool TakesItsTime => _isStream || (_query.Count > 0 && _query.Has("index"));
+    internal bool IsLongRunning => _isStream || (_query.Count > 0 && _query.Has("index"));
 
     /// <summary>Whether JSON output is indented.</summary>
     public bool IsPretty => _options.Node.DevMode || (_query.Count > 0 && _query.Has("pretty"));
@@ -246,7 +246,7 @@ internal sealed partial class HttpExchange
         if (_started) return default;
         if (_deferredJson is not null) return CompleteDeferredAsync();
         if (_read is not null) MeasureBody();
-        if (TakesItsTime && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
+        if (IsLongRunning && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
         if (!_shared.IsEmpty) return CompleteSharedAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
         Task started = StartHead(_body.WrittenCount);

@@ -28,7 +28,7 @@ internal sealed partial class HttpExchange
             }
 
             if (!TryDecodePath(path, out byte[]? asNamed)) return false;
-            if (asNamed is not null && IsWrite && RefusesName(routes, asNamed)) return false;
+            if (asNamed is not null && IsWrite && RejectUncleanName(routes, asNamed)) return false;
             if (routes.LacksSlash(PathChars))
             {
                 Redirect(UrlPath.Escape(_decoded) + "/");
@@ -63,7 +63,7 @@ internal sealed partial class HttpExchange
     /// Rejects a write whose name would change when the path is cleaned. Clients follow redirects silently, and would write or delete a
     /// different key. Reads are still redirected, because clients that join key segments with an extra slash rely on it.
     /// </summary>
-    private bool RefusesName(RouteTable routes, ReadOnlySpan<byte> path)
+    private bool RejectUncleanName(RouteTable routes, ReadOnlySpan<byte> path)
     {
         if (routes.Match(Encoding.Latin1.GetString(path)) is not { IsPrefix: true, IsApi: true } route) return false;
         string name = GoText.Quote(Encoding.UTF8.GetString(path[route.Pattern.Length..]));

@@ -35,7 +35,7 @@ internal sealed partial class HttpExchange
 
     // The raw request target, followed by the bounds of its path.
     private string _target = "";
-    private RefusalWriter? _refusals;
+    private RejectionWriter? _rejections;
     private int _pathStart;
     private int _pathEnd;
 
@@ -163,12 +163,12 @@ internal sealed partial class HttpExchange
             _request = features.Get<IHttpRequestFeature>()!;
             _response = features.Get<IHttpResponseFeature>()!;
             _responseBody = features.Get<IHttpResponseBodyFeature>()!;
-            _refusals = features.Get<RefusalWriter>();
+            _rejections = features.Get<RejectionWriter>();
             _http1 = features.Get<Http1Reader>();
         }
 
         _http1?.BeginRequest(_request.Headers);
-        if (_refusals is not null) _refusals.IsAnswering = true;
+        if (_rejections is not null) _rejections.IsResponding = true;
         _options = options;
         _target = _request.RawTarget;
         FindPath();
@@ -188,7 +188,7 @@ internal sealed partial class HttpExchange
         _route = null;
         Warning = null;
         _target = "";
-        if (_refusals is not null) _refusals.IsAnswering = false;
+        if (_rejections is not null) _rejections.IsResponding = false;
         _http1?.EndRequest();
         _aborted?.Dispose();
         _aborted = null;

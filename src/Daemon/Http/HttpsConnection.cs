@@ -97,14 +97,14 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
 
         // Wait on the poller: an operation that waits on the socket itself registers it with the runtime's event loop permanently.
         if (Poller is not null) await WaitAsync(_encrypted!);
-        if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } refusal) return refusal;
+        if (await PlainClient.MeetAsync(Socket, _deadline.Token) is { } rejection) return rejection;
         TlsOutcome outcome = await handshake.RunAsync(_encrypted!, CancellationToken.None);
         if (outcome.Stream is null) return _deadline.IsCancellationRequested ? TlsHandshake.TimedOut : outcome.Failure;
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         _stream = outcome.Stream;
-        IsHttp2 = outcome.Facts!.Alpn == "h2";
-        if (IsHttp2 && outcome.Facts.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
-        ((ITlsConnectionFeature)this).ClientCertificate = outcome.Facts.PeerCertificate;
+        IsHttp2 = outcome.Info!.Alpn == "h2";
+        if (IsHttp2 && outcome.Info.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
+        ((ITlsConnectionFeature)this).ClientCertificate = outcome.Info.PeerCertificate;
         if (_encrypted is PolledStream polled) polled.CompletesOnThreadPool = false;
         _receiving = ReceiveAsync(_stream, _input.Writer);
         return null;
@@ -113,7 +113,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
     public override (IRequestSource Source, ResponseWriter Output) OpenDirect(SocketPoller poller)
     {
         var output = new ResponseWriter(Socket, Decrypted);
-        _closed.Token.UnsafeRegister(static state => ((ResponseWriter)state!).MarkGone(), output);
+        _closed.Token.UnsafeRegister(static state => ((ResponseWriter)state!).MarkAborted(), output);
         return (new DecryptedSource(_input.Reader, _inputEnded), output);
     }
 
@@ -130,7 +130,7 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         // Leave first, so that a client that reconnects as soon as it sees the end is within its limit.
         Leave();
         await _input.Reader.CompleteAsync();
-        if (_stream is not null) await FarewellAsync(_stream);
+        if (_stream is not null) await SendCloseNotifyAsync(_stream);
         Abort();
         await _receiving;
         if (_stream is not null) await _stream.DisposeAsync();
@@ -145,18 +145,18 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
         Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(unread.Input, _inputEnded.Token);
         var transport = new FairTransport(http1 ?? unread.Input, unread.Output, Socket);
         Features.Set(http1);
-        Features.Set(transport.Refusals);
+        Features.Set(transport.Rejections);
         return transport;
     }
 
-    private async Task FarewellAsync(SslStream stream)
+    private async Task SendCloseNotifyAsync(SslStream stream)
     {
         try
         {
             if (IsHandedOver) await Transport.Output.CompleteAsync();
             await stream.ShutdownAsync().WaitAsync(CloseLimit);
         }
-        catch (Exception gone) when (gone is TimeoutException or InvalidOperationException || CloseReason.IsLoss(gone))
+        catch (Exception ex) when (ex is TimeoutException or InvalidOperationException || CloseReason.IsLoss(ex))
         {
             // The client has disconnected or is not reading.
         }
@@ -178,9 +178,9 @@ internal sealed class HttpsConnection : ClientConnection, ITlsConnectionFeature,
                 if (flushed.IsCompleted || flushed.IsCanceled) break;
             }
         }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
         {
-            failure = new ConnectionResetException(CloseReason.FromException(gone).Text, gone);
+            failure = new ConnectionResetException(CloseReason.FromException(ex).Text, ex);
         }
 
         await input.CompleteAsync(failure);

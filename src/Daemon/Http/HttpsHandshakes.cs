@@ -11,7 +11,7 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
     /// <summary>
     /// The handshake timeout for a client over the connection limit, which gets the 429 response only if it is fast enough.
     /// </summary>
-    private static readonly TimeSpan RefusalLimit = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RejectionTimeout = TimeSpan.FromMilliseconds(250);
 
     private readonly HashSet<HttpsConnection> _inFlight = [];
     private volatile bool _isStopped;
@@ -31,7 +31,7 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
         {
             // A reload may remove the certificate while the port is open.
             string? failure = tls.HasCertificate
-                ? await connection.OpenAsync(tls.ForHttps(), isAdmitted ? limit : RefusalLimit) : "tls: no certificate is configured";
+                ? await connection.OpenAsync(tls.ForHttps(), isAdmitted ? limit : RejectionTimeout) : "tls: no certificate is configured";
             if (failure is { Length: > 0 } && isAdmitted && !_isStopped)
                 HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
             return failure is null;

@@ -34,7 +34,7 @@ internal static partial class HttpLog
     public static partial void HandshakeFailed(ILogger logger, EndPoint? from, string reason);
 
     [LoggerMessage(5213, LogLevel.Error, "target URL path is not allowed: path={Path} path_allowlist=[{Allowlist}]")]
-    public static partial void MetricsPathRefused(ILogger logger, string path, IReadOnlyList<string> allowlist);
+    public static partial void MetricsPathRejected(ILogger logger, string path, IReadOnlyList<string> allowlist);
 
     [LoggerMessage(5214, LogLevel.Error, "http: proxy error: server={Server} error={Error}")]
     public static partial void MetricsServerFailed(ILogger logger, string server, string error);

@@ -12,7 +12,8 @@ internal static class PlainClient
     /// <summary>How long the client has to read the response and close the connection.</summary>
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(1);
 
-    private static readonly byte[] Answer = "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"u8.ToArray();
+    private static readonly byte[] Response =
+        "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"u8.ToArray();
 
     /// <summary>
     /// Peeks at the first byte. Returns null if it starts a TLS handshake; otherwise the reason for closing the connection, which is empty
@@ -34,10 +35,10 @@ internal static class PlainClient
             }
 
             if (!IsRequest(head)) return "tls: first record does not look like a TLS handshake";
-            await RefuseAsync(socket, deadline);
+            await RejectAsync(socket, deadline);
             return "client sent an HTTP request to an HTTPS server";
         }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
         {
             return deadline.IsCancellationRequested ? "i/o timeout" : "";
         }
@@ -50,9 +51,9 @@ internal static class PlainClient
     /// <summary>
     /// Sends the error and drains the request. Closing with unread data would reset the connection and lose the response.
     /// </summary>
-    private static async Task RefuseAsync(Socket socket, CancellationToken deadline)
+    private static async Task RejectAsync(Socket socket, CancellationToken deadline)
     {
-        await socket.SendAsync(Answer, SocketFlags.None, deadline);
+        await socket.SendAsync(Response, SocketFlags.None, deadline);
         socket.Shutdown(SocketShutdown.Send);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(deadline);
         limit.CancelAfter(CloseLimit);
@@ -64,7 +65,7 @@ internal static class PlainClient
                 // Discard the data.
             }
         }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
         {
             // The response has already been sent.
         }

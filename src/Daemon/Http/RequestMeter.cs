@@ -18,11 +18,11 @@ internal sealed class RequestMeter
     public void Record(long startTimestamp)
     {
         long nanoseconds = Math.Max(StepsPerDoubling, (long)Stopwatch.GetElapsedTime(startTimestamp).TotalNanoseconds);
-        Interlocked.Increment(ref _lanes[Environment.CurrentManagedThreadId % Lanes][StepOf((ulong)nanoseconds)]);
+        Interlocked.Increment(ref _lanes[Environment.CurrentManagedThreadId % Lanes][GetStep((ulong)nanoseconds)]);
     }
 
     /// <summary>Returns the statistics since the last call and resets the counters.</summary>
-    public Figures Take()
+    public LatencyStats Take()
     {
         var counts = new int[Steps];
         int total = 0;
@@ -36,10 +36,10 @@ internal sealed class RequestMeter
             }
         }
 
-        return new Figures(total, Below(counts, total, 0.5), Below(counts, total, 0.99));
+        return new LatencyStats(total, Below(counts, total, 0.5), Below(counts, total, 0.99));
     }
 
-    internal static int StepOf(ulong nanoseconds)
+    internal static int GetStep(ulong nanoseconds)
     {
         int doubling = BitOperations.Log2(nanoseconds);
         int step = (int)(nanoseconds >> (doubling - 3)) & (StepsPerDoubling - 1);
@@ -60,5 +60,5 @@ internal sealed class RequestMeter
     /// <param name="Count">The number of requests.</param>
     /// <param name="P50">The median latency in milliseconds; null if there were no requests.</param>
     /// <param name="P99">The 99th percentile latency in milliseconds; null if there were no requests.</param>
-    internal readonly record struct Figures(int Count, double? P50, double? P99);
+    internal readonly record struct LatencyStats(int Count, double? P50, double? P99);
 }

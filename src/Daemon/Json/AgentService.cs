@@ -20,7 +20,7 @@ internal readonly record struct AgentService(
     [property: Field(OmitEmpty = true)] ServiceConnect? Connect,
     string Datacenter)
 {
-    public static AgentService Of(NodeService service, string datacenter, string contentHash = "") => new(
+    public static AgentService From(NodeService service, string datacenter, string contentHash = "") => new(
         service,
         contentHash,
         ServiceKinds.IsProxy(service.Kind) ? Shown(service.Proxy) : null,

@@ -12,12 +12,12 @@ internal sealed record AgentServiceRegistration(
     [property: Field(OmitEmpty = true)] ServiceProxy? Proxy,
     [property: Field(OmitEmpty = true)] AgentServiceConnect? Connect)
 {
-    public static AgentServiceRegistration Of(ServiceDefinition service) => new(
+    public static AgentServiceRegistration From(ServiceDefinition service) => new(
         service,
         [.. service.AllChecks.Select(static check => new AgentServiceCheck(check))],
         service.Proxy,
         service.Connect is { } connect
-            ? new AgentServiceConnect(connect.Native, connect.SidecarService is { } sidecar ? Of(sidecar) : null)
+            ? new AgentServiceConnect(connect.Native, connect.SidecarService is { } sidecar ? From(sidecar) : null)
             : null);
 }
 

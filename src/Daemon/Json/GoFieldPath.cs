@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <param name="parentField">The field of the parent that holds the object.</param>
 internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string parentField)
 {
-    private static readonly HashSet<string> s_decodeThemselves = new(StringComparer.Ordinal)
+    private static readonly HashSet<string> s_customDecoders = new(StringComparer.Ordinal)
     {
         "structs.ACLPolicy", "structs.ACLRole", "structs.ACLToken", "structs.CheckDefinition", "structs.CheckType",
         "structs.ConnectProxyConfig", "structs.DeregisterRequest", "structs.ExposePath",
@@ -46,10 +46,10 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
         return Package == "api" ? $"api.{s_apiNames.GetValueOrDefault(name, name)}" : $"{Package}.{name}";
     }
 
-    public string ListOf(string name) => s_lists.GetValueOrDefault(FullName(name), "[]" + FullName(name));
+    public string GetList(string name) => s_lists.GetValueOrDefault(FullName(name), "[]" + FullName(name));
 
     /// <summary>Returns the path of one of this object's fields, as Go's errors print it.</summary>
-    public string Of(string name)
+    public string Format(string name)
     {
         var steps = new Stack<(GoFieldPath Holder, string Field)>();
         for (GoFieldPath? at = this; at is not null; at = at.Parent)
@@ -62,7 +62,7 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
         var way = new List<string>(steps.Count);
         foreach ((GoFieldPath at, string step) in steps)
         {
-            bool hidden = s_decodeThemselves.Contains(at.TypeName);
+            bool hidden = s_customDecoders.Contains(at.TypeName);
             if (hidden && way.Count > 0) break;
             holder = hidden ? "" : at.TypeName[(at.TypeName.IndexOf('.', StringComparison.Ordinal) + 1)..];
             way.Add(step);

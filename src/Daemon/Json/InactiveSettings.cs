@@ -53,7 +53,9 @@ internal static class InactiveSettings
     private static IEnumerable<string> FindMissing(JsonElement full, JsonElement reduced) => full.ValueKind switch
     {
         JsonValueKind.Object => full.EnumerateObject().Where(static property => IsSet(property.Value)).SelectMany(
-            property => reduced.TryGetProperty(property.Name, out JsonElement kept) ? FindMissing(property.Value, kept) : [property.Name]),
+            property => reduced.TryGetProperty(property.Name, out JsonElement retained)
+                ? FindMissing(property.Value, retained)
+                : [property.Name]),
         JsonValueKind.Array => full.EnumerateArray().Zip(reduced.EnumerateArray(), FindMissing).SelectMany(static names => names),
         _ => [],
     };

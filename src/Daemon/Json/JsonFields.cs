@@ -22,10 +22,10 @@ internal sealed class JsonFields
 
     private readonly GoFieldPath _path;
     private readonly List<JsonProperty> _properties = [];
-    private readonly bool[] _asked;
+    private readonly bool[] _consumed;
     private bool _lenient;
     private bool _strictDurations;
-    private int _faultAt = int.MaxValue;
+    private int _errorAt = int.MaxValue;
 
     /// <param name="value">A JSON object. <c>null</c> is treated as an empty object, and any other value is an error.</param>
     /// <param name="typeName">The Go type name used in error messages, such as <c>structs.RegisterRequest</c>.</param>
@@ -51,7 +51,7 @@ internal sealed class JsonFields
             Fail(-1, $"json: cannot unmarshal {KindName(value)} into Go value of type {path.TypeName}");
         }
 
-        _asked = new bool[_properties.Count];
+        _consumed = new bool[_properties.Count];
     }
 
     /// <summary>The first error, in document order, among the fields read so far; null if there is none.</summary>
@@ -85,9 +85,9 @@ internal sealed class JsonFields
     /// <summary>Checks for unknown fields, and returns the first error or null. Call it after reading all known fields.</summary>
     public string? Finish()
     {
-        for (int i = 0; !_lenient && i < _asked.Length && i < _faultAt; i++)
+        for (int i = 0; !_lenient && i < _consumed.Length && i < _errorAt; i++)
         {
-            if (!_asked[i] && UnknownField.Fault(_properties[i]) is { } fault) Fail(i, fault);
+            if (!_consumed[i] && UnknownField.GetError(_properties[i]) is { } error) Fail(i, error);
         }
 
         return Error;
@@ -185,7 +185,7 @@ internal sealed class JsonFields
     {
         if (!TryFind(names, out JsonElement value, out int at)) return default;
         if (value.ValueKind == JsonValueKind.String && Storage.Records.GoTime.TryParse(value.GetString()!, out GoTime time)) return time;
-        Fail(at, GoTimeFault.Describe(value.GetRawText()));
+        Fail(at, GoTimeError.Describe(value.GetRawText()));
         return default;
     }
 
@@ -219,7 +219,7 @@ internal sealed class JsonFields
     /// <summary>Reads a map of string lists, such as the headers of an HTTP check.</summary>
     public SortedMap<IReadOnlyList<string>?>? StringListMap(params ReadOnlySpan<string> names)
     {
-        if (OfKind(names, JsonValueKind.Object, static (_, type) => type, "map[string][]string") is not { } map) return null;
+        if (GetByKind(names, JsonValueKind.Object, static (_, type) => type, "map[string][]string") is not { } map) return null;
         int at = LastIndex(names);
         var pairs = new List<KeyValuePair<string, IReadOnlyList<string>?>>();
         foreach (JsonProperty property in map.EnumerateObject())
@@ -238,21 +238,23 @@ internal sealed class JsonFields
 
     /// <summary>Reads a map of strings to arbitrary values.</summary>
     public FreeMap? FreeMap(params ReadOnlySpan<string> names) =>
-        OfKind(names, JsonValueKind.Object, static (_, type) => type, "map[string]interface {}") is { } map ? JsonFreeMap.Read(map) : null;
+        GetByKind(names, JsonValueKind.Object, static (_, type) => type, "map[string]interface {}") is { } map
+            ? JsonFreeMap.Read(map)
+            : null;
 
     /// <summary>Returns the raw value, for fields that need custom decoding.</summary>
     public JsonElement? Any(params ReadOnlySpan<string> names) => TryFind(names, out JsonElement value, out _) ? value : null;
 
     /// <summary>Reads a nested object with <paramref name="decode"/>. Its errors are propagated to this object.</summary>
     public T? Nested<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
-        where T : class => OfKind(names, JsonValueKind.Object, static (path, type) => path.FullName(type), typeName) is { } value
+        where T : class => GetByKind(names, JsonValueKind.Object, static (path, type) => path.FullName(type), typeName) is { } value
         ? Decode(value, typeName, decode, LastIndex(names), names) : null;
 
     /// <summary>Reads a list of objects; a <c>null</c> item stays null.</summary>
     public IReadOnlyList<T?>? List<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
         where T : class
     {
-        if (OfKind(names, JsonValueKind.Array, static (path, type) => path.ListOf(type), typeName) is not { } array) return null;
+        if (GetByKind(names, JsonValueKind.Array, static (path, type) => path.GetList(type), typeName) is not { } array) return null;
         int at = LastIndex(names);
         var list = new List<T?>(array.GetArrayLength());
         foreach (JsonElement item in array.EnumerateArray())
@@ -270,7 +272,7 @@ internal sealed class JsonFields
     /// <summary>Reads a map of objects.</summary>
     public SortedMap<T>? Map<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
     {
-        if (OfKind(names, JsonValueKind.Object, static (path, type) => $"map[string]{path.FullName(type)}", typeName) is not { } map)
+        if (GetByKind(names, JsonValueKind.Object, static (path, type) => $"map[string]{path.FullName(type)}", typeName) is not { } map)
             return null;
         int at = LastIndex(names);
         var pairs = new List<KeyValuePair<string, T>>();
@@ -307,7 +309,8 @@ internal sealed class JsonFields
     }
 
     /// <param name="typeText">Returns the type name for error messages. Only called on error.</param>
-    private JsonElement? OfKind(ReadOnlySpan<string> names, JsonValueKind kind, Func<GoFieldPath, string, string> typeText, string typeName)
+    private JsonElement? GetByKind(
+        ReadOnlySpan<string> names, JsonValueKind kind, Func<GoFieldPath, string, string> typeText, string typeName)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return null;
         return value.ValueKind == kind ? value : WrongType<JsonElement?>(at, value, names, typeText(_path, typeName), null);
@@ -345,7 +348,7 @@ internal sealed class JsonFields
             for (int i = 0; i < _properties.Count; i++)
             {
                 if (!IsNamed(_properties[i], name)) continue;
-                _asked[i] = true;
+                _consumed[i] = true;
                 last = i;
             }
 
@@ -386,7 +389,7 @@ internal sealed class JsonFields
     /// <param name="names">The field's name and aliases. The error names whichever the input used.</param>
     private T WrongType<T>(int at, string kind, ReadOnlySpan<string> names, string type, T fallback)
     {
-        Fail(at, $"json: cannot unmarshal {kind} into Go struct field {_path.Of(Used(at, names))} of type {type}");
+        Fail(at, $"json: cannot unmarshal {kind} into Go struct field {_path.Format(Used(at, names))} of type {type}");
         return fallback;
     }
 
@@ -402,8 +405,8 @@ internal sealed class JsonFields
 
     private void Fail(int at, string error)
     {
-        if (at >= _faultAt) return;
-        _faultAt = at;
+        if (at >= _errorAt) return;
+        _errorAt = at;
         Error = error;
     }
 

@@ -16,7 +16,7 @@ internal static class JsonInput
         root = default;
         if (!TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)) return false;
         var scanner = new JsonScanner(text.Span);
-        error = scanner.ScanWhole() is { } fault ? JsonFault.Describe(text.Span, scanner, fault) : "";
+        error = scanner.ScanWhole() is { } problem ? JsonSyntaxError.Describe(text.Span, scanner, problem) : "";
         return error.Length == 0 && TryParse(text, out root, out error);
     }
 

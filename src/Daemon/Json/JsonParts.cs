@@ -64,7 +64,7 @@ internal static class JsonParts
         where T : struct
     {
         writer.WritePropertyName(name);
-        if (value is { } given) write(writer, given, form);
+        if (value is { } present) write(writer, present, form);
         else writer.WriteNullValue();
     }
 

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Json;
 /// </summary>
 [JsonReaders(
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
-    typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AclQuestion), typeof(AclTemplateVariables),
+    typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AccessCheck), typeof(AclTemplateVariables),
     typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission),
     typeof(AutoConfigResponse), typeof(ManualVirtualIpsRequest))]
 internal static partial class RecordInput

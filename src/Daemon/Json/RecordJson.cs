@@ -17,7 +17,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(HistorySample), typeof(OutageReport), typeof(PageSettings))]
 [JsonWriters(typeof(RaftConfiguration), typeof(AutopilotConfiguration), typeof(PreparedQuery))]
 [JsonWriters(typeof(AclToken), typeof(TokenStub), typeof(AclPolicy), typeof(PolicyStub), typeof(AclRole), typeof(AclTemplateVariables))]
-[JsonWriters(typeof(LegacyAcl), typeof(AclAnswer), typeof(BootstrapAnswer), typeof(ExpandedToken), typeof(TemplateDescription))]
+[JsonWriters(typeof(LegacyAcl), typeof(AccessCheckResult), typeof(BootstrapResponse), typeof(ExpandedToken), typeof(TemplateDescription))]
 [JsonWriters(typeof(AclAuthMethod), typeof(AuthMethodStub), typeof(AclBindingRule), typeof(AclReplicationStatus))]
 [JsonWriters(typeof(LoginParameters), typeof(KvReplicationStatus))]
 [JsonWriters(typeof(IndexedCARoots), typeof(CAConfiguration), typeof(IssuedCert), typeof(AuthorizationQuestion))]

@@ -18,7 +18,7 @@ public sealed record TemplateDescription
 
     public string Description { get; init; } = "";
 
-    public static TemplateDescription Of(AclTemplate template) => new()
+    public static TemplateDescription Create(AclTemplate template) => new()
     {
         TemplateName = template.Name,
         Schema = template.HasVariable ? NameSchema : "",

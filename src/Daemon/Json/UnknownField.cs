@@ -8,25 +8,25 @@ namespace Consul.Fast.Daemon.Json;
 internal static class UnknownField
 {
     /// <summary>Returns the error for an unknown field, or null if the field only requests the default behavior.</summary>
-    public static string? Fault(JsonProperty field)
+    public static string? GetError(JsonProperty field)
     {
         if (IsPartition(field)) return CheckPartition(field);
-        string fault = $"json: unknown field {GoText.Quote(field.Name)}";
+        string error = $"json: unknown field {GoText.Quote(field.Name)}";
         string? reason = field.Name.ToLowerInvariant() switch
         {
             "peer" or "peername" or "sourcepeer" or "samenessgroup" => Unsupported.Peering,
             "osservice" => Unsupported.OsService,
             _ => null,
         };
-        if (reason is null) return fault;
-        bool asksNothing = field.Value.ValueKind switch
+        if (reason is null) return error;
+        bool isEmptyRequest = field.Value.ValueKind switch
         {
             JsonValueKind.Null => true,
             JsonValueKind.Array => field.Value.GetArrayLength() == 0,
             JsonValueKind.String => field.Value.ValueEquals(""),
             _ => false,
         };
-        return asksNothing ? null : $"{fault} - {reason}";
+        return isEmptyRequest ? null : $"{error} - {reason}";
     }
 
     /// <summary>Returns the error if the field names a partition other than the default partition, otherwise null.</summary>

@@ -17,9 +17,9 @@ internal static class CertificateText
         {
             return X509Certificate2.CreateFromPem(pem);
         }
-        catch (CryptographicException fault)
+        catch (CryptographicException ex)
         {
-            throw new CertificateException("x509: malformed certificate: " + fault.Message);
+            throw new CertificateException("x509: malformed certificate: " + ex.Message);
         }
     }
 

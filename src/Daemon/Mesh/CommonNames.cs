@@ -18,7 +18,7 @@ public static class CommonNames
     /// <summary>
     /// Returns the common name of a service or agent. Returns null for a CA, whose name cannot be derived from its ID alone.
     /// </summary>
-    public static string? Of(SpiffeId id) => id switch
+    public static string? Read(SpiffeId id) => id switch
     {
         SpiffeService service => $"{Cut(Plain(service.Service), NameLength - SpiffeService.DefaultNamespace.Length)}"
             + $".svc.{SpiffeService.DefaultNamespace}.{Domain(service.Host)}",
@@ -27,7 +27,7 @@ public static class CommonNames
     };
 
     /// <summary>Returns the common name of a CA: a root in the primary datacenter, or an intermediate in a secondary.</summary>
-    public static string OfAuthority(string provider, string unique, string clusterId, bool isPrimary) =>
+    public static string ForCa(string provider, string unique, string clusterId, bool isPrimary) =>
         $"{(isPrimary ? "pri" : "sec")}-{Cut(Plain(unique), UniqueLength)}.{Cut(Plain(provider), ProviderLength)}.ca.{Domain(clusterId)}";
 
     /// <summary>Returns a random eight-character base 36 string that distinguishes the CAs of a cluster.</summary>

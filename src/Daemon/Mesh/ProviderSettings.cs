@@ -67,7 +67,7 @@ internal sealed record ProviderSettings
             SignaturesAtOnce = (int)Math.Clamp(fields.Number("CSRMaxConcurrent", 0), 0, int.MaxValue),
         };
         bool isUnchecked = fields.Flag("SkipValidate");
-        string? error = fields.Fault ?? (settings is { PrivateKey: "", RootCertificate.Length: > 0 }
+        string? error = fields.Error ?? (settings is { PrivateKey: "", RootCertificate.Length: > 0 }
             ? "must provide a private key when providing a root cert" : isUnchecked ? null : settings.Check());
         return error is null ? settings : RpcResult<ProviderSettings>.Fail(error);
     }
@@ -89,17 +89,17 @@ internal sealed record ProviderSettings
     /// <summary>Reads free-form settings by case-insensitive name, converting between types where possible.</summary>
     private sealed class Fields(FreeMap? config)
     {
-        private readonly List<string> _faults = [];
+        private readonly List<string> _errors = [];
 
-        public string? Fault => _faults.Count == 0 ? null
-            : $"error decoding config: {_faults.Count} error(s) decoding:\n\n{string.Join('\n', _faults.Order(StringComparer.Ordinal))}";
+        public string? Error => _errors.Count == 0 ? null
+            : $"error decoding config: {_errors.Count} error(s) decoding:\n\n{string.Join('\n', _errors.Order(StringComparer.Ordinal))}";
 
         public string Text(string name, string value) => Find(name) switch
         {
             null => value,
             string text => text,
             double or long or ulong or bool => Convert.ToString(Find(name), CultureInfo.InvariantCulture)!,
-            _ => Misfit(name, "string", value),
+            _ => ReportTypeMismatch(name, "string", value),
         };
 
         public double Number(string name, double value) => Find(name) switch
@@ -108,7 +108,7 @@ internal sealed record ProviderSettings
             double or long or ulong => Convert.ToDouble(Find(name), CultureInfo.InvariantCulture),
             bool flag => flag ? 1 : 0,
             string text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number) => number,
-            _ => Misfit(name, "number", value),
+            _ => ReportTypeMismatch(name, "number", value),
         };
 
         public bool Flag(string name) => Find(name) switch
@@ -119,20 +119,20 @@ internal sealed record ProviderSettings
             string text when bool.TryParse(text, out bool flag) => flag,
             "" or "0" => false,
             "1" => true,
-            _ => Misfit(name, "bool", false),
+            _ => ReportTypeMismatch(name, "bool", false),
         };
 
         public TimeSpan Duration(string name, TimeSpan value)
         {
             if (Find(name) is not string text) return GoDuration.ToTimeSpan((long)Number(name, value.TotalNanoseconds));
             if (GoDuration.TryParse(text, out long nanoseconds, out string error)) return GoDuration.ToTimeSpan(nanoseconds);
-            _faults.Add($"* error decoding '{name}': {error}");
+            _errors.Add($"* error decoding '{name}': {error}");
             return value;
         }
 
-        private T Misfit<T>(string name, string type, T value)
+        private T ReportTypeMismatch<T>(string name, string type, T value)
         {
-            _faults.Add($"* '{name}' is no {type}");
+            _errors.Add($"* '{name}' is no {type}");
             return value;
         }
 

@@ -9,10 +9,10 @@ internal static class RootRecord
 {
     /// <param name="provider">The name of the CA provider.</param>
     /// <exception cref="CertificateException">The certificate cannot be parsed.</exception>
-    public static CARoot Of(string pem, string provider, string clusterId)
+    public static CARoot Create(string pem, string provider, string clusterId)
     {
         using X509Certificate2 certificate = CertificateText.Read(pem);
-        (string type, int bits) = KeyOf(certificate);
+        (string type, int bits) = GetKey(certificate);
         ulong serial = 0;
         foreach (byte part in certificate.SerialNumberBytes.Span) serial = (serial << 8) | part;
         return new CARoot
@@ -22,8 +22,8 @@ internal static class RootRecord
             SerialNumber = serial,
             SigningKeyId = CertificateText.Hex(CertificateText.KeyId(certificate).Span),
             ExternalTrustDomain = clusterId,
-            NotBefore = GoTime.Of(certificate.NotBefore.ToUniversalTime()),
-            NotAfter = GoTime.Of(certificate.NotAfter.ToUniversalTime()),
+            NotBefore = GoTime.From(certificate.NotBefore.ToUniversalTime()),
+            NotAfter = GoTime.From(certificate.NotAfter.ToUniversalTime()),
             RootCert = pem,
             PrivateKeyType = type,
             PrivateKeyBits = bits,
@@ -46,7 +46,7 @@ internal static class RootRecord
         return CertificateText.Hex(CertificateText.KeyId(certificate).Span);
     }
 
-    private static (string Type, int Bits) KeyOf(X509Certificate2 certificate)
+    private static (string Type, int Bits) GetKey(X509Certificate2 certificate)
     {
         using ECDsa? elliptic = certificate.GetECDsaPublicKey();
         if (elliptic is not null) return ("ec", elliptic.KeySize);

@@ -18,11 +18,11 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
         {
             var request = CertificateRequest.LoadSigningRequestPem(
                 pem, HashAlgorithmName.SHA256, CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions, RSASignaturePadding.Pkcs1);
-            return new SigningRequest(request.PublicKey, request.SubjectName, SubjectNames.Of(request.CertificateExtensions));
+            return new SigningRequest(request.PublicKey, request.SubjectName, SubjectNames.From(request.CertificateExtensions));
         }
-        catch (Exception fault) when (fault is CryptographicException or ArgumentException or NotSupportedException)
+        catch (Exception ex) when (ex is CryptographicException or ArgumentException or NotSupportedException)
         {
-            throw new CertificateException("x509: malformed certificate request: " + fault.Message);
+            throw new CertificateException("x509: malformed certificate request: " + ex.Message);
         }
     }
 
@@ -39,17 +39,17 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
     /// <exception cref="CertificateException">A name cannot be encoded in a certificate.</exception>
     public static string Create(
         SpiffeId id, SigningKey key, IReadOnlyList<string>? dnsNames = null, IReadOnlyList<IPAddress>? addresses = null) =>
-        Create(CommonNames.Of(id)!, new SubjectNames(dnsNames ?? [], addresses ?? [], [id.ToString()]), key, isAuthority: false);
+        Create(CommonNames.Read(id)!, new SubjectNames(dnsNames ?? [], addresses ?? [], [id.ToString()]), key, isCa: false);
 
     /// <summary>Creates a CSR for a datacenter's intermediate CA.</summary>
-    public static string CreateForAuthority(string commonName, SpiffeSigning id, SigningKey key) =>
-        Create(commonName, new SubjectNames([], [], [id.ToString()]), key, isAuthority: true);
+    public static string CreateForCa(string commonName, SpiffeSigning id, SigningKey key) =>
+        Create(commonName, new SubjectNames([], [], [id.ToString()]), key, isCa: true);
 
-    private static string Create(string commonName, SubjectNames names, SigningKey key, bool isAuthority)
+    private static string Create(string commonName, SubjectNames names, SigningKey key, bool isCa)
     {
-        var request = new CertificateRequest(MeshAuthority.NameOf(commonName), key.PublicKey, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(MeshCa.GetName(commonName), key.PublicKey, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.ToExtension());
-        if (isAuthority) request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
+        if (isCa) request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, critical: true));
         return request.CreateSigningRequestPem(key.Generator) + "\n";
     }
 }

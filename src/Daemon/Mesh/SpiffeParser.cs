@@ -28,10 +28,10 @@ internal static class SpiffeParser
         string[] parts = rest.Split('/');
         foreach (ref string part in parts.AsSpan())
         {
-            if (UriPath.TryUnescape(part, out string plain, out string? fault)) part = plain;
+            if (UriPath.TryUnescape(part, out string plain, out string? problem)) part = plain;
             else
             {
-                error = $"parse \"{uri}\": invalid URL escape \"{fault}\"";
+                error = $"parse \"{uri}\": invalid URL escape \"{problem}\"";
                 return false;
             }
         }

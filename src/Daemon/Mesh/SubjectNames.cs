@@ -22,7 +22,7 @@ internal sealed record SubjectNames(IReadOnlyList<string> DnsNames, IReadOnlyLis
 
     /// <summary>Reads the SANs from the extensions of a certificate or CSR.</summary>
     /// <exception cref="CertificateException">The SAN extension is malformed.</exception>
-    public static SubjectNames Of(IEnumerable<X509Extension> extensions)
+    public static SubjectNames From(IEnumerable<X509Extension> extensions)
     {
         if (extensions.FirstOrDefault(static one => one.Oid?.Value == Id) is not { } extension) return None;
         try
@@ -65,13 +65,13 @@ internal sealed record SubjectNames(IReadOnlyList<string> DnsNames, IReadOnlyLis
             Asn1Tag tag = all.PeekTag();
             if (tag.HasSameClassAndValue(s_dnsName)) names.Add(all.ReadCharacterString(UniversalTagNumber.IA5String, s_dnsName));
             else if (tag.HasSameClassAndValue(s_uri)) uris.Add(all.ReadCharacterString(UniversalTagNumber.IA5String, s_uri));
-            else if (tag.HasSameClassAndValue(s_address)) addresses.Add(AddressOf(all.ReadOctetString(s_address)));
+            else if (tag.HasSameClassAndValue(s_address)) addresses.Add(GetAddress(all.ReadOctetString(s_address)));
             else all.ReadEncodedValue();
         }
 
         return new SubjectNames(names, addresses, uris);
     }
 
-    private static IPAddress AddressOf(byte[] bytes) => bytes.Length is 4 or 16
+    private static IPAddress GetAddress(byte[] bytes) => bytes.Length is 4 or 16
         ? new IPAddress(bytes) : throw new CertificateException($"x509: cannot parse IP address of length {bytes.Length}");
 }

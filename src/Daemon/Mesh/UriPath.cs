@@ -25,10 +25,10 @@ internal static class UriPath
     }
 
     /// <summary>Unescapes a path. On failure, returns false and up to three characters of the invalid escape.</summary>
-    public static bool TryUnescape(string text, out string plain, out string? fault)
+    public static bool TryUnescape(string text, out string plain, out string? error)
     {
         plain = text;
-        fault = null;
+        error = null;
         if (!text.Contains('%', StringComparison.Ordinal)) return true;
         var bytes = new ArrayBufferWriter<byte>(text.Length);
         for (int at = 0; at < text.Length;)
@@ -40,7 +40,7 @@ internal static class UriPath
             if (percent < 0) break;
             if (percent + 2 >= text.Length || !char.IsAsciiHexDigit(text[percent + 1]) || !char.IsAsciiHexDigit(text[percent + 2]))
             {
-                fault = text.Substring(percent, Math.Min(3, text.Length - percent));
+                error = text.Substring(percent, Math.Min(3, text.Length - percent));
                 return false;
             }
 

@@ -32,11 +32,11 @@ internal sealed class Connection : IDisposable
             await connection.PrepareAsync(route, deadline).ConfigureAwait(false);
             return connection;
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
             connection.Dispose();
-            if (fault is DialException or OperationCanceledException) throw;
-            throw new DialException(connection.Describe(fault), fault);
+            if (ex is DialException or OperationCanceledException) throw;
+            throw new DialException(connection.Describe(ex), ex);
         }
     }
 
@@ -50,10 +50,10 @@ internal sealed class Connection : IDisposable
             await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), deadline).ConfigureAwait(false);
             return new Connection(socket, name);
         }
-        catch (Exception fault) when (fault is SocketException or ArgumentException or OperationCanceledException)
+        catch (Exception ex) when (ex is SocketException or ArgumentException or OperationCanceledException)
         {
             socket.Dispose();
-            string reason = fault switch
+            string reason = ex switch
             {
                 // .NET reports a missing socket file with this error code.
                 SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => "connect: no such file or directory",
@@ -61,15 +61,15 @@ internal sealed class Connection : IDisposable
                 ArgumentException => "connect: invalid argument",
                 _ => "i/o timeout",
             };
-            throw new DialException($"dial {name}: {reason}", fault);
+            throw new DialException($"dial {name}: {reason}", ex);
         }
     }
 
     /// <summary>Describes an error on this connection, using the wording of Consul's errors.</summary>
-    public string Describe(Exception fault)
+    public string Describe(Exception ex)
     {
-        string reason = fault.Message;
-        for (Exception? inner = fault; inner is not null; inner = inner.InnerException)
+        string reason = ex.Message;
+        for (Exception? inner = ex; inner is not null; inner = inner.InnerException)
         {
             if (inner is DialException) return inner.Message;
             if (inner is EndOfStreamException) return "unexpected EOF";
@@ -96,9 +96,9 @@ internal sealed class Connection : IDisposable
             Socket socket = await Dialer.ConnectAsync(host, port, dialling).ConfigureAwait(false);
             return new Connection(socket, $"tcp {socket.LocalEndPoint}->{socket.RemoteEndPoint}");
         }
-        catch (DialException fault) when (route.Proxy is not null)
+        catch (DialException ex) when (route.Proxy is not null)
         {
-            throw new DialException($"proxyconnect tcp: {fault.Message}", fault);
+            throw new DialException($"proxyconnect tcp: {ex.Message}", ex);
         }
     }
 

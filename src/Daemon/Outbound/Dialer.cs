@@ -22,7 +22,7 @@ internal static class Dialer
     /// <summary>The minimum timeout per address, if that much time remains.</summary>
     private static readonly TimeSpan ShareMin = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan CapacityBackoff = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan SecondFamilyDelay = TimeSpan.FromMilliseconds(300);
 
     /// <summary>Connects to a host. Throws <see cref="DialException"/> on any failure other than cancellation by the caller.</summary>
@@ -86,7 +86,7 @@ internal static class Dialer
     {
         port = 0;
         error = "";
-        if (HostPort.Divide(target, out host, out string text) is { } fault) error = $"dial tcp: address {target}: {fault}";
+        if (HostPort.Divide(target, out host, out string text) is { } problem) error = $"dial tcp: address {target}: {problem}";
         else if (text.Length > 0 && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out port))
         {
             if (!ServicePorts.TryFind(text, out port)) error = $"dial tcp: address tcp/{text}: unknown port";
@@ -116,8 +116,8 @@ internal static class Dialer
         {
             // The system resolver parses short and octal forms as IP addresses, but Consul treats them as host names.
             if (HostPort.IsLooseIp(host)) throw new DialException($"dial tcp: lookup {host}: no such host");
-            NameAnswer answer = await NameResolver.Checks.ResolveAsync(host, deadline).ConfigureAwait(false);
-            return answer.Fault is null ? answer.Addresses : throw new DialException($"dial tcp: {answer.Fault}");
+            NameLookupResult result = await NameResolver.Checks.ResolveAsync(host, deadline).ConfigureAwait(false);
+            return result.Error is null ? result.Addresses : throw new DialException($"dial tcp: {result.Error}");
         }
         catch (OperationCanceledException error)
         {
@@ -127,7 +127,7 @@ internal static class Dialer
 
     private static async Task<Socket> ConnectInTurnAsync(IPEndPoint[] targets, Deadline deadline, string? name)
     {
-        DialException? fault = null;
+        DialException? ex = null;
         for (int i = 0; i < targets.Length && !deadline.Token.IsCancellationRequested; i++)
         {
             TimeSpan share = deadline.Left / (targets.Length - i);
@@ -139,11 +139,11 @@ internal static class Dialer
             }
             catch (DialException error)
             {
-                fault ??= error;
+                ex ??= error;
             }
         }
 
-        throw fault ?? new DialException($"dial tcp {name ?? targets[0].ToString()}: i/o timeout");
+        throw ex ?? new DialException($"dial tcp {name ?? targets[0].ToString()}: i/o timeout");
     }
 
     private static async Task<Socket> ConnectAsync(IPEndPoint target, string? name, CancellationToken deadline)
@@ -152,7 +152,8 @@ internal static class Dialer
         try
         {
             // Wait for a free file descriptor: many checks may have started together while descriptors were still available.
-            while (!OpenFiles.OfProcess.HasRoom(ConnectionUse.Client)) await Task.Delay(RoomPause, deadline).ConfigureAwait(false);
+            while (!OpenFiles.OfProcess.HasCapacity(ConnectionUse.Client))
+                await Task.Delay(CapacityBackoff, deadline).ConfigureAwait(false);
             socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
             return socket;

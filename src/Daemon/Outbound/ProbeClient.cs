@@ -36,7 +36,7 @@ internal sealed class ProbeClient(ProxySettings proxies)
     private async Task<ProbeExchange> SendOnceAsync(ProbeRequest first, ProbeRequest request, ProbeTls tls, Deadline deadline)
     {
         ProbeUrl url = request.Url;
-        if (request.Fault() is { } invalid) throw Failed(first, url.ToString(), invalid);
+        if (request.Validate() is { } invalid) throw Failed(first, url.ToString(), invalid);
         try
         {
             bool isSecure = url.Scheme == "https";
@@ -47,14 +47,14 @@ internal sealed class ProbeClient(ProxySettings proxies)
             Connection connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);
             return await ProbeExchange.StartAsync(connection, request, credentials, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception fault) when (fault is IOException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException)
         {
             string reason = deadline.IsOver
-                ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)" : fault.Message;
-            throw Failed(first, url.ToString(), reason, fault);
+                ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)" : ex.Message;
+            throw Failed(first, url.ToString(), reason, ex);
         }
     }
 
-    private static ProbeException Failed(ProbeRequest first, string url, string reason, Exception? fault = null) =>
-        new($"{Verb(first.Method)} \"{url}\": {reason}", fault);
+    private static ProbeException Failed(ProbeRequest first, string url, string reason, Exception? ex = null) =>
+        new($"{Verb(first.Method)} \"{url}\": {reason}", ex);
 }

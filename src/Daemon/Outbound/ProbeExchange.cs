@@ -25,11 +25,11 @@ internal sealed class ProbeExchange : IDisposable
             ProbeResponse response = await ProbeResponse.ReadAsync(request, connection.Stream, deadline).ConfigureAwait(false);
             return new ProbeExchange(connection, response);
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
             connection.Dispose();
-            if (fault is not IOException) throw;
-            throw new IOException(connection.Describe(fault), fault);
+            if (ex is not IOException) throw;
+            throw new IOException(connection.Describe(ex), ex);
         }
     }
 

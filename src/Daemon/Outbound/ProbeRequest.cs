@@ -41,7 +41,7 @@ internal sealed record ProbeRequest(string Method, ProbeUrl Url)
     public static bool IsToken(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExcept(TokenCharacters);
 
     /// <summary>Validates the request. Returns the error, or null.</summary>
-    public string? Fault()
+    public string? Validate()
     {
         foreach ((string name, string value) in Headers)
         {

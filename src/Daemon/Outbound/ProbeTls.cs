@@ -21,7 +21,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     public TlsContext? Agent { get; init; }
 
     /// <summary>The CAs to trust instead of the system's; null to use the system's.</summary>
-    public X509Certificate2Collection? Authorities { get; init; }
+    public X509Certificate2Collection? CaCertificates { get; init; }
 
     /// <summary>The certificate to present if <see cref="Agent"/> is not set; null for none.</summary>
     public SslStreamCertificateContext? ClientCertificate { get; init; }
@@ -35,11 +35,11 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     public async Task<SslStream> HandshakeAsync(Stream inner, string host, Deadline deadline)
     {
         string name = (ServerName.Length > 0 ? ServerName : host).TrimEnd('.');
-        string? fault = null;
+        string? problem = null;
         SslClientAuthenticationOptions options =
-            Agent?.ForStrangers() ?? new SslClientAuthenticationOptions
+            Agent?.ForExternalServers() ?? new SslClientAuthenticationOptions
             {
-                CertificateChainPolicy = Authorities is null ? ChainPolicies.OfSystem() : ChainPolicies.Of(Authorities),
+                CertificateChainPolicy = CaCertificates is null ? ChainPolicies.ForSystem() : ChainPolicies.Create(CaCertificates),
                 ClientCertificateContext = ClientCertificate,
             };
         options.TargetHost = name;
@@ -47,8 +47,8 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         Restrict(options.CertificateChainPolicy!);
         options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
         {
-            if (!SkipVerify) fault = Judge(certificate as X509Certificate2, chain, name);
-            return fault is null;
+            if (!SkipVerify) problem = VerifyCertificate(certificate as X509Certificate2, chain, name);
+            return problem is null;
         };
         using Deadline handshake = deadline.Within(HandshakeMax);
         var stream = new SslStream(inner);
@@ -60,7 +60,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
         {
             await stream.DisposeAsync().ConfigureAwait(false);
-            if (fault is not null) throw new HandshakeException(fault, error);
+            if (problem is not null) throw new HandshakeException(problem, error);
             if (error is AuthenticationException)
             {
                 // No inner exception means that the server's response was not TLS.
@@ -96,7 +96,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     /// <summary>
     /// Verifies the server's certificate. Returns an error worded like Go's TLS library, or null if the server is trusted.
     /// </summary>
-    private string? Judge(X509Certificate2? certificate, X509Chain? chain, string name)
+    private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain, string name)
     {
         if (certificate is null || chain is null) return "tls: received empty certificates message";
         foreach (X509ChainStatus status in chain.ChainStatus)
@@ -104,7 +104,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
             if (status.Status != X509ChainStatusFlags.NoError && !IsRootMissedOnly(status, chain)) return Text(status, chain);
         }
 
-        return IPAddress.TryParse(name, out IPAddress? address) ? AddressFault(certificate, address) : NameFault(certificate, name);
+        return IPAddress.TryParse(name, out IPAddress? address) ? AddressError(certificate, address) : FindNameError(certificate, name);
     }
 
     /// <summary>
@@ -113,23 +113,23 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     /// </summary>
     private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain) =>
         status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
-        && chain.ChainElements.Any(element => Agent?.IsAuthority(element.Certificate) ?? IsAuthority(element.Certificate));
+        && chain.ChainElements.Any(element => Agent?.IsCa(element.Certificate) ?? IsCa(element.Certificate));
 
     /// <summary>Compares the raw certificate bytes, because an issuer and serial number can be forged.</summary>
-    private bool IsAuthority(X509Certificate2 certificate) =>
-        Authorities?.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
+    private bool IsCa(X509Certificate2 certificate) =>
+        CaCertificates?.Any(ca => ca.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 
     private static string Text(X509ChainStatus status, X509Chain chain) => status.Status switch
     {
         X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.NotSignatureValid =>
             "x509: certificate signed by unknown authority",
-        X509ChainStatusFlags.NotTimeValid => $"x509: certificate has expired or is not yet valid: {TimeFault(chain)}",
+        X509ChainStatusFlags.NotTimeValid => $"x509: certificate has expired or is not yet valid: {DescribeTimeError(chain)}",
         X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
         X509ChainStatusFlags.InvalidBasicConstraints => "x509: certificate is not authorized to sign other certificates",
         _ => $"x509: {status.StatusInformation.TrimEnd()}",
     };
 
-    private static string TimeFault(X509Chain chain)
+    private static string DescribeTimeError(X509Chain chain)
     {
         const string Form = "yyyy-MM-ddTHH:mm:ssZ";
         DateTime now = DateTime.UtcNow;
@@ -144,9 +144,9 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         return "the clock of this host may be wrong";
     }
 
-    private static string? NameFault(X509Certificate2 certificate, string name)
+    private static string? FindNameError(X509Certificate2 certificate, string name)
     {
-        List<string> names = CertificateNames.Of(certificate);
+        List<string> names = CertificateNames.Read(certificate);
         if (CertificateNames.Matches(names, name)) return null;
         if (names.Count > 0) return $"x509: certificate is valid for {string.Join(", ", names)}, not {name}";
         return certificate.Extensions.Any(static extension => extension.Oid?.Value == SubjectAlternativeName)
@@ -154,7 +154,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
             : "x509: certificate relies on legacy Common Name field, use SANs instead";
     }
 
-    private static string? AddressFault(X509Certificate2 certificate, IPAddress address)
+    private static string? AddressError(X509Certificate2 certificate, IPAddress address)
     {
         List<IPAddress> addresses = [];
         foreach (X509Extension extension in certificate.Extensions)

@@ -25,11 +25,11 @@ internal sealed partial record ProbeUrl
         int fragment = text.IndexOf('#', StringComparison.Ordinal);
         string whole = fragment < 0 ? text : text[..fragment];
         url = new ProbeUrl();
-        string? fault = whole.AsSpan().ContainsAnyInRange('\0', '\x1f') || whole.Contains('\x7f', StringComparison.Ordinal)
+        string? problem = whole.AsSpan().ContainsAnyInRange('\0', '\x1f') || whole.Contains('\x7f', StringComparison.Ordinal)
             ? "net/url: invalid control character in URL"
             : Read(whole, ref url);
-        error = fault is null ? "" : $"parse {GoText.Quote(whole)}: {fault}";
-        return fault is null;
+        error = problem is null ? "" : $"parse {GoText.Quote(whole)}: {problem}";
+        return problem is null;
     }
 
     private static string? Read(string rest, ref ProbeUrl url)
@@ -48,7 +48,7 @@ internal sealed partial record ProbeUrl
             rest = rest[..question];
         }
 
-        bool hasAuthority = rest.StartsWith("//", StringComparison.Ordinal)
+        bool hasCa = rest.StartsWith("//", StringComparison.Ordinal)
             && (url.Scheme.Length > 0 || !rest.StartsWith("///", StringComparison.Ordinal));
         if (!rest.StartsWith('/'))
         {
@@ -61,14 +61,14 @@ internal sealed partial record ProbeUrl
             int colon = rest.IndexOf(':', StringComparison.Ordinal), slash = rest.IndexOf('/', StringComparison.Ordinal);
             if (colon >= 0 && (slash < 0 || colon < slash)) return "first path segment in URL cannot contain colon";
         }
-        else if (hasAuthority)
+        else if (hasCa)
         {
             int slash = rest.IndexOf('/', 2);
-            if (ReadAuthority(slash < 0 ? rest[2..] : rest[2..slash], ref url) is { } fault) return fault;
+            if (ReadAuthority(slash < 0 ? rest[2..] : rest[2..slash], ref url) is { } error) return error;
             rest = slash < 0 ? "" : rest[slash..];
         }
 
-        if (EscapeFault(rest) is { } escape) return escape;
+        if (FindEscapeError(rest) is { } escape) return escape;
         url = url with { Path = Escaped(rest) };
         return null;
     }
@@ -91,7 +91,7 @@ internal sealed partial record ProbeUrl
         string? user = at < 0 ? null : authority[..at];
         string host = authority[(at + 1)..];
         if (user is not null && user.AsSpan().ContainsAnyExcept(UserCharacters)) return "net/url: invalid userinfo";
-        if (user is not null && EscapeFault(user) is { } escape) return escape;
+        if (user is not null && FindEscapeError(user) is { } escape) return escape;
         int closing = host.LastIndexOf(']');
         if (host.StartsWith('[') && closing < 0) return "missing ']' in host";
         int colon = host.StartsWith('[') ? closing + 1 : host.LastIndexOf(':');
@@ -124,7 +124,7 @@ internal sealed partial record ProbeUrl
         }
     }
 
-    private static string? EscapeFault(string text)
+    private static string? FindEscapeError(string text)
     {
         for (int i = text.IndexOf('%', StringComparison.Ordinal); i >= 0; i = text.IndexOf('%', i + 1))
         {

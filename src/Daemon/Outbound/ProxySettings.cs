@@ -10,7 +10,7 @@ internal sealed class ProxySettings
 {
     private readonly ProbeUrl? _http;
     private readonly ProbeUrl? _https;
-    private readonly string? _httpFault;
+    private readonly string? _httpError;
     private readonly List<NoProxyRule> _exceptions = [];
 
     /// <param name="variable">Returns the value of an environment variable, or null.</param>
@@ -21,7 +21,7 @@ internal sealed class ProxySettings
         // Under CGI, a client can set HTTP_PROXY by sending a "Proxy" header.
         if (_http is not null && !string.IsNullOrEmpty(variable("REQUEST_METHOD")))
         {
-            _httpFault = "refusing to use HTTP_PROXY value in CGI environment; see golang.org/s/cgihttpproxy";
+            _httpError = "refusing to use HTTP_PROXY value in CGI environment; see golang.org/s/cgihttpproxy";
         }
 
         foreach (string entry in Either("NO_PROXY").Split(','))
@@ -42,7 +42,7 @@ internal sealed class ProxySettings
     {
         ProbeUrl? proxy = scheme == "https" ? _https : scheme == "http" ? _http : null;
         if (proxy is null) return null;
-        if (proxy == _http && scheme == "http" && _httpFault is not null) throw new DialException(_httpFault);
+        if (proxy == _http && scheme == "http" && _httpError is not null) throw new DialException(_httpError);
         if (host == "localhost") return null;
         IPAddress? address = IPAddress.TryParse(host, out IPAddress? parsed) ? parsed : null;
         if (address is not null && IPAddress.IsLoopback(address)) return null;

@@ -9,7 +9,7 @@ internal sealed class ResponseInput(Stream source) : IDisposable
     private const int BufferBytes = 4096;
 
     /// <summary>Longer lines are consumed in full, but truncated.</summary>
-    private const int LineKeptMax = 64 * 1024;
+    private const int LineRetainedMax = 64 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
     private int _start;
@@ -50,7 +50,7 @@ internal sealed class ResponseInput(Stream source) : IDisposable
             }
 
             longLine ??= new ArrayBufferWriter<byte>();
-            if (longLine.WrittenCount < LineKeptMax) longLine.Write(part.Span);
+            if (longLine.WrittenCount < LineRetainedMax) longLine.Write(part.Span);
             Consume(length < 0 ? part.Length : length + 1);
             if (length >= 0) return Text(longLine.WrittenSpan);
         }

@@ -32,7 +32,7 @@ internal static class ServicePorts
         {
             foreach (string line in System.IO.File.ReadLines(File)) Add(ports, line);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // Minimal hosts have no services file.
         }

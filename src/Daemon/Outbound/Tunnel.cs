@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Outbound;
 /// </summary>
 internal static class Tunnel
 {
-    private const int AnswerBytesMax = 64 * 1024;
+    private const int ResponseBytesMax = 64 * 1024;
     private const byte SocksVersion = 5;
     private const byte NoCredentials = 0;
     private const byte WithCredentials = 2;
@@ -19,7 +19,7 @@ internal static class Tunnel
     private const byte DomainName = 3;
     private const byte LongAddress = 4;
 
-    private static readonly string[] SocksFaults =
+    private static readonly string[] SocksErrors =
     [
         "general SOCKS server failure", "connection not allowed by ruleset", "network unreachable", "host unreachable",
         "connection refused", "TTL expired", "command not supported", "address type not supported",
@@ -32,8 +32,8 @@ internal static class Tunnel
         string request = $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: Consul Health Check\r\n{credentials}\r\n";
         await stream.WriteAsync(Encoding.UTF8.GetBytes(request), deadline).ConfigureAwait(false);
 
-        string answer = await ReadAnswerAsync(stream, deadline).ConfigureAwait(false);
-        string[] words = answer.Split("\r\n", 2)[0].Split(' ', 3);
+        string response = await ReadResponseAsync(stream, deadline).ConfigureAwait(false);
+        string[] words = response.Split("\r\n", 2)[0].Split(' ', 3);
         if (words.Length < 2 || !words[0].StartsWith("HTTP/", StringComparison.Ordinal)) throw new DialException("malformed HTTP response");
         if (words[1] != "200") throw new DialException(words.Length > 2 ? words[2] : "unknown status code");
     }
@@ -43,15 +43,16 @@ internal static class Tunnel
         string[]? credentials = route.Proxy?.UserInfo?.Split(':', 2);
         byte[] greeting = credentials is null ? [SocksVersion, 1, NoCredentials] : [SocksVersion, 2, NoCredentials, WithCredentials];
         await stream.WriteAsync(greeting, deadline).ConfigureAwait(false);
-        var answer = new byte[4];
-        await stream.ReadExactlyAsync(answer.AsMemory(0, 2), deadline).ConfigureAwait(false);
-        if (answer[0] != SocksVersion || !greeting.AsSpan(2).Contains(answer[1])) throw Refused("no acceptable authentication methods");
-        if (credentials is not null && answer[1] == WithCredentials)
+        var response = new byte[4];
+        await stream.ReadExactlyAsync(response.AsMemory(0, 2), deadline).ConfigureAwait(false);
+        if (response[0] != SocksVersion || !greeting.AsSpan(2).Contains(response[1]))
+            throw CreateError("no acceptable authentication methods");
+        if (credentials is not null && response[1] == WithCredentials)
         {
             byte[] login = [1, .. Text(credentials[0]), .. Text(credentials.Length > 1 ? credentials[1] : "")];
             await stream.WriteAsync(login, deadline).ConfigureAwait(false);
-            await stream.ReadExactlyAsync(answer.AsMemory(0, 2), deadline).ConfigureAwait(false);
-            if (answer[1] != 0) throw Refused("username/password authentication failed");
+            await stream.ReadExactlyAsync(response.AsMemory(0, 2), deadline).ConfigureAwait(false);
+            if (response[1] != 0) throw CreateError("username/password authentication failed");
         }
 
         var port = new byte[2];
@@ -60,31 +61,32 @@ internal static class Tunnel
             : [address.AddressFamily == AddressFamily.InterNetwork ? ShortAddress : LongAddress, .. address.GetAddressBytes()];
         byte[] request = [SocksVersion, ConnectCommand, 0, .. host, .. port];
         await stream.WriteAsync(request, deadline).ConfigureAwait(false);
-        await stream.ReadExactlyAsync(answer, deadline).ConfigureAwait(false);
-        if (answer[1] != 0) throw Refused(answer[1] <= SocksFaults.Length ? SocksFaults[answer[1] - 1] : $"unknown code: {answer[1]}");
+        await stream.ReadExactlyAsync(response, deadline).ConfigureAwait(false);
+        if (response[1] != 0)
+            throw CreateError(response[1] <= SocksErrors.Length ? SocksErrors[response[1] - 1] : $"unknown code: {response[1]}");
         // Skip the proxy's bound address and port. The fourth byte of the reply gives the address type.
-        int length = answer[3] switch { ShortAddress => 4, LongAddress => 16, _ => -1 };
+        int length = response[3] switch { ShortAddress => 4, LongAddress => 16, _ => -1 };
         if (length < 0)
         {
-            await stream.ReadExactlyAsync(answer.AsMemory(0, 1), deadline).ConfigureAwait(false);
-            length = answer[0];
+            await stream.ReadExactlyAsync(response.AsMemory(0, 1), deadline).ConfigureAwait(false);
+            length = response[0];
         }
 
         await stream.ReadExactlyAsync(new byte[length + port.Length], deadline).ConfigureAwait(false);
 
-        DialException Refused(string reason) => new($"socks connect tcp {route.Proxy?.Host}->{route.Host}:{route.Port}: {reason}");
+        DialException CreateError(string reason) => new($"socks connect tcp {route.Proxy?.Host}->{route.Host}:{route.Port}: {reason}");
     }
 
     /// <summary>Reads the proxy's response up to the empty line and no further, because any later bytes come from the target.</summary>
-    private static async Task<string> ReadAnswerAsync(Stream stream, CancellationToken deadline)
+    private static async Task<string> ReadResponseAsync(Stream stream, CancellationToken deadline)
     {
-        var answer = new StringBuilder();
+        var response = new StringBuilder();
         var one = new byte[1];
-        while (answer.Length < AnswerBytesMax)
+        while (response.Length < ResponseBytesMax)
         {
             await stream.ReadExactlyAsync(one, deadline).ConfigureAwait(false);
-            answer.Append((char)one[0]);
-            if (one[0] == '\n' && answer.Length >= 4 && answer[^2] == '\r' && answer[^3] == '\n') return answer.ToString();
+            response.Append((char)one[0]);
+            if (one[0] == '\n' && response.Length >= 4 && response[^2] == '\r' && response[^3] == '\n') return response.ToString();
         }
 
         throw new DialException("the proxy's response headers are not terminated");

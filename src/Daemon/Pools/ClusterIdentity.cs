@@ -30,7 +30,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
     /// <summary>Raised when the ID becomes known or is replaced.</summary>
     public event Action? Changed;
 
-    public static ClusterIdentity Of(AgentConfig config, ILogger logger)
+    public static ClusterIdentity Create(AgentConfig config, ILogger logger)
     {
         bool hasLog = config.Server.Enabled && !config.Node.DevMode && config.Node.DataDir.Length > 0;
         string? file = hasLog ? Path.Combine(config.Node.DataDir, "raft", "cluster-id") : null;
@@ -38,7 +38,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
     }
 
     /// <summary>Creates the ID for a recovery. It supersedes every ID of this cluster that this server has seen.</summary>
-    public string CreateSuccessorId() => ClusterId.CreateSuccessor(Known.NewestOf(_id));
+    public string CreateSuccessorId() => ClusterId.CreateSuccessor(Known.FindNewest(_id));
 
     /// <summary>Adopts the ID found in the log, unless one is set. A failed write is only logged: the log still has the ID.</summary>
     public void Learn(string id)
@@ -46,7 +46,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
         lock (_gate)
         {
             if (_id.Length > 0) return;
-            if (Write(id) is { } error) PoolLog.ClusterIdNotKept(logger, file!, error);
+            if (Write(id) is { } error) PoolLog.ClusterIdNotPersisted(logger, file!, error);
             _id = id;
         }
 

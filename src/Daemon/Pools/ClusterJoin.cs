@@ -49,7 +49,7 @@ internal sealed class ClusterJoin(
         config.Join.RetryLan.Count + config.Join.StartLan.Count > 0 || File.Exists(PoolOptions.LanSnapshotPath(config));
 
     /// <param name="hasLeader">Returns whether this server knows a leader. Not called on a client.</param>
-    public static ClusterJoin Of(
+    public static ClusterJoin Create(
         GossipPools pools, AgentConfig config, Func<bool> hasLeader, IServerDiscovery discovery, TimeProvider time, ILoggerFactory loggers,
         Action exhausted)
     {
@@ -73,7 +73,7 @@ internal sealed class ClusterJoin(
     /// <summary>
     /// Starts the retry joins in the background. If there is nothing to join, reports readiness immediately. Call only once.
     /// </summary>
-    /// <param name="rejoining">See <see cref="OwnPool.Rejoining"/>.</param>
+    /// <param name="rejoining">See <see cref="LocalPool.Rejoining"/>.</param>
     public void StartRetrying(Task rejoining)
     {
         JoinConfig join = config.Join;
@@ -82,7 +82,9 @@ internal sealed class ClusterJoin(
         Task ofLan = RetryAsync(retryLan, JoinLanAsync, lan, goal.CheckLan);
         Task ofWan = config.Server.Enabled ? RetryAsync(retryWan, JoinWanAsync, wan, goal.CheckWan) : Task.CompletedTask;
         // A failed start join ends the agent, so only its success may report readiness.
-        Task ready = join.StartLan.Count > 0 ? Task.CompletedTask : join.RetryLan.Count > 0 ? TellReadyWithPeerAsync() : TellReadyAsync();
+        Task ready = join.StartLan.Count > 0
+            ? Task.CompletedTask
+            : join.RetryLan.Count > 0 ? NotifyReadyWithPeerAsync() : NotifyReadyAsync();
         _retrying = Task.WhenAll(ofLan, ofWan, ready, ReportFirstLanAttemptAsync(retryLan, rejoining));
     }
 
@@ -133,29 +135,29 @@ internal sealed class ClusterJoin(
     private async Task<JoinOutcome> JoinLanAsync(IReadOnlyList<string> addresses, CancellationToken cancellation)
     {
         JoinOutcome outcome = await lan.JoinAsync(addresses, cancellation).ConfigureAwait(false);
-        if (outcome.Error is null) await TellReadyAsync().ConfigureAwait(false);
+        if (outcome.Error is null) await NotifyReadyAsync().ConfigureAwait(false);
         return outcome;
     }
 
     /// <summary>Reports readiness once the pool has another member, even if that member joined this agent and not the reverse.</summary>
-    private async Task TellReadyWithPeerAsync()
+    private async Task NotifyReadyWithPeerAsync()
     {
         await _hasPeer.Task.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_stop.IsCancellationRequested) await TellReadyAsync().ConfigureAwait(false);
+        if (!_stop.IsCancellationRequested) await NotifyReadyAsync().ConfigureAwait(false);
     }
 
-    private async Task TellReadyAsync()
+    private async Task NotifyReadyAsync()
     {
-        if (await systemd.ReadyAsync().ConfigureAwait(false) is { } fault) logger.NotNotified(fault);
+        if (await systemd.ReadyAsync().ConfigureAwait(false) is { } error) logger.NotNotified(error);
     }
 
     private Task<JoinOutcome> JoinWanAsync(IReadOnlyList<string> addresses, CancellationToken cancellation)
     {
         if (wan is not null) return wan.JoinAsync(addresses, cancellation);
-        string fault = config.Server.Enabled ? WanDisabled : ServersOnly;
+        string error = config.Server.Enabled ? WanDisabled : ServersOnly;
         logger.Joining("WAN", addresses);
-        logger.JoinFailed("WAN", 0, fault);
-        return Task.FromResult(JoinOutcome.Failed(fault));
+        logger.JoinFailed("WAN", 0, error);
+        return Task.FromResult(JoinOutcome.Failed(error));
     }
 
     private static async Task<int> OrThrow(Task<JoinOutcome> join)

@@ -58,9 +58,9 @@ internal sealed class CoordinateSender(
     /// <summary>Sends one coordinate update.</summary>
     internal async Task SendAsync()
     {
-        if (!TryUnderstood(lan.Members, out bool understood, out string fault))
+        if (!TryUnderstood(lan.Members, out bool understood, out string problem))
         {
-            PoolLog.ServersUnclear(logger, fault);
+            PoolLog.ServersUnclear(logger, problem);
             return;
         }
 
@@ -70,17 +70,17 @@ internal sealed class CoordinateSender(
             return;
         }
 
-        if (await lan.CoordinateAsync() is not { } place) return;
+        if (await lan.CoordinateAsync() is not { } coordinate) return;
         string secret = token();
         RpcResult<bool> result = await services.CallAsync(CoordinateMethods.Update, new CoordinateUpdateRequest(
             options.Datacenter,
             options.Node,
             lan.Local.Tag("segment"),
-            new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height),
+            new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height),
             secret));
         if (result.Error is not { } error) return;
         if (RpcErrors.IsPermissionDenied(error))
-            PoolLog.CoordinateBlocked(logger, await callers.AccessorOfAsync(secret));
+            PoolLog.CoordinateBlocked(logger, await callers.GetAccessorAsync(secret));
         else PoolLog.CoordinateFailed(logger, error);
     }
 
@@ -88,17 +88,17 @@ internal sealed class CoordinateSender(
     /// Determines whether there is at least one server and all servers support coordinates. Returns false and an error if a server's
     /// version tags are missing or invalid.
     /// </summary>
-    private static bool TryUnderstood(IReadOnlyList<Member> members, out bool understood, out string fault)
+    private static bool TryUnderstood(IReadOnlyList<Member> members, out bool understood, out string error)
     {
         understood = false;
-        fault = "";
+        error = "";
         int servers = 0, understanding = 0;
         foreach (Member member in members)
         {
             if (member.Tag("role") != "consul") continue;
             servers++;
-            if (!TryVersion(member, "vsn_min", out int min, out fault)) return false;
-            if (!TryVersion(member, "vsn_max", out int max, out fault)) return false;
+            if (!TryVersion(member, "vsn_min", out int min, out error)) return false;
+            if (!TryVersion(member, "vsn_max", out int max, out error)) return false;
             if (min <= Version && Version <= max) understanding++;
         }
 
@@ -106,11 +106,11 @@ internal sealed class CoordinateSender(
         return true;
     }
 
-    private static bool TryVersion(Member member, string tag, out int version, out string fault)
+    private static bool TryVersion(Member member, string tag, out int version, out string error)
     {
         string text = member.Tag(tag);
         bool valid = int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out version);
-        fault = valid ? "" : $"strconv.Atoi: parsing {GoText.Quote(text)}: invalid syntax";
+        error = valid ? "" : $"strconv.Atoi: parsing {GoText.Quote(text)}: invalid syntax";
         return valid;
     }
 

@@ -12,38 +12,38 @@ internal sealed class DuplicateDatacenterDetector(string datacenter)
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(3);
 
     private readonly Dictionary<string, TimeSpan> _since = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _told = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _reported = new(StringComparer.Ordinal);
 
     /// <summary>Returns the servers to report. Each server is reported only once, unless it disappears and returns.</summary>
     public IReadOnlyList<ServerTags> Find(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan, TimeSpan now)
     {
-        Dictionary<string, ServerTags> strangers = Strangers(lan, wan);
-        foreach (string gone in _since.Keys.Where(name => !strangers.ContainsKey(name)).ToArray())
+        Dictionary<string, ServerTags> foreignServers = FindForeignServers(lan, wan);
+        foreach (string removed in _since.Keys.Where(name => !foreignServers.ContainsKey(name)).ToArray())
         {
-            _since.Remove(gone);
-            _told.Remove(gone);
+            _since.Remove(removed);
+            _reported.Remove(removed);
         }
 
         List<ServerTags> found = [];
-        foreach ((string name, ServerTags server) in strangers)
+        foreach ((string name, ServerTags server) in foreignServers)
         {
             _since.TryAdd(name, now);
-            if (now - _since[name] >= ReportDelay && _told.Add(name)) found.Add(server);
+            if (now - _since[name] >= ReportDelay && _reported.Add(name)) found.Add(server);
         }
 
         return found;
     }
 
-    private Dictionary<string, ServerTags> Strangers(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan)
+    private Dictionary<string, ServerTags> FindForeignServers(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan)
     {
         HashSet<string> own = [.. lan.Select(static member => member.Name)];
-        var strangers = new Dictionary<string, ServerTags>(StringComparer.Ordinal);
+        var foreignServers = new Dictionary<string, ServerTags>(StringComparer.Ordinal);
         foreach (Member member in wan)
         {
             if (member.Status != MemberStatus.Alive || !ServerTags.TryRead(member, out ServerTags server)) continue;
-            if (server.Datacenter == datacenter && !own.Contains(server.ShortName)) strangers.Add(member.Name, server);
+            if (server.Datacenter == datacenter && !own.Contains(server.ShortName)) foreignServers.Add(member.Name, server);
         }
 
-        return strangers;
+        return foreignServers;
     }
 }

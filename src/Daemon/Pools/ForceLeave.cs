@@ -11,13 +11,13 @@ internal static class ForceLeave
     /// <returns>Null on success, otherwise the error.</returns>
     public static async Task<string?> AnnounceAsync(IGossipPool lan, IGossipPool? wan, string datacenter, string node, bool prune)
     {
-        bool told = await lan.ForceLeaveAsync(node, prune);
-        if (told && wan is not null)
+        bool hasLeft = await lan.ForceLeaveAsync(node, prune);
+        if (hasLeft && wan is not null)
         {
             string suffix = "." + datacenter;
-            told = await wan.ForceLeaveAsync(node.EndsWith(suffix, StringComparison.Ordinal) ? node : node + suffix, prune);
+            hasLeft = await wan.ForceLeaveAsync(node.EndsWith(suffix, StringComparison.Ordinal) ? node : node + suffix, prune);
         }
 
-        return told ? null : PoolFaults.RemovalTimeout;
+        return hasLeft ? null : PoolErrors.RemovalTimeout;
     }
 }

@@ -11,13 +11,13 @@ namespace Consul.Fast.Daemon.Pools;
 /// hidden, and the leader inspects them before it adds them to Raft. Thread safe, except for <see cref="Pass"/>.
 /// </summary>
 /// <param name="own">The cluster that this agent's Raft log belongs to.</param>
-/// <param name="everybody">Returns all members of the pool.</param>
+/// <param name="allMembers">Returns all members of the pool.</param>
 /// <param name="isWan">Whether this is the WAN pool, which contains the clusters of all datacenters.</param>
-internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyList<Member>> everybody, ILogger logger, bool isWan = false)
+internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyList<Member>> allMembers, ILogger logger, bool isWan = false)
 {
     /// <summary>The servers seen in events, and whether each was foreign then.</summary>
-    private readonly Dictionary<string, bool> _judged = new(StringComparer.Ordinal);
-    private Rule _judgedBy = Rule.None;
+    private readonly Dictionary<string, bool> _classified = new(StringComparer.Ordinal);
+    private Rule _classifiedBy = Rule.None;
     private volatile View _view = new([], Rule.None, []);
 
     /// <summary>The members without the foreign servers; the same list until something changes.</summary>
@@ -27,14 +27,14 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     /// <remarks>
     /// A recovered cluster does merge with its abandoned servers. That is how those servers and their clients learn of the recovery.
     /// </remarks>
-    public string? MergeRefusal(IReadOnlyList<Member> members)
+    public string? ValidateMerge(IReadOnlyList<Member> members)
     {
         string cluster = GetView().Rule.Cluster;
         if (cluster.Length == 0) return null;
         foreach (Member member in members)
         {
             // A dead server may belong to an earlier cluster that was bootstrapped again.
-            if (member.Status != MemberStatus.Alive || ClusterOf(member) is not { Length: > 0 } other) continue;
+            if (member.Status != MemberStatus.Alive || GetCluster(member) is not { Length: > 0 } other) continue;
             if (other == cluster || ClusterId.Supersedes(other, cluster) || ClusterId.Supersedes(cluster, other)) continue;
             return $"Member '{member.Name}' part of wrong cluster '{other}' (expected '{cluster}')";
         }
@@ -46,54 +46,55 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     /// Translates an event for the rest of the agent: a server that turns foreign is reaped, and one that stops being foreign joins.
     /// Called by the single reader of the pool's events.
     /// </summary>
-    public IReadOnlyList<MemberEvent> Pass(MemberEvent happened)
+    public IReadOnlyList<MemberEvent> Pass(MemberEvent memberEvent)
     {
         View view = GetView();
-        if (happened.Member.Tag("role") != "consul" && view.Rule == _judgedBy) return [happened];
+        if (memberEvent.Member.Tag("role") != "consul" && view.Rule == _classifiedBy) return [memberEvent];
         List<MemberEvent> passed = [];
-        if (view.Rule != _judgedBy)
+        if (view.Rule != _classifiedBy)
         {
-            _judgedBy = view.Rule;
-            foreach (Member member in view.Everybody)
+            _classifiedBy = view.Rule;
+            foreach (Member member in view.AllMembers)
             {
-                if (member.Name == happened.Member.Name || !_judged.TryGetValue(member.Name, out bool wasForeign)) continue;
-                if (view.Rule.IsForeign(member) != wasForeign) Judge(new MemberEvent(MemberEventKind.Update, member), view.Rule, passed);
+                if (member.Name == memberEvent.Member.Name || !_classified.TryGetValue(member.Name, out bool wasForeign)) continue;
+                if (view.Rule.IsForeign(member) != wasForeign) Classify(new MemberEvent(MemberEventKind.Update, member), view.Rule, passed);
             }
         }
 
-        Judge(happened, view.Rule, passed);
+        Classify(memberEvent, view.Rule, passed);
         return passed;
     }
 
-    private static string ClusterOf(Member member) => member.Tag(ServerTags.ClusterTag);
+    private static string GetCluster(Member member) => member.Tag(ServerTags.ClusterTag);
 
-    private void Judge(MemberEvent happened, Rule rule, List<MemberEvent> passed)
+    private void Classify(MemberEvent memberEvent, Rule rule, List<MemberEvent> passed)
     {
-        Member member = happened.Member;
+        Member member = memberEvent.Member;
         bool isForeign = rule.IsForeign(member);
-        bool isKnown = _judged.TryGetValue(member.Name, out bool wasForeign);
-        if (happened.Kind == MemberEventKind.Reap) _judged.Remove(member.Name);
-        else if (member.Tag("role") == "consul") _judged[member.Name] = isForeign;
+        bool isKnown = _classified.TryGetValue(member.Name, out bool wasForeign);
+        if (memberEvent.Kind == MemberEventKind.Reap) _classified.Remove(member.Name);
+        else if (member.Tag("role") == "consul") _classified[member.Name] = isForeign;
         if (!isForeign)
         {
-            passed.Add(wasForeign && happened.Kind == MemberEventKind.Update ? happened with { Kind = MemberEventKind.Join } : happened);
+            passed.Add(
+                wasForeign && memberEvent.Kind == MemberEventKind.Update ? memberEvent with { Kind = MemberEventKind.Join } : memberEvent);
             return;
         }
 
         if (wasForeign) return;
-        if (rule.IsSuperseded(ClusterOf(member))) PoolLog.AbandonedServer(logger, member.Name, ClusterOf(member));
-        else PoolLog.ForeignServer(logger, member.Name, ClusterOf(member), rule.Cluster);
-        if (isKnown) passed.Add(happened with { Kind = MemberEventKind.Reap });
+        if (rule.IsSuperseded(GetCluster(member))) PoolLog.AbandonedServer(logger, member.Name, GetCluster(member));
+        else PoolLog.ForeignServer(logger, member.Name, GetCluster(member), rule.Cluster);
+        if (isKnown) passed.Add(memberEvent with { Kind = MemberEventKind.Reap });
     }
 
     private View GetView()
     {
-        IReadOnlyList<Member> all = everybody();
+        IReadOnlyList<Member> all = allMembers();
         string id = own.Id;
         View view = _view;
-        if (ReferenceEquals(view.Everybody, all) && view.Rule.Own == id && ReferenceEquals(view.Rule.Known, own.Known.Ids)) return view;
-        Member[] tagged = [.. all.Where(static member => ClusterOf(member).Length > 0)];
-        foreach (Member server in tagged) own.Known.Observe(ClusterOf(server));
+        if (ReferenceEquals(view.AllMembers, all) && view.Rule.Own == id && ReferenceEquals(view.Rule.Known, own.Known.Ids)) return view;
+        Member[] tagged = [.. all.Where(static member => GetCluster(member).Length > 0)];
+        foreach (Member server in tagged) own.Known.Observe(GetCluster(server));
         var rule = new Rule(id, isWan ? "" : id, own.Known.Ids);
         if (!isWan && id.Length == 0) rule = rule with { Cluster = ChooseCluster(tagged, rule, view.Rule.Cluster) };
         return _view = new View(all, rule, tagged.Any(rule.IsForeign) ? [.. all.Where(member => !rule.IsForeign(member))] : all);
@@ -107,7 +108,7 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     {
         string[] alive =
         [
-            .. tagged.Where(static server => server.Status == MemberStatus.Alive).Select(ClusterOf)
+            .. tagged.Where(static server => server.Status == MemberStatus.Alive).Select(GetCluster)
                 .Where(cluster => !rule.IsSuperseded(cluster)),
         ];
         if (alive.Length > 0) return alive.Contains(current) ? current : alive[0];
@@ -124,9 +125,9 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
 
         public bool IsSuperseded(string cluster) => Known.Any(known => ClusterId.Supersedes(known, cluster));
 
-        public bool IsForeign(Member member) => ClusterOf(member) is { Length: > 0 } other && other != Own
+        public bool IsForeign(Member member) => GetCluster(member) is { Length: > 0 } other && other != Own
             && ((Cluster.Length > 0 && other != Cluster) || IsSuperseded(other));
     }
 
-    private sealed record View(IReadOnlyList<Member> Everybody, Rule Rule, IReadOnlyList<Member> Ours);
+    private sealed record View(IReadOnlyList<Member> AllMembers, Rule Rule, IReadOnlyList<Member> Ours);
 }

@@ -18,8 +18,8 @@ namespace Consul.Fast.Daemon.Pools;
 internal sealed class GossipPools : IAsyncDisposable
 {
     private readonly AgentConfig _config;
-    private readonly OwnPool _lan;
-    private readonly OwnPool? _wan;
+    private readonly LocalPool _lan;
+    private readonly LocalPool? _wan;
     private readonly ForeignServerFilter _border;
     private readonly WanFlooder? _flooder;
     private readonly PoolKeyring? _lanKeys;
@@ -42,18 +42,18 @@ internal sealed class GossipPools : IAsyncDisposable
         _lanLogger = loggers.CreateLogger($"agent.{role}.serf.lan");
         _wanLogger = loggers.CreateLogger($"agent.{role}.serf.wan");
         Member self = LocalMember.Create(config);
-        Cluster = ClusterIdentity.Of(config, _logger);
-        _border = new ForeignServerFilter(Cluster, () => _lan!.Everybody, _logger);
-        _lan = new OwnPool(self, _lanKeys?.Keys, _border);
+        Cluster = ClusterIdentity.Create(config, _logger);
+        _border = new ForeignServerFilter(Cluster, () => _lan!.AllMembers, _logger);
+        _lan = new LocalPool(self, _lanKeys?.Keys, _border);
         LanEvents = new PoolEvents(_lanLogger, _border);
-        var wanBorder = new ForeignServerFilter(Cluster, () => _wan!.Everybody, _logger, isWan: true);
+        var wanBorder = new ForeignServerFilter(Cluster, () => _wan!.AllMembers, _logger, isWan: true);
         WanEvents = new PoolEvents(_wanLogger, wanBorder);
         Announcements = new ConsulEvents(_logger);
         LanEvents.UserEventFired += Announcements.OnUserEvent;
         _unconfirmedKey = KeyringPaths.AreUsed(config) ? new UnconfirmedKey(config, _logger) : null;
         LanEvents.MemberChanged += change => ConfirmKey(change, _lan);
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
-        _wan = new OwnPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
+        _wan = new LocalPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
         LanEvents.MemberChanged += _flooder.OnMemberEvent;
         WanEvents.MemberChanged += change => ConfirmKey(change, _wan);
@@ -61,10 +61,10 @@ internal sealed class GossipPools : IAsyncDisposable
 
     public INetwork Network { get; init; } = SystemNetwork.Instance;
 
-    public OwnPool Lan => _lan;
+    public LocalPool Lan => _lan;
 
     /// <summary>Null on a client, and on a server whose WAN port is disabled.</summary>
-    public OwnPool? Wan => _wan;
+    public LocalPool? Wan => _wan;
 
     /// <summary>This server's cluster identity, which is announced in both pools as soon as it is known.</summary>
     public ClusterIdentity Cluster { get; }
@@ -142,7 +142,7 @@ internal sealed class GossipPools : IAsyncDisposable
         AnnounceCluster(_lan);
     }
 
-    private async void AnnounceCluster(OwnPool pool)
+    private async void AnnounceCluster(LocalPool pool)
     {
         try
         {
@@ -190,9 +190,9 @@ internal sealed class GossipPools : IAsyncDisposable
         PoolLog.ForceLeaving(_logger, node);
         if ((wan ? _wan : _lan) is not { } pool) return "agent: This agent is not in the WAN pool: query a server";
         if (!pool.Members.Any(member => member.Name == node)) return $"agent: No node found with name '{node}'";
-        string? fault = await ForceLeave.AnnounceAsync(pool, wan ? null : _wan, _config.Node.Datacenter, node, prune);
-        if (fault is not null) PoolLog.NotRemoved(_logger, node, fault);
-        return fault;
+        string? error = await ForceLeave.AnnounceAsync(pool, wan ? null : _wan, _config.Node.Datacenter, node, prune);
+        if (error is not null) PoolLog.NotRemoved(_logger, node, error);
+        return error;
     }
 
     /// <summary>Returns the pools' statistics: the <c>serf_lan</c> and <c>serf_wan</c> groups.</summary>
@@ -219,27 +219,27 @@ internal sealed class GossipPools : IAsyncDisposable
         if (_unconfirmedKey is not null) await _unconfirmedKey.Flushed;
     }
 
-    private void ConfirmKey(MemberEvent change, OwnPool pool)
+    private void ConfirmKey(MemberEvent change, LocalPool pool)
     {
         if (change.Kind == MemberEventKind.Join && change.Member.Name != pool.Local.Name) _unconfirmedKey?.Confirm();
     }
 
-    private async Task<int> StartAsync(OwnPool pool, GossipNodeOptions options, ILogger logger, string what)
+    private async Task<int> StartAsync(LocalPool pool, GossipNodeOptions options, ILogger logger, string what)
     {
         try
         {
             if (options.SnapshotPath is { } path) Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             return (await pool.StartAsync(options with { Network = Network }, logger)).Port;
         }
-        catch (IOException fault)
+        catch (IOException ex)
         {
             string role = _config.Server.Enabled ? "server" : "client";
-            throw new IOException($"Failed to start Consul {role}: Failed to start {what}: {fault.Message}", fault);
+            throw new IOException($"Failed to start Consul {role}: Failed to start {what}: {ex.Message}", ex);
         }
     }
 
-    private async Task LeaveAsync(OwnPool pool, string name)
+    private async Task LeaveAsync(LocalPool pool, string name)
     {
-        if (!await pool.LeaveAsync()) PoolLog.LeaveFailed(_logger, name, PoolFaults.LeaveTimeout);
+        if (!await pool.LeaveAsync()) PoolLog.LeaveFailed(_logger, name, PoolErrors.LeaveTimeout);
     }
 }

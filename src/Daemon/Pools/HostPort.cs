@@ -16,7 +16,7 @@ internal static class HostPort
     {
         port = 0;
         string whole = HasPort(text) ? text : WithPort(text.Trim('[', ']'), defaultPort);
-        if (Divide(whole, out host, out string number) is { } fault) return $"address {whole}: {fault}";
+        if (Divide(whole, out host, out string number) is { } error) return $"address {whole}: {error}";
         if (ushort.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out port)) return null;
         bool isNumber = number.Length > 0 && number.All(char.IsAsciiDigit);
         return $"strconv.ParseUint: parsing {GoText.Quote(number)}: {(isNumber ? "value out of range" : "invalid syntax")}";

@@ -6,10 +6,10 @@ using Consul.Fast.Net.Names;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>The result of resolving one join address: the endpoints to try, or an error.</summary>
-internal readonly record struct ResolvedJoin(string Text, IReadOnlyList<JoinAddress> Addresses, string? Fault);
+internal readonly record struct ResolvedJoin(string Text, IReadOnlyList<JoinAddress> Addresses, string? Error);
 
 /// <summary>Resolves a host name, as <see cref="NameResolver"/> does.</summary>
-internal delegate ValueTask<NameAnswer> HostLookup(string host, CancellationToken cancellation);
+internal delegate ValueTask<NameLookupResult> HostLookup(string host, CancellationToken cancellation);
 
 /// <summary>
 /// Resolves user-supplied join addresses: an IP address or host name with an optional port, optionally prefixed by the expected node name
@@ -33,15 +33,15 @@ internal sealed class JoinAddresses(Func<int> defaultPort, HostLookup? lookup = 
         int slash = text.IndexOf('/', StringComparison.Ordinal);
         if (slash == 0) return Failed(text, "empty node name provided");
         string? node = slash < 0 ? null : text[..slash];
-        if (HostPort.Split(text[(slash + 1)..], defaultPort(), out string host, out ushort port) is { } fault) return Failed(text, fault);
+        if (HostPort.Split(text[(slash + 1)..], defaultPort(), out string host, out ushort port) is { } error) return Failed(text, error);
         if (HostPort.TryParseIp(host, out IPAddress address)) return Found(text, [address], port, node);
         if (host.Length == 0 || HostPort.IsLooseIp(host)) return Failed(text, $"lookup {host}: no such host");
-        NameAnswer answer = await _lookup(host, cancellation).ConfigureAwait(false);
-        return answer.Fault is null ? Found(text, answer.Addresses, port, node) : Failed(text, answer.Fault);
+        NameLookupResult result = await _lookup(host, cancellation).ConfigureAwait(false);
+        return result.Error is null ? Found(text, result.Addresses, port, node) : Failed(text, result.Error);
     }
 
     private static ResolvedJoin Found(string text, IReadOnlyList<IPAddress> addresses, ushort port, string? node) =>
         new(text, [.. addresses.Distinct().Select(address => new JoinAddress(new IPEndPoint(address, port), node))], null);
 
-    private static ResolvedJoin Failed(string text, string fault) => new(text, [], $"Failed to resolve {text}: {fault}");
+    private static ResolvedJoin Failed(string text, string error) => new(text, [], $"Failed to resolve {text}: {error}");
 }

@@ -36,24 +36,24 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     }
 
     /// <summary>Reads the keys from a file. Returns null and an error if they are unusable.</summary>
-    public static Keyring? Read(string path, out string fault)
+    public static Keyring? Read(string path, out string error)
     {
         ReadOnlyMemory<byte> content;
         try
         {
             content = TextFile.ReadUtf8(path);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
-            fault = GoErrors.File(Directory.Exists(path) ? "read" : "open", path, e);
+            error = GoErrors.File(Directory.Exists(path) ? "read" : "open", path, e);
             return null;
         }
 
-        fault = "";
-        if (!JsonInput.TryParseWhole(content, out JsonElement root, out fault)) return null;
+        error = "";
+        if (!JsonInput.TryParseWhole(content, out JsonElement root, out error)) return null;
         if (root.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
         {
-            fault = $"json: cannot unmarshal {Name(root)} into Go value of type []string";
+            error = $"json: cannot unmarshal {Name(root)} into Go value of type []string";
             return null;
         }
 
@@ -62,24 +62,24 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
         {
             if (item.ValueKind is not (JsonValueKind.String or JsonValueKind.Null))
             {
-                fault = $"json: cannot unmarshal {Name(item)} into Go value of type string";
+                error = $"json: cannot unmarshal {Name(item)} into Go value of type string";
                 return null;
             }
 
-            if (Decode(item.GetString() ?? "", out fault) is not { } key) return null;
+            if (Decode(item.GetString() ?? "", out error) is not { } key) return null;
             keys.Add(key);
         }
 
-        if (keys.Count == 0) fault = $"no keys present in keyring: {path}";
+        if (keys.Count == 0) error = $"no keys present in keyring: {path}";
         return keys.Count == 0 ? null : new Keyring([.. keys]);
     }
 
     /// <summary>Decodes a base64 key. Returns null and an error if it is malformed.</summary>
-    public static GossipKey? Decode(string text, out string fault)
+    public static GossipKey? Decode(string text, out string error)
     {
-        if (!JsonBase64.TryDecode(text, out byte[] bytes, out fault)) return null;
+        if (!JsonBase64.TryDecode(text, out byte[] bytes, out error)) return null;
         if (GossipKey.TryFrom(bytes, out GossipKey? key)) return key;
-        fault = Keyring.TextOf(KeyringResult.WrongSize);
+        error = Keyring.GetText(KeyringResult.WrongSize);
         return null;
     }
 
@@ -145,7 +145,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
             AtomicFile.Write(target, Format(keys, Indented), durable: true);
             return true;
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             logger.KeyringNotWritten(path, GoErrors.Reason(e, path));
             return false;

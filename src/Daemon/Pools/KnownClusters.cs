@@ -35,9 +35,9 @@ internal sealed class KnownClusters
     public Task Flushed => _file.Flushed;
 
     /// <summary>Returns the newest known ID of the cluster that had the given ID.</summary>
-    public string NewestOf(string id) => Array.Find(_newest, known => ClusterId.Supersedes(known, id)) ?? id;
+    public string FindNewest(string id) => Array.Find(_newest, known => ClusterId.Supersedes(known, id)) ?? id;
 
-    public bool IsSuperseded(string id) => NewestOf(id) != id;
+    public bool IsSuperseded(string id) => FindNewest(id) != id;
 
     /// <summary>Records an ID that a server has announced. Does not wait for the disk.</summary>
     public void Observe(string id)

@@ -9,7 +9,7 @@ internal static class KnownDatacenters
     /// Returns the local datacenter first, as the nearest, followed in name order by every other datacenter that has a server that has not
     /// left.
     /// </summary>
-    public static IReadOnlyList<string> Of(string own, IMembership? wan)
+    public static IReadOnlyList<string> Get(string own, IMembership? wan)
     {
         if (wan is null) return [own];
         var others = new SortedSet<string>(StringComparer.Ordinal);

@@ -20,14 +20,14 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
     /// <remarks>
     /// A single server of another cluster is admitted, so that all members learn when such a server has replaced one of this cluster's.
     /// </remarks>
-    public bool Admits(Member candidate) => Fault([candidate]) is null;
+    public bool Admits(Member candidate) => Validate([candidate]) is null;
 
-    public bool AdmitsMerge(IReadOnlyList<Member> members) => MergeRefusal(members) is null;
+    public bool AdmitsMerge(IReadOnlyList<Member> members) => ValidateMerge(members) is null;
 
     /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
-    public string? MergeRefusal(IReadOnlyList<Member> members) => Fault(members) ?? border.MergeRefusal(members);
+    public string? ValidateMerge(IReadOnlyList<Member> members) => Validate(members) ?? border.ValidateMerge(members);
 
-    private string? Fault(IReadOnlyList<Member> members)
+    private string? Validate(IReadOnlyList<Member> members)
     {
         var names = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (Member member in members)
@@ -39,7 +39,7 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
                 if (IdConflict(member, id, names) is { } conflict) return conflict;
             }
 
-            if (PlaceFault(member) is { } fault) return fault;
+            if (FindLocationError(member) is { } error) return error;
         }
 
         return null;
@@ -56,7 +56,7 @@ internal sealed class LanAdmission(string node, string nodeId, string datacenter
         return null;
     }
 
-    private string? PlaceFault(Member member)
+    private string? FindLocationError(Member member)
     {
         bool isAgent = member.Tag("role") == "node" || ServerTags.TryRead(member, out _);
         string elsewhere = member.Tag("dc");

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Pools;
 internal static partial class PoolLog
 {
     [LoggerMessage(5700, LogLevel.Error, "Failed to handle a gossip event: kind={Kind}")]
-    public static partial void EventFailed(ILogger logger, string kind, Exception fault);
+    public static partial void EventFailed(ILogger logger, string kind, Exception ex);
 
     [LoggerMessage(5701, LogLevel.Information, "adding server: server={Server}")]
     public static partial void ServerAdded(ILogger logger, string server);
@@ -69,12 +69,12 @@ internal static partial class PoolLog
     public static partial void ClusterNotAnnounced(ILogger logger, string cluster);
 
     [LoggerMessage(5720, LogLevel.Error, "failed to persist the cluster ID: path={Path} error={Error}")]
-    public static partial void ClusterIdNotKept(ILogger logger, string path, string error);
+    public static partial void ClusterIdNotPersisted(ILogger logger, string path, string error);
 
     [LoggerMessage(5721, LogLevel.Warning,
         "WAN pool server has this datacenter's name but is not in its LAN pool; another cluster may use the same name: "
         + "server={Server} datacenter={Datacenter}")]
-    public static partial void Namesake(ILogger logger, string server, string datacenter);
+    public static partial void DuplicateServerName(ILogger logger, string server, string datacenter);
 
     [LoggerMessage(5722, LogLevel.Warning,
         "ignoring a server that has the cluster ID from before \"operator raft recover\": server={Server} cluster={Cluster}")]

@@ -31,10 +31,10 @@ internal sealed class OutdatedServers
     }
 
     /// <summary>Handles a member event of either pool. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;
-        bool isOutdated = happened.Kind is MemberEventKind.Join or MemberEventKind.Update && server.Level < HighestSentLevel;
+        if (!ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
+        bool isOutdated = memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update && server.Level < HighestSentLevel;
         if (server.ClusterLevel >= WriteId.Level) _datacentersWithKeys[server.Datacenter] = true;
         lock (_gate)
         {

@@ -26,24 +26,24 @@ internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = n
 
     private async Task ReadAsync(ChannelReader<PoolEvent> events)
     {
-        await foreach (PoolEvent happened in events.ReadAllAsync())
+        await foreach (PoolEvent memberEvent in events.ReadAllAsync())
         {
             try
             {
-                if (happened is MemberEvent member) Tell(member);
-                else if (happened is UserPoolEvent fired) UserEventFired?.Invoke(fired);
+                if (memberEvent is MemberEvent member) Publish(member);
+                else if (memberEvent is UserPoolEvent fired) UserEventFired?.Invoke(fired);
             }
-            catch (Exception fault)
+            catch (Exception ex)
             {
                 // An exception in one subscriber must not stop the delivery of later events.
-                PoolLog.EventFailed(logger, happened.GetType().Name, fault);
+                PoolLog.EventFailed(logger, memberEvent.GetType().Name, ex);
             }
         }
     }
 
-    private void Tell(MemberEvent happened)
+    private void Publish(MemberEvent memberEvent)
     {
-        if (border is null) MemberChanged?.Invoke(happened);
-        else foreach (MemberEvent passed in border.Pass(happened)) MemberChanged?.Invoke(passed);
+        if (border is null) MemberChanged?.Invoke(memberEvent);
+        else foreach (MemberEvent passed in border.Pass(memberEvent)) MemberChanged?.Invoke(passed);
     }
 }

@@ -66,31 +66,31 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
     }
 
     /// <summary>Logs and returns all failures, in the order of the input addresses.</summary>
-    private List<string> Failures(ResolvedJoin[] resolved, IReadOnlyList<JoinFailure> refused)
+    private List<string> Failures(ResolvedJoin[] resolved, IReadOnlyList<JoinFailure> rejected)
     {
         var failures = new List<string>();
         int next = 0;
         foreach (ResolvedJoin one in resolved)
         {
-            if (one.Fault is not null)
+            if (one.Error is not null)
             {
-                memberLogger.JoinAddressUnresolved(one.Fault);
-                failures.Add(one.Fault);
+                memberLogger.JoinAddressUnresolved(one.Error);
+                failures.Add(one.Error);
             }
 
             foreach (JoinAddress address in one.Addresses)
             {
-                while (next < refused.Count && refused[next].Address.Equals(address.Address)) failures.Add(Note(refused[next++]));
+                while (next < rejected.Count && rejected[next].Address.Equals(address.Address)) failures.Add(Note(rejected[next++]));
             }
         }
 
-        while (next < refused.Count) failures.Add(Note(refused[next++]));
+        while (next < rejected.Count) failures.Add(Note(rejected[next++]));
         return failures;
     }
 
-    private string Note(JoinFailure refused)
+    private string Note(JoinFailure rejected)
     {
-        string failure = $"Failed to join {refused.Address}: {refused.Reason}";
+        string failure = $"Failed to join {rejected.Address}: {rejected.Reason}";
         memberLogger.JoinAddressFailed(failure);
         return failure;
     }

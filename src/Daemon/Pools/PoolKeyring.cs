@@ -34,7 +34,7 @@ internal sealed class PoolKeyring : IAsyncDisposable
         if (!KeyringPaths.AreUsed(config))
         {
             if (text.Length == 0) return (null, null);
-            GossipKey key = KeyringFile.Decode(text, out string fault) ?? throw Refused(fault);
+            GossipKey key = KeyringFile.Decode(text, out string error) ?? throw CreateError(error);
             return (new PoolKeyring(new Keyring(key), null), hasWan ? new PoolKeyring(new Keyring(key), null) : null);
         }
 
@@ -51,9 +51,9 @@ internal sealed class PoolKeyring : IAsyncDisposable
             if (hasWan && !newWan && Lacks(wan, text)) logger.KeyNotInKeyring("WAN");
         }
 
-        return (Kept(lan, lanPath), Kept(wan, wanPath));
+        return (CreatePersisted(lan, lanPath), CreatePersisted(wan, wanPath));
 
-        PoolKeyring? Kept(Keyring? keys, string path) =>
+        PoolKeyring? CreatePersisted(Keyring? keys, string path) =>
             keys is null ? null : new PoolKeyring(keys, new KeyringFile(path, logger, time));
     }
 
@@ -65,7 +65,8 @@ internal sealed class PoolKeyring : IAsyncDisposable
         if (text.Length > 0) _ = Decode(text);
     }
 
-    private static GossipKey Decode(string text) => KeyringFile.Decode(text, out string fault) ?? throw Refused($"Invalid key: {fault}");
+    private static GossipKey Decode(string text) =>
+        KeyringFile.Decode(text, out string error) ?? throw CreateError($"Invalid key: {error}");
 
     private static void PrepareMarker(AgentConfig config, string text, ILogger logger)
     {
@@ -75,9 +76,9 @@ internal sealed class PoolKeyring : IAsyncDisposable
         {
             new UnconfirmedKey(config, logger).Prepare(key);
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            throw Refused(GoErrors.File("open", KeyringPaths.Lan(config), ex));
+            throw CreateError(GoErrors.File("open", KeyringPaths.Lan(config), ex));
         }
     }
 
@@ -90,9 +91,9 @@ internal sealed class PoolKeyring : IAsyncDisposable
         {
             KeyringFile.Create(path, key);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
-            throw Refused(GoErrors.File("open", path, e));
+            throw CreateError(GoErrors.File("open", path, e));
         }
 
         return true;
@@ -101,11 +102,11 @@ internal sealed class PoolKeyring : IAsyncDisposable
     private static Keyring? Read(string path)
     {
         if (!Path.Exists(path)) return null;
-        return KeyringFile.Read(path, out string fault) ?? throw Refused(fault);
+        return KeyringFile.Read(path, out string error) ?? throw CreateError(error);
     }
 
     private static bool Lacks(Keyring? keys, string text) =>
         keys is null || KeyringFile.Decode(text, out _) is not { } key || !keys.Keys.Contains(key);
 
-    private static ConfigException Refused(string fault) => new($"Failed to configure keyring: {fault}");
+    private static ConfigException CreateError(string error) => new($"Failed to configure keyring: {error}");
 }

@@ -12,9 +12,9 @@ internal sealed class PoolMetrics(IMetrics metrics, TimeProvider time)
     /// <summary>Samples twice per metrics interval.</summary>
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(5);
 
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
-        string? name = happened.Kind switch
+        string? name = memberEvent.Kind switch
         {
             MemberEventKind.Join => "serf.member.join",
             MemberEventKind.Leave => "serf.member.left",

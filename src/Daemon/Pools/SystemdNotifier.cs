@@ -5,8 +5,8 @@ namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>Notifies systemd that the agent is ready.</summary>
 /// <param name="socketPath">The value of <c>NOTIFY_SOCKET</c>: a path, <c>@name</c> for an abstract socket, or empty if unset.</param>
-/// <param name="patience">The timeout; null for the default.</param>
-internal sealed class SystemdNotifier(string socketPath, TimeSpan? patience = null)
+/// <param name="timeout">The timeout; null for the default.</param>
+internal sealed class SystemdNotifier(string socketPath, TimeSpan? timeout = null)
 {
     /// <summary>The environment variable that holds the socket path.</summary>
     public const string Variable = "NOTIFY_SOCKET";
@@ -19,7 +19,7 @@ internal sealed class SystemdNotifier(string socketPath, TimeSpan? patience = nu
     public async Task<string?> ReadyAsync()
     {
         if (socketPath.Length == 0) return "No socket";
-        using var limit = new CancellationTokenSource(patience ?? TimeSpan.FromSeconds(5));
+        using var limit = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(5));
         try
         {
             string path = socketPath[0] == '@' ? "\0" + socketPath[1..] : socketPath;
@@ -28,9 +28,9 @@ internal sealed class SystemdNotifier(string socketPath, TimeSpan? patience = nu
             await socket.SendAsync(s_ready, limit.Token).ConfigureAwait(false);
             return null;
         }
-        catch (SocketException fault)
+        catch (SocketException ex)
         {
-            return GoErrors.Dial(Network, socketPath, fault);
+            return GoErrors.Dial(Network, socketPath, ex);
         }
         catch (ArgumentOutOfRangeException)
         {

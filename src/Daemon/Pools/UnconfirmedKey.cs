@@ -61,7 +61,7 @@ internal sealed class UnconfirmedKey(AgentConfig config, ILogger logger)
             File.Delete(_path);
             DiskSync.SyncParentDirectory(_path);
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             logger.KeyringNotWritten(_path, GoErrors.Reason(ex, _path));
         }

@@ -49,8 +49,8 @@ internal sealed class UserEvents(
     private void Keep(UserEvent received)
     {
         UserEventList old = _list;
-        ImmutableArray<UserEvent> kept = old.Events.Length < Capacity ? old.Events : old.Events.RemoveAt(0);
-        _list = new UserEventList(kept.Add(received), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        ImmutableArray<UserEvent> retained = old.Events.Length < Capacity ? old.Events : old.Events.RemoveAt(0);
+        _list = new UserEventList(retained.Add(received), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         old.Replaced.SetResult();
     }
 }

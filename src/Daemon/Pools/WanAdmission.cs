@@ -6,12 +6,12 @@ namespace Consul.Fast.Daemon.Pools;
 /// <summary>Admits only servers to the WAN pool, from any datacenter. Pure.</summary>
 internal sealed class WanAdmission : IPoolAdmission
 {
-    public bool Admits(Member candidate) => MergeRefusal([candidate]) is null;
+    public bool Admits(Member candidate) => ValidateMerge([candidate]) is null;
 
-    public bool AdmitsMerge(IReadOnlyList<Member> members) => MergeRefusal(members) is null;
+    public bool AdmitsMerge(IReadOnlyList<Member> members) => ValidateMerge(members) is null;
 
     /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
-    public string? MergeRefusal(IReadOnlyList<Member> members)
+    public string? ValidateMerge(IReadOnlyList<Member> members)
     {
         foreach (Member member in members)
         {

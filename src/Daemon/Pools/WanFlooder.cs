@@ -24,9 +24,9 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
     public void Start() => _task.StartOnThreadPool(RunAsync);
 
     /// <summary>Triggers a flood join when a server joins the LAN pool. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
-        if (happened.Kind != MemberEventKind.Join || !ServerTags.TryRead(happened.Member, out ServerTags server)) return;
+        if (memberEvent.Kind != MemberEventKind.Join || !ServerTags.TryRead(memberEvent.Member, out ServerTags server)) return;
         if (server.Segment.Length == 0) _wake.Writer.TryWrite(true);
     }
 
@@ -61,7 +61,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
                 await WaitAsync(stop);
                 foreach (JoinAddress address in Missing(lan.Members, wan.Members, datacenter)) await JoinAsync(address);
                 foreach (ServerTags server in _namesakes.Find(lan.Members, wan.Members, time.GetElapsedTime(_start)))
-                    PoolLog.Namesake(logger, server.ToString(), datacenter);
+                    PoolLog.DuplicateServerName(logger, server.ToString(), datacenter);
             }
         }
         catch (OperationCanceledException)

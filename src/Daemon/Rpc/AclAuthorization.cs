@@ -12,26 +12,26 @@ internal static class AclAuthorization
     /// <summary>The placeholder for a redacted secret.</summary>
     public const string Hidden = "<hidden>";
 
-    public static bool MayRead<TRequest>(Authorizer rights, TRequest request) => rights.MayRead(AccessResource.Acl);
+    public static bool MayRead<TRequest>(Authorizer authorizer, TRequest request) => authorizer.MayRead(AccessResource.Acl);
 
-    public static bool MayWrite<TRequest>(Authorizer rights, TRequest request) => rights.MayWrite(AccessResource.Acl);
+    public static bool MayWrite<TRequest>(Authorizer authorizer, TRequest request) => authorizer.MayWrite(AccessResource.Acl);
 
     /// <summary>Returns all rows if the caller has <c>acl:read</c>, and none otherwise.</summary>
     public static IReadOnlyList<T> Readable<T>(ReplyFilter filter, IReadOnlyList<T> rows) =>
-        filter.Rights.MayRead(AccessResource.Acl) ? rows : [];
+        filter.Authorizer.MayRead(AccessResource.Acl) ? rows : [];
 
     public static TokenResponse Redact(ReplyFilter filter, TokenResponse found) =>
-        found.Token is not { } token || filter.Rights.MayWrite(AccessResource.Acl)
+        found.Token is not { } token || filter.Authorizer.MayWrite(AccessResource.Acl)
             ? found : found with { Token = token with { SecretId = Hidden }, Redacted = true };
 
     public static IReadOnlyList<TokenStub> Redact(ReplyFilter filter, IReadOnlyList<TokenStub> tokens) =>
-        filter.Rights.MayWrite(AccessResource.Acl) ? tokens : [.. tokens.Select(static token => token with { SecretId = Hidden })];
+        filter.Authorizer.MayWrite(AccessResource.Acl) ? tokens : [.. tokens.Select(static token => token with { SecretId = Hidden })];
 
     /// <summary>Redacts or removes tokens, and flags the reply so that it is not mistaken for a complete copy.</summary>
     public static TokenBatchResponse Redact(ReplyFilter filter, TokenBatchResponse found)
     {
-        if (found.Tokens is not { Count: > 0 } tokens || filter.Rights.MayWrite(AccessResource.Acl)) return found;
-        return filter.Rights.MayRead(AccessResource.Acl)
+        if (found.Tokens is not { Count: > 0 } tokens || filter.Authorizer.MayWrite(AccessResource.Acl)) return found;
+        return filter.Authorizer.MayRead(AccessResource.Acl)
             ? found with { Tokens = [.. tokens.Select(static token => token with { SecretId = Hidden })], Redacted = true }
             : found with { Tokens = [], Removed = true };
     }

@@ -107,5 +107,5 @@ internal static class AuditOutcome
     public const string Error = "error";
 
     /// <param name="error">An RPC's error, or null on success.</param>
-    public static string Of(string? error) => error is null ? Success : RpcErrors.IsAclDenied(error) ? Denied : Error;
+    public static string Classify(string? error) => error is null ? Success : RpcErrors.IsAclDenied(error) ? Denied : Error;
 }

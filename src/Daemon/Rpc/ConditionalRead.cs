@@ -25,11 +25,11 @@ internal static class ConditionalRead
         Rows<IReadOnlyList<TRow>, TRow>(static list => list, static (_, rows) => rows, comparer);
 
     /// <summary>Declares a result that contains rows.</summary>
-    /// <param name="rowsOf">Returns the rows. A result without rows gets an ordinary reply.</param>
+    /// <param name="getRows">Returns the rows. A result without rows gets an ordinary reply.</param>
     /// <param name="withRows">Returns a copy of a result with other rows, or with none.</param>
     public static ConditionalRead<TReply> Rows<TReply, TRow>(
-        Func<TReply, IReadOnlyList<TRow>> rowsOf, Func<TReply, IReadOnlyList<TRow>, TReply> withRows, IEqualityComparer<TRow> comparer) =>
-        new ConditionalRows<TReply, TRow>(rowsOf, withRows, comparer);
+        Func<TReply, IReadOnlyList<TRow>> getRows, Func<TReply, IReadOnlyList<TRow>, TReply> withRows, IEqualityComparer<TRow> comparer) =>
+        new ConditionalRows<TReply, TRow>(getRows, withRows, comparer);
 
     /// <summary>Extends a reply encoder: a reply with a patch is an array of the patch and the ordinary reply.</summary>
     public static RpcEncoder<RpcResult<T>> WithPatch<T>(RpcEncoder<RpcResult<T>> write) => (writer, reply) =>

@@ -4,7 +4,7 @@ namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>Creates and applies the patches of one method's conditional reads. Thread safe.</summary>
 internal sealed class ConditionalRows<TReply, TRow>(
-    Func<TReply, IReadOnlyList<TRow>> rowsOf, Func<TReply, IReadOnlyList<TRow>, TReply> withRows, IEqualityComparer<TRow> comparer)
+    Func<TReply, IReadOnlyList<TRow>> getRows, Func<TReply, IReadOnlyList<TRow>, TReply> withRows, IEqualityComparer<TRow> comparer)
     : ConditionalRead<TReply>
 {
     /// <summary>Separates the fingerprints of methods that return the same rows.</summary>
@@ -13,13 +13,13 @@ internal sealed class ConditionalRows<TReply, TRow>(
     private readonly Func<TRow, TRow, bool> _isSameRow = comparer.Equals;
 
     public override bool IsHeld(TReply value, string heldVersion, SentVersions sent) =>
-        sent.Find(heldVersion) is Snapshot held && AreSame(held.Rows, rowsOf(value));
+        sent.Find(heldVersion) is Snapshot held && AreSame(held.Rows, getRows(value));
 
     public override RpcResult<TReply> Reduce(
         in RpcResult<TReply> result, string heldVersion, SentVersions sent, RpcEncoder<RpcResult<TReply>> write)
     {
         if (result.Error is not null) return result;
-        IReadOnlyList<TRow> rows = rowsOf(result.Value);
+        IReadOnlyList<TRow> rows = getRows(result.Value);
         if (rows.Count == 0) return result;
         var held = sent.Find(heldVersion) as Snapshot;
         if (held is not null && AreSame(held.Rows, rows)) return Patched(result, [], held.Unchanged);
@@ -33,7 +33,7 @@ internal sealed class ConditionalRows<TReply, TRow>(
     }
 
     public override object? Assemble(RowPatch patch, object? held, TReply received) =>
-        patch.Apply(held as IReadOnlyList<TRow> ?? [], rowsOf(received));
+        patch.Apply(held as IReadOnlyList<TRow> ?? [], getRows(received));
 
     public override TReply Complete(TReply received, object rows) => withRows(received, (IReadOnlyList<TRow>)rows);
 

@@ -80,5 +80,6 @@ internal static class ConfigEntryAuthorization
     };
 
     public static IReadOnlyList<IConfigEntry> Shown(ReplyFilter filter, IReadOnlyList<IConfigEntry> entries) => filter.Keep(
-        entries, static (filter, entry) => MayRead(filter.Rights, entry.EntryKind, entry.Name), "config entry", static entry => entry.Name);
+        entries, static (filter, entry) => MayRead(filter.Authorizer, entry.EntryKind, entry.Name), "config entry",
+        static entry => entry.Name);
 }

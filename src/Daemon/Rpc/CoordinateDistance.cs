@@ -39,11 +39,11 @@ internal static class CoordinateDistance
         return (Find(from, segment), Find(to, segment));
     }
 
-    private static CoordinatePoint? Find(IReadOnlyList<Coordinate> places, string segment)
+    private static CoordinatePoint? Find(IReadOnlyList<Coordinate> coordinates, string segment)
     {
-        for (int i = 0; i < places.Count; i++)
+        for (int i = 0; i < coordinates.Count; i++)
         {
-            if (places[i].Segment == segment) return places[i].Point;
+            if (coordinates[i].Segment == segment) return coordinates[i].Point;
         }
 
         return null;

@@ -9,33 +9,33 @@ namespace Consul.Fast.Daemon.Rpc;
 /// available immediately and needs no filter costs no allocation.
 /// </summary>
 internal sealed class GuardedMethod<TRequest, TReply>(
-    ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer, ITokenResolver tokens,
+    ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> handler, ITokenResolver tokens,
     ILogger logger)
 {
     private readonly MethodAccess<TRequest, TReply> _access = method.Access;
 
     public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
     {
-        if (_access.Exempts is { } exempts && exempts(request)) return answer(request, ResolvedToken.Unchecked);
+        if (_access.Exempts is { } exempts && exempts(request)) return handler(request, ResolvedToken.Unchecked);
         ValueTask<ResolvedToken> resolving = tokens.ResolveAsync(((IDatacenterRequest)request!).Token);
-        return resolving.IsCompletedSuccessfully ? Answer(request, resolving.Result) : AnswerLaterAsync(request, resolving);
+        return resolving.IsCompletedSuccessfully ? Invoke(request, resolving.Result) : InvokeLaterAsync(request, resolving);
     }
 
-    private async ValueTask<RpcResult<TReply>> AnswerLaterAsync(TRequest request, ValueTask<ResolvedToken> resolving) =>
-        await Answer(request, await resolving);
+    private async ValueTask<RpcResult<TReply>> InvokeLaterAsync(TRequest request, ValueTask<ResolvedToken> resolving) =>
+        await Invoke(request, await resolving);
 
-    private ValueTask<RpcResult<TReply>> Answer(TRequest request, ResolvedToken caller)
+    private ValueTask<RpcResult<TReply>> Invoke(TRequest request, ResolvedToken caller)
     {
         if (caller.Error is { } unresolved) return new(RpcResult<TReply>.Fail(unresolved));
         if (_access.Allows is { } allows && !allows(caller.Authorizer, request))
         {
-            bool isBare = _access.Refusal == AccessErrors.PermissionDenied;
-            return new(RpcResult<TReply>.Fail(isBare ? Denial.Of(caller, request, allows) : _access.Refusal));
+            bool isBare = _access.DeniedError == AccessErrors.PermissionDenied;
+            return new(RpcResult<TReply>.Fail(isBare ? Denial.Evaluate(caller, request, allows) : _access.DeniedError));
         }
 
         if (_access.Shows is { } shows && !shows(caller.Authorizer, request)) return new(RpcResult<TReply>.Ok(_access.Nothing));
         ValueTask<RpcResult<TReply>> running = _access.IsByService && request is not QueryRequest
-            ? WriteAsync(request, caller) : answer(request, caller);
+            ? WriteAsync(request, caller) : handler(request, caller);
         if (running.IsCompletedSuccessfully) return _access.Filter is null ? running : new(Filter(running.Result, caller));
         bool isBlocking = request is QueryRequest { MinQueryIndex: > 0 } && method.IsRepeatable(request);
         if (isBlocking) return ReauthorizeAsync(request, caller, running);
@@ -49,7 +49,7 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     private async ValueTask<RpcResult<TReply>> WriteAsync(TRequest request, ResolvedToken caller)
     {
         var denial = new Denial();
-        RpcResult<TReply> result = await answer(request, caller.Telling(denial));
+        RpcResult<TReply> result = await handler(request, caller.WithDenialRecorder(denial));
         return result.Error == AccessErrors.PermissionDenied ? RpcResult<TReply>.Fail(denial.TextFor(caller)) : result;
     }
 
@@ -64,7 +64,7 @@ internal sealed class GuardedMethod<TRequest, TReply>(
         QueryRequest query = method.AsRead(request)!;
         ResolvedToken current = await tokens.ResolveAsync(query.Token);
         return current.PermissionsVersion == caller.PermissionsVersion
-            ? Filter(result, caller) : await Answer((TRequest)(object)query.CopyWithoutBlocking(), current);
+            ? Filter(result, caller) : await Invoke((TRequest)(object)query.CopyWithoutBlocking(), current);
     }
 
     private async ValueTask<RpcResult<TReply>> FilterLaterAsync(ValueTask<RpcResult<TReply>> running, ResolvedToken caller) =>

@@ -15,7 +15,7 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension =
     /// <summary>
     /// Each RPC in backoff raises the maximum backoff by this much, so that a flood of retries cannot starve a leader election.
     /// </summary>
-    private static readonly TimeSpan s_crowding = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan s_backoffPerWaiter = TimeSpan.FromMicroseconds(100);
 
     /// <summary>The wait time of a blocking query that does not specify one.</summary>
     private static readonly TimeSpan s_defaultWait = TimeSpan.FromMinutes(5);
@@ -65,18 +65,18 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension =
     /// <summary>
     /// Backs off before the next attempt, without exceeding the hold timeout. Returns early, without throwing, if canceled.
     /// </summary>
-    public readonly async ValueTask PauseAsync(CancellationToken cancellation)
+    public readonly async ValueTask BackOffAsync(CancellationToken cancellation)
     {
-        TimeSpan pause = LongestPause(hold, Interlocked.Increment(ref s_pausing)) * Random.Shared.NextDouble();
+        TimeSpan delay = BackoffMax(hold, Interlocked.Increment(ref s_pausing)) * Random.Shared.NextDouble();
         double left = Math.Max(0, Math.Ceiling(Left.TotalMilliseconds));
-        await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(pause.TotalMilliseconds, left)), time, cancellation)
+        await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(delay.TotalMilliseconds, left)), time, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref s_pausing);
     }
 
     /// <param name="pausing">The number of RPCs in this process that are currently backing off.</param>
-    internal static TimeSpan LongestPause(TimeSpan hold, int pausing) =>
-        TimeSpan.FromTicks(Math.Min(Math.Max(s_crowding.Ticks * pausing, hold.Ticks / Steps), hold.Ticks / 2));
+    internal static TimeSpan BackoffMax(TimeSpan hold, int pausing) =>
+        TimeSpan.FromTicks(Math.Min(Math.Max(s_backoffPerWaiter.Ticks * pausing, hold.Ticks / Steps), hold.Ticks / 2));
 
     private static TimeSpan WaitOf(QueryRequest read) => read.MaxQueryTime > TimeSpan.Zero ? read.MaxQueryTime : s_defaultWait;
 }

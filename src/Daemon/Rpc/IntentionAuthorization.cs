@@ -10,21 +10,22 @@ namespace Consul.Fast.Daemon.Rpc;
 /// </summary>
 internal static class IntentionAuthorization
 {
-    public static bool MayRead(Authorizer rights, Intention intention) =>
-        (intention.SourcePeer.Length == 0 && MayReadSide(rights, intention.SourceName)) || MayReadSide(rights, intention.DestinationName);
+    public static bool MayRead(Authorizer authorizer, Intention intention) =>
+        (intention.SourcePeer.Length == 0 && MayReadSide(authorizer, intention.SourceName))
+            || MayReadSide(authorizer, intention.DestinationName);
 
     /// <summary>Returns whether the intention may be written. The destination controls who may connect to it.</summary>
-    public static bool MayWrite(Authorizer rights, Intention intention) =>
-        rights.MayWrite(AccessResource.Intention, intention.DestinationName);
+    public static bool MayWrite(Authorizer authorizer, Intention intention) =>
+        authorizer.MayWrite(AccessResource.Intention, intention.DestinationName);
 
     public static IndexedIntentions Shown(ReplyFilter filter, IndexedIntentions found)
     {
         IReadOnlyList<Intention> all = found.Intentions ?? [];
         IReadOnlyList<Intention> shown = filter.Keep(
-            all, static (filter, one) => MayRead(filter.Rights, one), "intention", static one => one.ToString());
+            all, static (filter, one) => MayRead(filter.Authorizer, one), "intention", static one => one.ToString());
         return ReferenceEquals(shown, all) ? found : found with { Intentions = shown };
     }
 
-    private static bool MayReadSide(Authorizer rights, string name) =>
-        name.Length > 0 && rights.MayRead(AccessResource.Intention, name);
+    private static bool MayReadSide(Authorizer authorizer, string name) =>
+        name.Length > 0 && authorizer.MayRead(AccessResource.Intention, name);
 }

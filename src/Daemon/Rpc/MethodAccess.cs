@@ -6,10 +6,10 @@ namespace Consul.Fast.Daemon.Rpc;
 /// The ACL requirements of an RPC method. Every method must declare them in order to compile. The server enforces them before and after
 /// running the method, so that services do not have to.
 /// </summary>
-/// <param name="rights">A description of the required permissions, such as <c>key:read</c>.</param>
-internal sealed class MethodAccess<TRequest, TReply>(string rights) : IMethodAccess
+/// <param name="permissions">A description of the required permissions, such as <c>key:read</c>.</param>
+internal sealed class MethodAccess<TRequest, TReply>(string permissions) : IMethodAccess
 {
-    public string Rights => rights;
+    public string Permissions => permissions;
 
     public bool IsOpen { get; init; }
 
@@ -24,7 +24,7 @@ internal sealed class MethodAccess<TRequest, TReply>(string rights) : IMethodAcc
     public Func<Authorizer, TRequest, bool>? Allows { get; init; }
 
     /// <summary>The error returned if the request is denied.</summary>
-    public string Refusal { get; init; } = AccessErrors.PermissionDenied;
+    public string DeniedError { get; init; } = AccessErrors.PermissionDenied;
 
     /// <summary>
     /// Decides whether the caller may see any result. If not, the reply is <see cref="Nothing"/>, returned immediately and without an
@@ -44,7 +44,7 @@ internal sealed class MethodAccess<TRequest, TReply>(string rights) : IMethodAcc
 /// <inheritdoc cref="MethodAccess{TRequest, TReply}"/>
 internal interface IMethodAccess
 {
-    string Rights { get; }
+    string Permissions { get; }
 
     /// <summary>
     /// The token is not checked, and need not be valid: either anyone may call the method, or the service determines which token applies.

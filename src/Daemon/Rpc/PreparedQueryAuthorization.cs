@@ -13,20 +13,22 @@ internal static class PreparedQueryAuthorization
     public static bool IsNamed(PreparedQuery query) => query.Name.Length > 0 || query.Template.Type.Length > 0;
 
     /// <summary>Returns whether the caller may write the query. Applies to both the old and the new version in an update.</summary>
-    public static bool MayWrite(Authorizer rights, PreparedQuery query) =>
-        !IsNamed(query) || rights.MayWrite(AccessResource.Query, query.Name);
+    public static bool MayWrite(Authorizer authorizer, PreparedQuery query) =>
+        !IsNamed(query) || authorizer.MayWrite(AccessResource.Query, query.Name);
 
-    public static bool MayRead(Authorizer rights, PreparedQuery query) =>
-        rights.MayWrite(AccessResource.Acl) || (IsNamed(query) && rights.MayRead(AccessResource.Query, query.Name));
+    public static bool MayRead(Authorizer authorizer, PreparedQuery query) =>
+        authorizer.MayWrite(AccessResource.Acl) || (IsNamed(query) && authorizer.MayRead(AccessResource.Query, query.Name));
 
-    public static PreparedQuery Redact(Authorizer rights, PreparedQuery query) =>
-        query.Token.Length == 0 || rights.MayWrite(AccessResource.Acl) ? query : query with { Token = AclAuthorization.Hidden };
+    public static PreparedQuery Redact(Authorizer authorizer, PreparedQuery query) =>
+        query.Token.Length == 0 || authorizer.MayWrite(AccessResource.Acl) ? query : query with { Token = AclAuthorization.Hidden };
 
     public static IReadOnlyList<PreparedQuery> Shown(ReplyFilter filter, IReadOnlyList<PreparedQuery> queries)
     {
-        if (filter.Rights.MayWrite(AccessResource.Acl)) return queries;
-        IReadOnlyList<PreparedQuery> kept = filter.Keep(
-            queries, static (filter, query) => MayRead(filter.Rights, query), "prepared query", static query => query.Id);
-        return kept.Any(static query => query.Token.Length > 0) ? [.. kept.Select(query => Redact(filter.Rights, query))] : kept;
+        if (filter.Authorizer.MayWrite(AccessResource.Acl)) return queries;
+        IReadOnlyList<PreparedQuery> filtered = filter.Keep(
+            queries, static (filter, query) => MayRead(filter.Authorizer, query), "prepared query", static query => query.Id);
+        return filtered.Any(static query => query.Token.Length > 0)
+            ? [.. filtered.Select(query => Redact(filter.Authorizer, query))]
+            : filtered;
     }
 }

@@ -11,10 +11,10 @@ namespace Consul.Fast.Daemon.Rpc;
 /// <param name="isEnabled">Whether ACLs are enabled.</param>
 /// <param name="datacenter">The local datacenter.</param>
 /// <param name="primary">The primary datacenter, from which the others replicate.</param>
-/// <param name="copiesTokens">
+/// <param name="replicatesTokens">
 /// Returns whether token replication is enabled, which also lets a secondary datacenter have local tokens.
 /// </param>
-internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string primary, Func<bool> copiesTokens)
+internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string primary, Func<bool> replicatesTokens)
 {
     /// <summary>The error for Connect RPCs when Connect is disabled.</summary>
     public const string MeshDisabled = "Connect must be enabled in order to use this endpoint";
@@ -34,12 +34,12 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
     public bool HasMesh { get; init; }
 
     /// <summary>Whether this datacenter stores tokens.</summary>
-    public bool KeepsTokens => IsPrimary || copiesTokens();
+    public bool KeepsTokens => IsPrimary || replicatesTokens();
 
     public static bool IsMeshDisabled(string error) => error.Contains(MeshDisabled, StringComparison.Ordinal);
 
     /// <summary>Routes an ACL RPC to the requested datacenter. Fails if ACLs are disabled.</summary>
-    public static RpcResult<T> Asked<T>(T request, PrimaryRouting here)
+    public static RpcResult<T> ToRequestedDatacenter<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest => here.IsEnabled ? request : RpcResult<T>.Fail(AccessErrors.Disabled);
 
     /// <summary>Routes a Connect RPC to the requested datacenter. Fails if Connect is disabled.</summary>
@@ -51,6 +51,6 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
         where T : QueryRequest
     {
         if (here.IsEnabled && !here.KeepsTokens) request.Datacenter = here.Primary;
-        return Asked(request, here);
+        return ToRequestedDatacenter(request, here);
     }
 }

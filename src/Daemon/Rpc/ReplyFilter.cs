@@ -8,16 +8,16 @@ namespace Consul.Fast.Daemon.Rpc;
 /// Removes the rows that a caller may not read from lists. An unfiltered list is returned as is, and the remaining rows keep their object
 /// identity, which cached responses rely on to detect that they are still valid.
 /// </summary>
-internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
+internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
 {
-    private readonly bool _allNodes = rights.ReadsNodes;
-    private readonly bool _allServices = rights.ReadsServices;
+    private readonly bool _allNodes = authorizer.ReadsNodes;
+    private readonly bool _allServices = authorizer.ReadsServices;
 
     // Caches the last decision, because the rows of a service are adjacent.
     private string? _lastService;
     private bool _mayReadLast;
 
-    public Authorizer Rights => rights;
+    public Authorizer Authorizer => authorizer;
 
     /// <summary>Whether any row was filtered out.</summary>
     public bool HasHidden { get; private set; }
@@ -39,27 +39,27 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     public IReadOnlyList<ServiceTags> Services(IReadOnlyList<ServiceTags> rows) => _allServices
         ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Service);
 
-    public IReadOnlyList<ServiceInstance> Instances(IReadOnlyList<ServiceInstance> rows) => rights.ReadsCatalog ? rows : Keep(
+    public IReadOnlyList<ServiceInstance> Instances(IReadOnlyList<ServiceInstance> rows) => authorizer.ReadsCatalog ? rows : Keep(
         rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
         static row => row.Node.Name);
 
-    public IReadOnlyList<CheckServiceNode> Instances(IReadOnlyList<CheckServiceNode> rows) => rights.ReadsCatalog ? rows : Keep(
+    public IReadOnlyList<CheckServiceNode> Instances(IReadOnlyList<CheckServiceNode> rows) => authorizer.ReadsCatalog ? rows : Keep(
         rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
         static row => row.Node.Name);
 
-    public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => rights.ReadsCatalog ? rows : Keep(
+    public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => authorizer.ReadsCatalog ? rows : Keep(
         rows, static (filter, row) => filter.Node(row.Node) && filter.Service(row.ServiceName), "check", static row => row.CheckId);
 
     public IReadOnlyList<Coordinate> Coordinates(IReadOnlyList<Coordinate> rows) => _allNodes
         ? rows : Keep(rows, static (filter, row) => filter.Node(row.Node), "node", static row => row.Node);
 
     public IReadOnlyList<Session> Sessions(IReadOnlyList<Session> rows) => Keep(
-        rows, static (filter, row) => filter.Rights.MayRead(AccessResource.Session, row.Node), "session", static row => row.Id);
+        rows, static (filter, row) => filter.Authorizer.MayRead(AccessResource.Session, row.Node), "session", static row => row.Id);
 
     /// <summary>Filters a node's services and checks. Returns null if the node itself may not be read.</summary>
     public NodeInfo? Info(NodeInfo? node)
     {
-        if (node is null || rights.ReadsCatalog) return node;
+        if (node is null || authorizer.ReadsCatalog) return node;
         if (!Node(node.Node.Name))
         {
             Drop("node", node.Node.Name);
@@ -73,36 +73,36 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     }
 
     public IReadOnlyList<NodeInfo> Infos(IReadOnlyList<NodeInfo> rows) =>
-        rights.ReadsCatalog || rows.Count == 0 ? rows : [.. rows.Select(Info).OfType<NodeInfo>()];
+        authorizer.ReadsCatalog || rows.Count == 0 ? rows : [.. rows.Select(Info).OfType<NodeInfo>()];
 
     public IReadOnlyList<NodeService> ServicesByName(IReadOnlyList<NodeService> rows) => _allServices
         ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Id);
 
     /// <summary>Returns the visible rows, in their original order.</summary>
-    public IReadOnlyList<T> Keep<T>(IReadOnlyList<T> rows, Func<ReplyFilter, T, bool> isShown, string kind, Func<T, string> nameOf)
+    public IReadOnlyList<T> Keep<T>(IReadOnlyList<T> rows, Func<ReplyFilter, T, bool> isShown, string kind, Func<T, string> getName)
     {
-        List<T>? kept = null;
+        List<T>? filtered = null;
         for (int i = 0; i < rows.Count; i++)
         {
             T row = rows[i];
             if (isShown(this, row))
             {
-                kept?.Add(row);
+                filtered?.Add(row);
                 continue;
             }
 
-            Drop(kind, nameOf(row));
-            if (kept is not null) continue;
-            kept = new List<T>(rows.Count - 1);
-            for (int before = 0; before < i; before++) kept.Add(rows[before]);
+            Drop(kind, getName(row));
+            if (filtered is not null) continue;
+            filtered = new List<T>(rows.Count - 1);
+            for (int before = 0; before < i; before++) filtered.Add(rows[before]);
         }
 
-        return kept ?? rows;
+        return filtered ?? rows;
     }
 
     private bool MayRead(AccessResource resource, string name)
     {
-        bool isShown = rights.MayRead(resource, name);
+        bool isShown = authorizer.MayRead(resource, name);
         HasHidden |= !isShown;
         return isShown;
     }

@@ -143,15 +143,15 @@ internal static class ReplyForm
     private sealed class Keyed<T>(
         byte[] ownKey, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read, T missing)
     {
-        private readonly int _place = QueryMetaFields.CountBefore(ownKey);
+        private readonly int _position = QueryMetaFields.CountBefore(ownKey);
 
         public void Write(MsgPackWriter writer, RpcResult<T> reply)
         {
             writer.WriteMapHeader(1 + QueryMetaFields.Count + QueryMetaFields.Extra(reply.Meta));
-            QueryMetaFields.Write(writer, reply.Meta, 0, _place);
+            QueryMetaFields.Write(writer, reply.Meta, 0, _position);
             writer.WriteKey(ownKey);
             write(writer, reply.Value);
-            QueryMetaFields.Write(writer, reply.Meta, _place, QueryMetaFields.Count);
+            QueryMetaFields.Write(writer, reply.Meta, _position, QueryMetaFields.Count);
         }
 
         public RpcResult<T> Read(ref MsgPackReader reader)

@@ -25,7 +25,7 @@ internal static class RetryRule
 
     /// <summary>Returns whether a connection was lost, on this hop or the next, after the RPC was sent.</summary>
     public static bool IsInterrupted(RpcOutcome outcome, string error) =>
-        outcome == RpcOutcome.Broken ? !RpcErrors.IsUnusableReply(error) : outcome == RpcOutcome.Refused && RpcErrors.IsEofLike(error);
+        outcome == RpcOutcome.Broken ? !RpcErrors.IsUnusableReply(error) : outcome == RpcOutcome.Rejected && RpcErrors.IsEofLike(error);
 
     /// <summary>Returns whether a server's error means that it has no route to the leader. Other servers may still have one.</summary>
     public static bool IsServerSpecific(string error) =>
@@ -33,7 +33,7 @@ internal static class RetryRule
 
     /// <summary>Returns whether a write failed because of a lost connection or a leader change, and may have been applied.</summary>
     public static bool IsOutcomeUnknown(RpcOutcome outcome, string error) =>
-        IsInterrupted(outcome, error) || (outcome == RpcOutcome.Refused && IsLeaderChange(error));
+        IsInterrupted(outcome, error) || (outcome == RpcOutcome.Rejected && IsLeaderChange(error));
 
     /// <summary>Returns whether callers take the error to mean that the RPC did not run, and may be repeated.</summary>
     public static bool ImpliesNoEffect(string error) =>

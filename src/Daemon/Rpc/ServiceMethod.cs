@@ -105,7 +105,7 @@ internal class ServiceMethod<TRequest, TReply>(
     /// Lets a server redirect a request, such as an ACL RPC, to the datacenter that owns its object, or reject it. Null for methods that
     /// need neither.
     /// </summary>
-    public Func<TRequest, PrimaryRouting, RpcResult<TRequest>>? Place { get; init; }
+    public Func<TRequest, PrimaryRouting, RpcResult<TRequest>>? Redirect { get; init; }
 
     /// <summary>Limits <see cref="Conditional"/> to large results. Null if all results are worth holding.</summary>
     public LargeResultRule<TRequest, TReply>? ConditionalIfLarge { get; init; }
@@ -132,7 +132,7 @@ internal class ServiceMethod<TRequest, TReply>(
     public bool IsRepeatable(TRequest request) => Audit is null && AsRead(request) is not null;
 
     /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
-    public string DatacenterOf(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
+    public string GetDatacenter(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 
     /// <summary>Returns the cost of a write that has to queue, otherwise null. <see cref="ExpensiveReads"/> predicts reads.</summary>
     /// <param name="datacenter">The local datacenter. A write to another one queues on its servers.</param>

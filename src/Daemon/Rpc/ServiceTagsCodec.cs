@@ -11,7 +11,7 @@ internal static class ServiceTagsCodec
         ConditionalRead.Rows<IReadOnlyList<ServiceTags>, IReadOnlyList<ServiceTags>>(
             static services => services.Count == 0 ? [] : [services],
             static (_, rows) => rows.Count == 0 ? [] : rows[0],
-            EqualityComparer<IReadOnlyList<ServiceTags>>.Create(AreSame, HashOf));
+            EqualityComparer<IReadOnlyList<ServiceTags>>.Create(AreSame, ComputeHash));
 
     public static void Write(MsgPackWriter writer, IReadOnlyList<ServiceTags> services)
     {
@@ -48,7 +48,7 @@ internal static class ServiceTagsCodec
         return true;
     }
 
-    private static int HashOf(IReadOnlyList<ServiceTags> services)
+    private static int ComputeHash(IReadOnlyList<ServiceTags> services)
     {
         var hash = default(HashCode);
         foreach (ServiceTags service in services)

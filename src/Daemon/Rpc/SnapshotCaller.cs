@@ -63,7 +63,7 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
         try
         {
             RpcResult<IReadOnlyList<string>>? response = await SendAsync(connection, request, operation, archive);
-            if (response is { Error: null } answered) return (connection, answered);
+            if (response is { Error: null } responsive) return (connection, responsive);
             error = response?.Error ?? RpcErrors.EndOfFile;
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -123,7 +123,7 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
     private static RpcResult<IReadOnlyList<string>>? Read(byte[] response)
     {
         var reader = new MsgPackReader(response);
-        RpcResult<IReadOnlyList<string>> result = SnapshotResponse.ResultOf(SnapshotResponseCodec.ReadReply(ref reader));
+        RpcResult<IReadOnlyList<string>> result = SnapshotResponse.GetResult(SnapshotResponseCodec.ReadReply(ref reader));
         if (reader.Failed) return null;
         return result;
     }

@@ -10,24 +10,24 @@ namespace Consul.Fast.Daemon.Rpc;
 /// Wraps a method to count its RPCs while a <c>/v1/agent/top</c> request is active, or while overload protection is looking for other
 /// clients. Otherwise the overhead is two comparisons.
 /// </summary>
-internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch, OverloadGuard? overload)
+internal sealed class WatchedMethod(RpcMethod method, RequestSampler sampler, OverloadGuard? overload)
     : RpcMethod(method.Name, method.Scheduling)
 {
     public override ValueTask InvokeAsync(RpcCall call)
     {
-        if (overload is { IsCounting: true }) overload.Count(new Requester(call.Remote.Address, SecretOf(call.Body.Span)));
-        return watch.IsActive ? CountAsync(call) : method.InvokeAsync(call);
+        if (overload is { IsCounting: true }) overload.Count(new Requester(call.Remote.Address, GetSecret(call.Body.Span)));
+        return sampler.IsActive ? CountAsync(call) : method.InvokeAsync(call);
     }
 
     private async ValueTask CountAsync(RpcCall call)
     {
         long start = Stopwatch.GetTimestamp();
-        string client = call.Remote.Address.ToString(), secret = SecretOf(call.Body.Span);
+        string client = call.Remote.Address.ToString(), secret = GetSecret(call.Body.Span);
         await method.InvokeAsync(call);
-        watch.Record(client, secret, Name, start);
+        sampler.Record(client, secret, Name, start);
     }
 
-    private static string SecretOf(ReadOnlySpan<byte> request)
+    private static string GetSecret(ReadOnlySpan<byte> request)
     {
         var reader = new MsgPackReader(request);
         return CallerTokenCodec.Read(ref reader).Token;

@@ -45,7 +45,7 @@ internal struct WriteRetry(WriteId? id, TimeProvider time)
     public bool Allows(RpcOutcome outcome, string error)
     {
         if (!HasId) return false;
-        if (!RetryRule.IsOutcomeUnknown(outcome, error)) return outcome == RpcOutcome.Refused && RetryRule.IsServerSpecific(error);
+        if (!RetryRule.IsOutcomeUnknown(outcome, error)) return outcome == RpcOutcome.Rejected && RetryRule.IsServerSpecific(error);
         _unknownOutcome ??= error;
         return true;
     }

@@ -66,10 +66,10 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (request.RequireConsistent)
             {
                 // Inlines LeaderGate.ConfirmAsync, because each extra async method would allocate on every read.
-                long asked = Stopwatch.GetTimestamp();
+                long startedAt = Stopwatch.GetTimestamp();
                 string? unconfirmed =
                     await server.Consensus.VerifyLeaderAsync(request.Cancellation) ?? await gate.AwaitReadyAsync(request.Cancellation);
-                _confirmations.RecordSince(asked);
+                _confirmations.RecordSince(startedAt);
                 if (unconfirmed is not null) return RpcResult<T>.Fail(unconfirmed);
             }
 

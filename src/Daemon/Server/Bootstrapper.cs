@@ -27,7 +27,7 @@ internal sealed class Bootstrapper(
     BootstrapSettings settings,
     IMembership pool,
     Func<bool> hasState,
-    PeersCall askForPeers,
+    PeersCall getPeers,
     Func<ClusterConfiguration, ValueTask<string?>> bootstrap,
     TimeProvider time,
     ILogger logger) : IAsyncDisposable
@@ -35,13 +35,13 @@ internal sealed class Bootstrapper(
     /// <summary>The number of attempts to query an unresponsive server. The backoff doubles after each attempt.</summary>
     private const int Attempts = 6;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(32);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(32);
 
     /// <summary>The timeout for a single attempt.</summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Channel<bool> _news =
+    private readonly Channel<bool> _updates =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private readonly BackgroundTask _task = new("cluster bootstrap", time, logger);
 
@@ -49,20 +49,20 @@ internal sealed class Bootstrapper(
     public void Start() => _task.Start([RunAsync]);
 
     /// <summary>Signals that a server has joined the pool or was updated. Does not block.</summary>
-    public void OnServerNews() => _news.Writer.TryWrite(true);
+    public void OnServerUpdate() => _updates.Writer.TryWrite(true);
 
     public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Begins with an attempt, so that a restart does not wait for a pool event that the failed run consumed.</summary>
     private async Task RunAsync(CancellationToken stop)
     {
-        OnServerNews();
+        OnServerUpdate();
         do
         {
-            await _news.Reader.ReadAsync(stop);
+            await _updates.Reader.ReadAsync(stop);
         }
         while (!await TryFinishAsync(stop));
-        _news.Writer.TryComplete();
+        _updates.Writer.TryComplete();
     }
 
     /// <summary>Attempts to bootstrap. Returns true if no further attempts are needed.</summary>
@@ -94,7 +94,7 @@ internal sealed class Bootstrapper(
         // A server that did not respond may have the log of another cluster, which a new cluster would overwrite.
         if (!HasExpectedVoters(empty))
         {
-            OnServerNews();
+            OnServerUpdate();
             return false;
         }
 
@@ -150,24 +150,24 @@ internal sealed class Bootstrapper(
     /// <summary>Returns whether the server has Raft peers, or null if it does not respond to any attempt.</summary>
     private async ValueTask<bool?> HasPeersAsync(ServerTags server, CancellationToken stop)
     {
-        var backoff = new Backoff(FirstPause, LongestPause);
+        var backoff = new Backoff(InitialBackoff, BackoffMax);
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            RpcResult<IReadOnlyList<string>> answer = await AskAsync(server, stop);
-            if (answer.Error is not { } error) return answer.Value.Count > 0;
-            TimeSpan pause = backoff.Next();
-            BootstrapLog.NoAnswer(logger, server.Name, GoDuration.Format(pause), error);
-            await Task.Delay(pause, time, stop);
+            RpcResult<IReadOnlyList<string>> result = await QueryAsync(server, stop);
+            if (result.Error is not { } error) return result.Value.Count > 0;
+            TimeSpan delay = backoff.Next();
+            BootstrapLog.NoReply(logger, server.Name, GoDuration.Format(delay), error);
+            await Task.Delay(delay, time, stop);
         }
 
         return null;
     }
 
-    private async ValueTask<RpcResult<IReadOnlyList<string>>> AskAsync(ServerTags server, CancellationToken stop)
+    private async ValueTask<RpcResult<IReadOnlyList<string>>> QueryAsync(ServerTags server, CancellationToken stop)
     {
-        using var limit = new CancellationTokenSource(AnswerTimeout, time);
+        using var limit = new CancellationTokenSource(ResponseTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, limit.Token);
-        return await askForPeers(server, either.Token);
+        return await getPeers(server, either.Token);
     }
 
     private async ValueTask BootstrapAsync(List<ServerTags> servers)

@@ -49,7 +49,7 @@ internal sealed class CommandEnvelopes(IServerContext server)
     {
         var origin = new CommandOrigin
         {
-            Accessor = token is { Length: > 0 } && RecordsHistory ? await server.Tokens.AccessorOfAsync(token) : "",
+            Accessor = token is { Length: > 0 } && RecordsHistory ? await server.Tokens.GetAccessorAsync(token) : "",
             UnixMilliseconds = server.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             WriteId = attempt.Id,
             Clock = attempt.Id is null ? 0 : ReadClock(),

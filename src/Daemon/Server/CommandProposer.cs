@@ -15,7 +15,7 @@ internal sealed class CommandProposer(
     IConsensus consensus, UnchangedWrites? unchanged = null, StateLevelGate? levels = null, CommandEnvelopes? envelopes = null)
 {
     /// <summary>A per-thread scratch buffer is discarded if it grows beyond this size.</summary>
-    private const int KeptScratch = 1 << 20;
+    private const int RetainedScratchMax = 1 << 20;
 
     [ThreadStatic]
     private static LevelBuffer? _scratch;
@@ -46,7 +46,7 @@ internal sealed class CommandProposer(
         LevelBuffer scratch = _scratch ??= new LevelBuffer();
         scratch.Reset();
         encode(request, scratch);
-        if (scratch.Capacity > KeptScratch) _scratch = null;
+        if (scratch.Capacity > RetainedScratchMax) _scratch = null;
         // The log entry retains its bytes, so copy them once into an array of the exact size.
         byte[] command = scratch.WrittenSpan.ToArray();
         // Only a client's key raises the level; an ID that an agent added never does.

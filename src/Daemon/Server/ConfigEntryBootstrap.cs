@@ -38,7 +38,7 @@ internal sealed class ConfigEntryBootstrap(IServerContext server, CommandPropose
     {
         if (server.Store.Current.ConfigEntry(entry.EntryKind, entry.Name, watches: null).Value is not null) return null;
         string name = $"\"{entry.EntryKind}\" / \"{entry.Name}\"";
-        if (IntentionGate.Refusal(server, entry.EntryKind) is { } closed)
+        if (IntentionGate.FindError(server, entry.EntryKind) is { } closed)
         {
             string reason = closed == IntentionGate.NotMigrated
                 ? "because intentions are still being migrated to config entries"
@@ -49,11 +49,11 @@ internal sealed class ConfigEntryBootstrap(IServerContext server, CommandPropose
         // Use check-and-set, so that the entry is only written if it still does not exist.
         var request = new ConfigEntryRequest { Datacenter = server.Datacenter, Op = ConfigEntryRequest.UpsertCas, Entry = entry };
         ProposalResult result = await commands.ProposeAsync(request);
-        if (ProposalError.Of(result) is not { } error) return null;
+        if (ProposalError.Describe(result) is not { } error) return null;
         if (!RpcErrors.IsStateLevel(error)) return $"Failed to apply configuration entry {name}: {error}";
 
         // Giving up leadership would not help, and the cluster needs a leader to replace its old servers.
-        ConfigEntryLog.Doubtful(logger, $"Skipped bootstrap configuration entry {name} until the next leader election: {error}");
+        ConfigEntryLog.Warning(logger, $"Skipped bootstrap configuration entry {name} until the next leader election: {error}");
         return null;
     }
 }

@@ -56,7 +56,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         foreach (Coordinate[] batch in taken.Values.Chunk(BatchSize))
         {
             ProposalResult result = await commands.ProposeAsync(new CoordinateBatch(batch));
-            if (ProposalError.Of(result) is not { } error) continue;
+            if (ProposalError.Describe(result) is not { } error) continue;
             ServerLog.CoordinateBatchFailed(logger, error);
             return;
         }

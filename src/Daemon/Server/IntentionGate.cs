@@ -12,7 +12,7 @@ internal static class IntentionGate
     public const string NotMigrated = "Intentions are read only while being upgraded to config entries";
 
     /// <returns>The error, or null if writes are allowed.</returns>
-    public static string? Refusal(IServerContext server)
+    public static string? FindError(IServerContext server)
     {
         if (!server.Acl.HasMesh) return PrimaryRouting.MeshDisabled;
         string? format = server.Store.Current.SystemMetadata(SystemMetadataEntry.IntentionFormat, watches: null);
@@ -20,6 +20,6 @@ internal static class IntentionGate
     }
 
     /// <summary>Checks a config entry write. Only <c>service-intentions</c> entries are restricted.</summary>
-    public static string? Refusal(IServerContext server, string kind) =>
-        kind == ConfigEntryKinds.ServiceIntentions ? Refusal(server) : null;
+    public static string? FindError(IServerContext server, string kind) =>
+        kind == ConfigEntryKinds.ServiceIntentions ? FindError(server) : null;
 }

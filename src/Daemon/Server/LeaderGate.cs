@@ -62,7 +62,7 @@ internal sealed class LeaderGate(IServerContext server)
         while (!CanServeStale)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NoLeader;
-            await held.PauseAsync(cancellation);
+            await held.BackOffAsync(cancellation);
         }
 
         return null;
@@ -86,7 +86,7 @@ internal sealed class LeaderGate(IServerContext server)
         while (!IsCurrent)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NotReady;
-            await held.PauseAsync(cancellation);
+            await held.BackOffAsync(cancellation);
         }
 
         return null;

@@ -15,9 +15,9 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     private static readonly Version s_handOverSince = new(1, 6, 0);
 
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private bool _leads;
+    private bool _isLeader;
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
@@ -27,11 +27,11 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     /// </summary>
     public async Task HandOverAsync()
     {
-        _leads = consensus.Status.Role == RaftRole.Leader;
-        if (!_leads || Configuration.Servers.Count(static server => server.Suffrage == Suffrage.Voter) <= 1) return;
+        _isLeader = consensus.Status.Role == RaftRole.Leader;
+        if (!_isLeader || Configuration.Servers.Count(static server => server.Suffrage == Suffrage.Voter) <= 1) return;
         if (await TransferAsync())
         {
-            _leads = false;
+            _isLeader = false;
             return;
         }
 
@@ -45,7 +45,7 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     /// </summary>
     public async Task AwaitRemovalAsync()
     {
-        if (_leads) return;
+        if (_isLeader) return;
         long start = time.GetTimestamp();
         while (Configuration.Servers.Any(server => server.Id == id))
         {
@@ -55,7 +55,7 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
                 return;
             }
 
-            await Task.Delay(Pause, time);
+            await Task.Delay(PollInterval, time);
         }
     }
 

@@ -23,7 +23,7 @@ internal static partial class BootstrapLog
 
     [LoggerMessage(5455, LogLevel.Error,
         "Failed to confirm peer status for server (will retry).: server={Server} retry_interval={RetryInterval} error={Error}")]
-    public static partial void NoAnswer(ILogger logger, string server, string retryInterval, string error);
+    public static partial void NoReply(ILogger logger, string server, string retryInterval, string error);
 
     [LoggerMessage(5456, LogLevel.Information, "Existing Raft peers reported by server, disabling bootstrap mode: server={Server}")]
     public static partial void PeersFound(ILogger logger, string server);

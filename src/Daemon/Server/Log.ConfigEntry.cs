@@ -6,5 +6,5 @@ namespace Consul.Fast.Daemon.Server;
 internal static partial class ConfigEntryLog
 {
     [LoggerMessage(5590, LogLevel.Warning, "{Warning}")]
-    public static partial void Doubtful(ILogger logger, string warning);
+    public static partial void Warning(ILogger logger, string warning);
 }

@@ -88,7 +88,7 @@ internal static partial class ServerLog
     public static partial void NotHandedOver(ILogger logger, string error);
 
     [LoggerMessage(5445, LogLevel.Error, "leader routine failed, will retry")]
-    public static partial void LeaderWorkFailed(ILogger logger, Exception fault);
+    public static partial void LeaderWorkFailed(ILogger logger, Exception ex);
 
     [LoggerMessage(5480, LogLevel.Warning, "Removed Raft server: address={Address}")]
     public static partial void RaftServerRemoved(ILogger logger, string address);

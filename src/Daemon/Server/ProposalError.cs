@@ -6,5 +6,5 @@ namespace Consul.Fast.Daemon.Server;
 internal static class ProposalError
 {
     /// <summary>Returns the error from Raft or from the state machine, or null on success.</summary>
-    public static string? Of(in ProposalResult result) => result.Error ?? (result.Value as ApplyError)?.Message;
+    public static string? Describe(in ProposalResult result) => result.Error ?? (result.Value as ApplyError)?.Message;
 }

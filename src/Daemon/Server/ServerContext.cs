@@ -21,7 +21,7 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="MasterToken">Returns the agent master token; empty if unset.</param>
 /// <param name="ReplicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
 internal sealed record ServerDependencies(
-    AgentConfig Config, OwnPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
+    AgentConfig Config, LocalPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
     Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers, INetwork Network,
     Func<ILogStore, ILogStore>? WrapLog);
 
@@ -58,7 +58,7 @@ internal sealed class ServerContext(
 
     public PrimaryRouting Acl => acl;
 
-    public IReadOnlyList<string> Datacenters => KnownDatacenters.Of(Datacenter, agent.Wan);
+    public IReadOnlyList<string> Datacenters => KnownDatacenters.Get(Datacenter, agent.Wan);
 
     public string NodeName => agent.Config.Node.Name;
 

@@ -29,7 +29,7 @@ internal sealed class ServerLookup(string datacenter)
     public ServerTags? ByAddress(string ipPort) => _known.ByAddress.GetValueOrDefault(ipPort);
 
     /// <summary>Returns the RPC address of the server with this Raft ID, or null if the pool does not know the server.</summary>
-    public string? AddressOf(string id) => _known.AddressById.GetValueOrDefault(id);
+    public string? GetAddress(string id) => _known.AddressById.GetValueOrDefault(id);
 
     /// <summary>Returns whether the pool has marked a server as failed.</summary>
     public bool HasFailed(ServerTags server)
@@ -44,19 +44,19 @@ internal sealed class ServerLookup(string datacenter)
         {
             _byName.Clear();
             foreach (Member member in pool.Members) Put(member);
-            _known = Snapshot.Of(_byName.Values);
+            _known = Snapshot.Create(_byName.Values);
         }
     }
 
     /// <summary>Applies a LAN member event. Does not block.</summary>
-    public void OnMemberEvent(MemberEvent happened)
+    public void OnMemberEvent(MemberEvent memberEvent)
     {
         lock (_gate)
         {
-            bool changed = happened.Kind is MemberEventKind.Leave or MemberEventKind.Reap
-                ? _byName.Remove(happened.Member.Name)
-                : Put(happened.Member);
-            if (changed) _known = Snapshot.Of(_byName.Values);
+            bool changed = memberEvent.Kind is MemberEventKind.Leave or MemberEventKind.Reap
+                ? _byName.Remove(memberEvent.Member.Name)
+                : Put(memberEvent.Member);
+            if (changed) _known = Snapshot.Create(_byName.Values);
         }
     }
 
@@ -83,9 +83,9 @@ internal sealed class ServerLookup(string datacenter)
         Dictionary<string, string> AddressById,
         Dictionary<string, ServerTags> ByAddress)
     {
-        public static readonly Snapshot Empty = Of([]);
+        public static readonly Snapshot Empty = Create([]);
 
-        public static Snapshot Of(ICollection<Entry> entries)
+        public static Snapshot Create(ICollection<Entry> entries)
         {
             var byId = new Dictionary<string, ServerTags>(StringComparer.Ordinal);
             var addressById = new Dictionary<string, string>(StringComparer.Ordinal);

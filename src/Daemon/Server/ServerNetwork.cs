@@ -29,7 +29,7 @@ internal sealed record ServerNetwork(
     public static ServerNetwork Create(ServerDependencies agent)
     {
         string datacenter = agent.Config.Node.Datacenter;
-        TcpDialer tcp = OwnDialer.Create(agent.Config, agent.Tls, agent.Network);
+        TcpDialer tcp = ServerDialers.Create(agent.Config, agent.Tls, agent.Network);
         var dialer = new RpcDialer(tcp);
         var pool = new RpcPool(
             dialer,

@@ -72,7 +72,7 @@ internal sealed class ServerNode : IAgentRole
     /// <exception cref="IOException">The data directory is corrupt, in use, unwritable, or from a newer version.</exception>
     public ServerNode(ServerDependencies agent, AuditLog? audit)
     {
-        (AgentConfig config, OwnPool lan, TlsContext tls) = (agent.Config, agent.Lan, agent.Tls);
+        (AgentConfig config, LocalPool lan, TlsContext tls) = (agent.Config, agent.Lan, agent.Tls);
         (TimerWheel timers, TimeProvider time, IMetrics metrics) = (agent.Timers, agent.Time, agent.Metrics);
         ILoggerFactory loggers = agent.Loggers;
         var routes = new Deferred<ServerRoutes>();
@@ -87,10 +87,10 @@ internal sealed class ServerNode : IAgentRole
         var keyReplication = new KvReplication(rpc, server.CreateLogger("agent.server.replication"));
         keyReplication.AddTo(methods);
         var leadership = ServerLeadership.Create(
-            rpc, [.. acl.LeaderRoutines, mesh.Authority, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication]);
+            rpc, [.. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
-            server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.RetakeAsync,
+            server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.ReestablishAsync,
             loggers.CreateLogger("agent.server.snapshot"), leadership.ClusterId.Adopt, server.Readiness);
         var schedule = new SnapshotSchedule(server, config, snapshots, raft.Storage.TemporaryDirectory, server.Logger);
         AddRecoveryServices(server, methods, mesh, schedule);
@@ -105,7 +105,7 @@ internal sealed class ServerNode : IAgentRole
         (_server, _mesh, _leadership, _keyrings, _coordinates) = (server, mesh, leadership, keyrings, coordinates);
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
-        RpcRegistry registry = methods.OnWire(routed.Others, time, Watch, Overload);
+        RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
         _port = new RpcPort(config, registry, routed.Others, autoConfig, raft.Transport, grpc, tls, timers, metrics, loggers, audit);
         _gauges = new ServerGauges(server, leadership.Sessions, lan, raft.Storage.Log, metrics);
         _diskGauges = new DiskGauges(config.Node.DevMode ? "" : config.Node.DataDir, metrics, time);
@@ -133,7 +133,7 @@ internal sealed class ServerNode : IAgentRole
     public RpcServices Services => _routes.Own;
 
     /// <summary>Counts this agent's RPC and HTTP requests.</summary>
-    public RequestWatch Watch { get; } = new();
+    public RequestSampler Sampler { get; } = new();
 
     public OverloadGuard Overload { get; }
 
@@ -152,7 +152,7 @@ internal sealed class ServerNode : IAgentRole
     public ulong VersionToRead(bool allowStale) =>
         !_routes.Requests.IsEnabled && _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
 
-    public IEnumerable<StatGroup> GetStats() => ServerStats.Of(this, Config);
+    public IEnumerable<StatGroup> GetStats() => ServerStats.Get(this, Config);
 
     public void Subscribe(GossipPools pools)
     {
@@ -198,33 +198,33 @@ internal sealed class ServerNode : IAgentRole
     }
 
     /// <summary>Handles a LAN member event. Does not block.</summary>
-    private void OnMemberEvent(MemberEvent happened)
+    private void OnMemberEvent(MemberEvent memberEvent)
     {
-        Network.Servers.OnMemberEvent(happened);
-        Network.Outdated.OnMemberEvent(happened);
-        if (ServerTags.TryRead(happened.Member, out ServerTags server) && server.Segment.Length == 0)
+        Network.Servers.OnMemberEvent(memberEvent);
+        Network.Outdated.OnMemberEvent(memberEvent);
+        if (ServerTags.TryRead(memberEvent.Member, out ServerTags server) && server.Segment.Length == 0)
         {
-            if (happened.Kind == MemberEventKind.Join) ServerLog.LanServerAdded(Logger, server.ToString());
-            else if (happened.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(Logger, server.ToString());
+            if (memberEvent.Kind == MemberEventKind.Join) ServerLog.LanServerAdded(Logger, server.ToString());
+            else if (memberEvent.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(Logger, server.ToString());
             else ServerLog.LanServerRemoved(Logger, server.ToString());
-            if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update) OnServerNews(happened.Member, server);
-            else if (NewerConsul.Check(server) is not null) _bootstrapper?.OnServerNews();
+            if (memberEvent.Kind is MemberEventKind.Join or MemberEventKind.Update) OnServerUpdate(memberEvent.Member, server);
+            else if (NewerConsul.Check(server) is not null) _bootstrapper?.OnServerUpdate();
             _leadership.Guard.OnServerEvent();
         }
 
-        _leadership.Loop.OnMemberChanged(happened.Member, happened.Kind == MemberEventKind.Reap);
+        _leadership.Loop.OnMemberChanged(memberEvent.Member, memberEvent.Kind == MemberEventKind.Reap);
     }
 
     /// <summary>Handles a WAN member event. Does not block.</summary>
-    private void OnWanEvent(MemberEvent happened)
+    private void OnWanEvent(MemberEvent memberEvent)
     {
-        if (happened.Member.Tag("dc") != _server.Datacenter) Network.Outdated.OnMemberEvent(happened);
-        Network.Datacenters.OnMemberEvent(happened);
+        if (memberEvent.Member.Tag("dc") != _server.Datacenter) Network.Outdated.OnMemberEvent(memberEvent);
+        Network.Datacenters.OnMemberEvent(memberEvent);
     }
 
-    private void OnServerNews(Member member, ServerTags server)
+    private void OnServerUpdate(Member member, ServerTags server)
     {
-        _bootstrapper?.OnServerNews();
+        _bootstrapper?.OnServerUpdate();
         if (NewerConsul.Check(server) is { } incompatible) AdmissionLog.NewerConsulFound(Logger, incompatible);
         // "1" means the current ACL system, and "2" the legacy one.
         if (!Config.Acl.Enabled && member.Tag("acls") is ("1" or "2")) ServerLog.AccessNotControlled(Logger, server.ToString());
@@ -342,9 +342,9 @@ internal sealed class ServerNode : IAgentRole
     {
         ServerDependencies agent = server.Agent;
         var survey = new ServerSurvey(
-            server, agent.Config, agent.Lan, server.Network.Pool, agent.Tls, agent.Cluster, mesh.Authority, () => schedule.Failure);
+            server, agent.Config, agent.Lan, server.Network.Pool, agent.Tls, agent.Cluster, mesh.Ca, () => schedule.Failure);
         survey.AddTo(methods);
-        new MajorityRecovery(server, survey, server.Raft.Node.GoOnAloneAsync, agent.Cluster, agent.Lan, server.Logger).AddTo(methods);
+        new QuorumRecovery(server, survey, server.Raft.Node.ForceNewClusterAsync, agent.Cluster, agent.Lan, server.Logger).AddTo(methods);
     }
 
     /// <summary>Returns null unless <c>bootstrap_expect</c> is set.</summary>

@@ -38,7 +38,7 @@ internal sealed record ServerRaft(
             Snapshots = storage.Snapshots,
             Dialer = network.Tcp,
             Datacenter = config.Node.Datacenter,
-            AddressOf = network.Servers.AddressOf,
+            GetAddress = network.Servers.GetAddress,
             Peers = peers,
             Timers = agent.Timers,
             Logger = logger,

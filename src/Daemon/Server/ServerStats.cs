@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server;
 /// <summary>A server's statistics: the <c>consul</c> and <c>raft</c> groups.</summary>
 internal static class ServerStats
 {
-    public static IEnumerable<StatGroup> Of(ServerNode server, AgentConfig config)
+    public static IEnumerable<StatGroup> Get(ServerNode server, AgentConfig config)
     {
         RaftStatus status = server.Consensus.Status;
         yield return new StatGroup("consul",
@@ -51,7 +51,7 @@ internal static class ServerStats
     public static string LastContact(RaftStatus status, TimeProvider time)
     {
         if (status.Role == RaftRole.Leader) return "0";
-        return status.LastContact is { } heard ? GoDuration.Format(time.GetElapsedTime(heard)) : "never";
+        return status.LastContact is { } lastContact ? GoDuration.Format(time.GetElapsedTime(lastContact)) : "never";
     }
 
     /// <summary>Counts the other voters. Returns 0 if this server is not a voter.</summary>

@@ -59,7 +59,7 @@ internal sealed class StateLevelGate(
         ClusterState state = store.Current;
         // If another write has raised the level, an earlier attempt of this one may have been recorded.
         if (state.Level >= level) return null;
-        return TrialRun.Fails(state, command, level, out object? result) ? new ProposalResult(0, result, null) : null;
+        return DryRun.Fails(state, command, level, out object? result) ? new ProposalResult(0, result, null) : null;
     }
 
     /// <summary>Raises the level to that of a feature, unless the cluster has reached it.</summary>
@@ -146,7 +146,7 @@ internal sealed class StateLevelGate(
         record.Format() is var text && text != (store.Current.SystemMetadata(SystemMetadataEntry.OlderServers, watches: null) ?? "")
             ? StoreAsync(SystemMetadataEntry.OlderServers, text) : default;
 
-    private async ValueTask<string?> StoreAsync(string key, string value) => ProposalError.Of(
+    private async ValueTask<string?> StoreAsync(string key, string value) => ProposalError.Describe(
         await new CommandProposer(consensus).ProposeAsync(
             new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new SystemMetadataEntry(key, value) }));
 

@@ -20,7 +20,7 @@ internal sealed class UnchangedWrites(IServerContext server, LeaderGate gate)
     public ValueTask<ProposalResult> ProposeAsync(byte[] command)
     {
         ulong term = server.Consensus.Status.Term;
-        return State is { } state && UnchangedCommands.TryAnswer(state, command, out object? result)
+        return State is { } state && UnchangedCommands.TryGetResult(state, command, out object? result)
             ? ConfirmAsync(term, result)
             : server.Consensus.ProposeAsync(command);
     }

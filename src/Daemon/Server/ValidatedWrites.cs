@@ -24,7 +24,7 @@ internal static class ValidatedWrites
         bool isFinal = result.Error is { } error ? RpcErrors.IsPermissionDenied(error) : !wasApplied;
         if (isFinal || envelopes.FindResult(id, caller) is not { } first) return result;
         return first.Value is TReply reply
-            ? RpcResult<TReply>.Ok(reply) : RpcResult<TReply>.Fail(ProposalError.Of(first) ?? RpcErrors.KeyReused);
+            ? RpcResult<TReply>.Ok(reply) : RpcResult<TReply>.Fail(ProposalError.Describe(first) ?? RpcErrors.KeyReused);
     }
 
     /// <summary>
@@ -36,6 +36,6 @@ internal static class ValidatedWrites
     {
         if (attempt.Id is not { MayBeRetry: true }) return RpcResult<TReply>.Ok(reply);
         ProposalResult result = await commands.ProposeAsync(new NoOpRequest(), attempt.Returning(reply));
-        return ProposalError.Of(result) is { } error ? RpcResult<TReply>.Fail(error) : RpcResult<TReply>.Ok(reply);
+        return ProposalError.Describe(result) is { } error ? RpcResult<TReply>.Fail(error) : RpcResult<TReply>.Ok(reply);
     }
 }

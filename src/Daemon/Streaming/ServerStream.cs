@@ -4,10 +4,10 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Streaming;
 
 /// <summary>Exposes a connection to a server as a stream for the HTTP client.</summary>
-/// <param name="onRefused">Called once if the server closes the connection without sending any data.</param>
-internal sealed class ServerStream(TcpConnection connection, Action onRefused, Action onClosed) : SequentialStream
+/// <param name="onRejected">Called once if the server closes the connection without sending any data.</param>
+internal sealed class ServerStream(TcpConnection connection, Action onRejected, Action onClosed) : SequentialStream
 {
-    private int _hasAnswered;
+    private int _hasResponded;
     private int _isClosed;
 
     public override bool CanRead => true;
@@ -20,7 +20,7 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
         {
             int read = await connection.Stream.ReadAsync(buffer, cancellationToken);
             // A zero-byte read only waits for data, so its result does not indicate EOF.
-            if (read > 0) Volatile.Write(ref _hasAnswered, 1);
+            if (read > 0) Volatile.Write(ref _hasResponded, 1);
             else if (buffer.Length > 0) EndEarly();
             return read;
         }
@@ -63,6 +63,6 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
 
     private void EndEarly()
     {
-        if (Interlocked.Exchange(ref _hasAnswered, 1) == 0) onRefused();
+        if (Interlocked.Exchange(ref _hasResponded, 1) == 0) onRejected();
     }
 }

@@ -29,7 +29,7 @@ internal static class SubscriptionCall
     /// Returns the gRPC status of a fully read response. A call that fails before any event has its status in the headers instead of the
     /// trailers.
     /// </summary>
-    public static GrpcStatus StatusOf(HttpResponseMessage response)
+    public static GrpcStatus GetStatus(HttpResponseMessage response)
     {
         if (int.TryParse(Trailer(response, GrpcStatus.CodeTrailer), out int number))
             return new GrpcStatus((GrpcCode)number, GrpcStatus.Unescape(Trailer(response, GrpcStatus.MessageTrailer)));

@@ -31,10 +31,10 @@ internal sealed class DropReports
                 entry.Counter.Record(dropped - entry.Counted);
                 entry.Counted = dropped;
             }
-            else if (dropped > entry.Told && entry.Sink.IsFlowing)
+            else if (dropped > entry.ReportedAt && entry.Sink.IsFlowing)
             {
-                TelemetryLog.SinkRecovered(_logger, entry.Sink.Name, dropped - entry.Told);
-                entry.Told = dropped;
+                TelemetryLog.SinkRecovered(_logger, entry.Sink.Name, dropped - entry.ReportedAt);
+                entry.ReportedAt = dropped;
             }
         }
     }
@@ -47,6 +47,6 @@ internal sealed class DropReports
 
         public long Counted { get; set; }
 
-        public long Told { get; set; }
+        public long ReportedAt { get; set; }
     }
 }

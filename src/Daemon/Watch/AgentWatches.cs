@@ -26,7 +26,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
     /// <exception cref="ConfigException">One of the watches cannot be run.</exception>
     public static IReadOnlyList<WatchDefinition> Read(AgentConfig config)
     {
-        if (config.Watches.Count > 0 && OwnAgent.Settings(config) is null)
+        if (config.Watches.Count > 0 && LocalApiAddress.Settings(config) is null)
         {
             throw new ConfigException("watch plans require an HTTP or HTTPS endpoint");
         }
@@ -35,9 +35,9 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         {
             return [.. config.Watches.Select(WatchDefinition.Read)];
         }
-        catch (WatchException fault)
+        catch (WatchException ex)
         {
-            throw new ConfigException(fault.Message, fault);
+            throw new ConfigException(ex.Message, ex);
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         {
             if (definition.Script is not null) _logger.WatchHandlerDeprecated();
             WatchPlan plan = definition.Plan;
-            ClientSettings settings = OwnAgent.Settings(config)! with { Token = plan.Token, Datacenter = plan.Datacenter };
+            ClientSettings settings = LocalApiAddress.Settings(config)! with { Token = plan.Token, Datacenter = plan.Datacenter };
             if (!ConsulClient.TryCreate(settings, out ConsulClient? client, out string error))
             {
                 _logger.WatchNotRun($"Failed to connect to agent: {error}");
@@ -89,7 +89,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         WatchDefinition definition, ConsulClient client, Task previous, WatchProgress progress, CancellationToken stop)
     {
         using ConsulClient own = client;
-        Func<WatchResult, Task> handle = HandlerOf(definition);
+        Func<WatchResult, Task> handle = CreateHandler(definition);
         WatchPlan plan = definition.Plan;
         await previous.ConfigureAwait(false);
         var runner = new WatchRunner(plan, client, handle, (error, retry) => _watchLogger.WatchErrored(plan.Type, error, retry), time)
@@ -99,7 +99,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         await BackgroundTask.SuperviseAsync($"{plan.Type} watch", runner.RunAsync, time, _logger, stop).ConfigureAwait(false);
     }
 
-    private Func<WatchResult, Task> HandlerOf(WatchDefinition definition)
+    private Func<WatchResult, Task> CreateHandler(WatchDefinition definition)
     {
         CancellationToken end = _end.Token;
         if (definition.Http is { } config)

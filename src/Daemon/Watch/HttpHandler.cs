@@ -12,10 +12,10 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
 
     public async Task HandleAsync(WatchResult result, CancellationToken end)
     {
-        string fault = ProbeRequest.IsToken(config.Method) ? "" : $"net/http: invalid method \"{config.Method}\"";
-        if (fault.Length > 0 || !ProbeUrl.TryParse(config.Path, out ProbeUrl url, out fault))
+        string problem = ProbeRequest.IsToken(config.Method) ? "" : $"net/http: invalid method \"{config.Method}\"";
+        if (problem.Length > 0 || !ProbeUrl.TryParse(config.Path, out ProbeUrl url, out problem))
         {
-            logger.HttpWatchUnusable(config.Path, fault);
+            logger.HttpWatchUnusable(config.Path, problem);
             return;
         }
 
@@ -50,12 +50,12 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
         {
             await output.FillAsync(exchange.Response.Body, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception fault) when (fault is IOException or OperationCanceledException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or OperationCanceledException or InvalidDataException)
         {
             // The status has been received, so log the partial body.
         }
 
         if (exchange.Response.Code is >= 200 and < 300) logger.HttpWatchOutput(config.Path, output.ToCapturedText());
-        else logger.HttpWatchRefused(config.Path, exchange.Response.Status, output.ToCapturedText());
+        else logger.HttpWatchRejected(config.Path, exchange.Response.Status, output.ToCapturedText());
     }
 }

@@ -36,7 +36,7 @@ internal sealed record HttpHandlerConfig(
         if (value is IReadOnlyList<object?> { Count: 1 } list) value = list[0];
         if (value is null) return [];
         if (value is not FreeMap map) throw new WatchException("Expecting header to be a map");
-        return map.Pairs.SelectMany(static pair => (WatchParameters.TextsOf(pair.Value)
+        return map.Pairs.SelectMany(static pair => (WatchParameters.GetTexts(pair.Value)
             ?? throw new WatchException($"Expecting header {pair.Key} to be a list of strings"))
             .Select(text => KeyValuePair.Create(pair.Key, text)));
     }

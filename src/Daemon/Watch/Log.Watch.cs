@@ -29,5 +29,5 @@ internal static partial class LogWatch
     public static partial void HttpWatchOutput(this ILogger logger, string url, string output);
 
     [LoggerMessage(5769, LogLevel.Error, "http watch handler failed with output: watch={Url} status={Status} output={Output}")]
-    public static partial void HttpWatchRefused(this ILogger logger, string url, string status, string output);
+    public static partial void HttpWatchRejected(this ILogger logger, string url, string status, string output);
 }

@@ -23,9 +23,9 @@ internal sealed class ScriptHandler(IReadOnlyList<string> args, object name, Scr
             Variables = new Dictionary<string, string> { [IndexVariable] = result.Index.ToString(CultureInfo.InvariantCulture) },
             Input = result.Json,
         };
-        using IDisposable place = await scripts.TakePlaceAsync(end).ConfigureAwait(false);
+        using IDisposable slot = await scripts.AcquireSlotAsync(end).ConfigureAwait(false);
         (ChildProcess? started, string error) = await scripts.StartAsync(
-            command, fault => logger.WatchHandlerFailed(name, $"failed to kill: {fault}"), end).ConfigureAwait(false);
+            command, problem => logger.WatchHandlerFailed(name, $"failed to kill: {problem}"), end).ConfigureAwait(false);
         var output = new TailBuffer(OutputBytes);
         if (started is not null)
         {

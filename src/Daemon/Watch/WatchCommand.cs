@@ -76,12 +76,12 @@ internal sealed class WatchCommand : ClientCommand
         {
             plan = WatchPlan.Read(new WatchParameters(Parameters()));
         }
-        catch (WatchException fault)
+        catch (WatchException ex)
         {
-            return context.Fail(fault.Message);
+            return context.Fail(ex.Message);
         }
 
-        if (plan.Query.Fault is { } unusable) return context.Fail(unusable);
+        if (plan.Query.Error is { } unusable) return context.Fail(unusable);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         // Fail fast if the agent is unreachable. Querying the leader needs no permission.

@@ -29,11 +29,11 @@ internal sealed record WatchDefinition(
         object? handler = parameters.Take("handler");
         object? args = parameters.Take("args");
         if (handler is not (null or string)) throw new WatchException("Watch handler must be a string");
-        if (args is not null && WatchParameters.TextsOf(args) is null) throw new WatchException("Watch args must be a list of strings");
+        if (args is not null && WatchParameters.GetTexts(args) is null) throw new WatchException("Watch args must be a list of strings");
         int handlers = (handler is null ? 0 : 1) + (args is null ? 0 : 1) + (isHttp ? 1 : 0);
         if (handlers > 1) throw new WatchException("Only one watch handler allowed");
         if (handlers == 0) throw new WatchException("Must define a watch handler");
-        return new WatchDefinition(source, plan, (string?)handler, WatchParameters.TextsOf(args), http);
+        return new WatchDefinition(source, plan, (string?)handler, WatchParameters.GetTexts(args), http);
     }
 
     private static (WatchPlan Plan, HttpHandlerConfig? Http) ReadPlan(WatchParameters parameters, bool isHttp)
@@ -43,9 +43,9 @@ internal sealed record WatchDefinition(
             WatchPlan plan = WatchPlan.Read(parameters, isHttp ? ["handler", "args", HttpConfig] : ["handler", "args"]);
             return (plan, isHttp ? ReadHttp(parameters) : null);
         }
-        catch (WatchException fault)
+        catch (WatchException ex)
         {
-            throw new WatchException($"Failed to parse watch ({parameters}): {fault.Message}");
+            throw new WatchException($"Failed to parse watch ({parameters}): {ex.Message}");
         }
     }
 
@@ -60,9 +60,9 @@ internal sealed record WatchDefinition(
         {
             return HttpHandlerConfig.Read(config);
         }
-        catch (WatchException fault)
+        catch (WatchException ex)
         {
-            throw new WatchException($"Failed to parse '{HttpConfig}': {fault.Message}");
+            throw new WatchException($"Failed to parse '{HttpConfig}': {ex.Message}");
         }
     }
 }

@@ -34,11 +34,11 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
         }
         else if (value is not null and not string) throw new WatchException($"Expecting {name} to be a string or []string");
 
-        return TextsOf(Take(name)) ?? [];
+        return GetTexts(Take(name)) ?? [];
     }
 
     /// <summary>Converts a string or a list of strings to a list. Returns null for any other value.</summary>
-    public static IReadOnlyList<string>? TextsOf(object? value) => value switch
+    public static IReadOnlyList<string>? GetTexts(object? value) => value switch
     {
         string text => [text],
         IReadOnlyList<object?> list when list.All(static item => item is string) => [.. list.Cast<string>()],

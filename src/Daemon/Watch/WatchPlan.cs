@@ -13,7 +13,7 @@ internal sealed record WatchPlan(string Type, string Datacenter, string Token, W
         string datacenter = parameters.Text("datacenter");
         string type = parameters.Text("type");
         if (type.Length == 0) throw new WatchException("Watch type must be specified");
-        WatchQuery query = WatchQuery.Of(type, parameters);
+        WatchQuery query = WatchQuery.Create(type, parameters);
         string[] unknown = [.. parameters.Left.Except(others)];
         if (unknown.Length > 0) throw new WatchException($"Invalid parameters: [{string.Join(' ', unknown)}]");
         return new WatchPlan(type, datacenter, token, query);

@@ -22,12 +22,12 @@ internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
     public bool ByHash { get; init; }
 
     /// <summary>Why the query cannot be run, or null if it can.</summary>
-    public string? Fault { get; init; }
+    public string? Error { get; init; }
 
     /// <summary>
     /// Consumes the parameters of a watch type and builds its query. Throws <see cref="WatchException"/> if they are invalid.
     /// </summary>
-    public static WatchQuery Of(string type, WatchParameters parameters)
+    public static WatchQuery Create(string type, WatchParameters parameters)
     {
         WatchQuery query = Unfiltered(type, parameters);
         return type is "services" or "nodes" or "service" or "checks" && parameters.Text("filter") is { Length: > 0 } filter
@@ -96,7 +96,7 @@ internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
         if (state.Length == 0) state = AnyState;
         return Plain("/v1/health/state/" + QueryText.EscapePath(state), checks, stale) with
         {
-            Fault = state is AnyState or "passing" or "warning" or "critical" ? null : $"Unsupported state: {state}",
+            Error = state is AnyState or "passing" or "warning" or "critical" ? null : $"Unsupported state: {state}",
         };
     }
 

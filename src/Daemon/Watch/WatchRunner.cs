@@ -29,7 +29,7 @@ internal sealed class WatchRunner(
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(180);
 
     /// <summary>The minimum interval between queries if the agent returns without blocking.</summary>
-    private static readonly TimeSpan AskAgainMin = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan QueryIntervalMin = TimeSpan.FromMilliseconds(500);
 
     private static readonly JsonWriterOptions s_json = JsonLayout.Compact;
 
@@ -44,8 +44,8 @@ internal sealed class WatchRunner(
         {
             while (!stop.IsCancellationRequested)
             {
-                long asked = time.GetTimestamp();
-                Reply reply = await AskAsync(stop).ConfigureAwait(false);
+                long startedAt = time.GetTimestamp();
+                Reply reply = await QueryAsync(stop).ConfigureAwait(false);
                 // Yield, because responses complete on the I/O thread that serves all connections.
                 await Task.Yield();
                 stop.ThrowIfCancellationRequested();
@@ -64,7 +64,8 @@ internal sealed class WatchRunner(
                 Progress.Seen = plan.Query.ByHash ? (0, reply.ContentHash) : (reply.Index, "");
                 if (before == Progress.Seen)
                 {
-                    if (time.GetElapsedTime(asked) < AskAgainMin) await Task.Delay(AskAgainMin, time, stop).ConfigureAwait(false);
+                    if (time.GetElapsedTime(startedAt) < QueryIntervalMin)
+                        await Task.Delay(QueryIntervalMin, time, stop).ConfigureAwait(false);
                     continue;
                 }
 
@@ -86,9 +87,9 @@ internal sealed class WatchRunner(
         }
     }
 
-    private Task<Reply> AskAsync(CancellationToken stop)
+    private Task<Reply> QueryAsync(CancellationToken stop)
     {
-        if (plan.Query.Fault is { } fault) return Task.FromResult(Reply.Unreachable(fault));
+        if (plan.Query.Error is { } error) return Task.FromResult(Reply.Unreachable(error));
         var query = new QueryText().AddIf(plan.Query.Stale, "stale");
         foreach ((string name, string value) in plan.Query.Parameters) query.Add(name, value);
         if (Progress.Seen is { Index: > 0 } seen) query.Add("index", $"{seen.Index}");
@@ -106,10 +107,10 @@ internal sealed class WatchRunner(
         return null;
     }
 
-    private ArrayBufferWriter<byte> Write(JsonElement answer)
+    private ArrayBufferWriter<byte> Write(JsonElement response)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, s_json)) plan.Query.Shape(Progress.Seen?.Index ?? 0).Write(writer, answer);
+        using (var writer = new Utf8JsonWriter(buffer, s_json)) plan.Query.Shape(Progress.Seen?.Index ?? 0).Write(writer, response);
         buffer.Write("\n"u8);
         return buffer;
     }

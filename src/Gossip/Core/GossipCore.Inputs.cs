@@ -152,18 +152,18 @@ internal sealed partial class GossipCore
     }
 
     /// <summary>Reports that a ping sent over a stream was acked with the same sequence number. A missing ack needs no input.</summary>
-    public void OnStreamPingAnswered(TimeSpan now, uint seqNo)
+    public void OnStreamPingAck(TimeSpan now, uint seqNo)
     {
         Enter(now);
-        _swim.OnStreamPingAnswered(seqNo);
+        _swim.OnStreamPingAck(seqNo);
     }
 
     /// <summary>Reports that a probe's packet could not be sent.</summary>
-    /// <param name="isLocalFault">Whether the failure is local, such as no memory or no socket, rather than caused by the target.</param>
-    public void OnPingNotSent(TimeSpan now, uint seqNo, bool isLocalFault)
+    /// <param name="isLocalError">Whether the failure is local, such as no memory or no socket, rather than caused by the target.</param>
+    public void OnPingNotSent(TimeSpan now, uint seqNo, bool isLocalError)
     {
         Enter(now);
-        _swim.OnPingNotSent(seqNo, isLocalFault);
+        _swim.OnPingNotSent(seqNo, isLocalError);
         Finish();
     }
 

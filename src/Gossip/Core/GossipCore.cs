@@ -142,8 +142,8 @@ internal sealed partial class GossipCore
             case TimerKind.PushPull:
                 _swim.OnPushPullTick();
                 break;
-            case TimerKind.Reunion:
-                _swim.OnReunionTick();
+            case TimerKind.Rejoin:
+                _swim.OnRejoinTick();
                 break;
             case TimerKind.Broadcast:
                 _serf.OnWaitTimeout();

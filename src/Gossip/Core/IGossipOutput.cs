@@ -36,7 +36,7 @@ internal interface IGossipOutput
 
     /// <summary>
     /// Opens a stream. The driver completes each push/pull exactly once, with <see cref="GossipCore.OnPushPullReply"/> or
-    /// <see cref="GossipCore.OnPushPullFailed"/>. For a ping, it calls <see cref="GossipCore.OnStreamPingAnswered"/> only if the ping was
+    /// <see cref="GossipCore.OnPushPullFailed"/>. For a ping, it calls <see cref="GossipCore.OnStreamPingAck"/> only if the ping was
     /// acked.
     /// </summary>
     void OpenStream(in StreamRequest request);
@@ -51,7 +51,7 @@ internal interface IGossipOutput
 
     /// <summary>Reports that another node's state was not merged. Called before the corresponding join completes.</summary>
     /// <param name="reason">The reason, worded as in memberlist.</param>
-    void MergeRefused(string reason)
+    void MergeRejected(string reason)
     {
         // The accompanying warning already reports the kind of rejection.
     }
@@ -68,7 +68,7 @@ internal interface IGossipOutput
     void QueryAck(QueryId id, ReadOnlyMemory<byte> from);
 
     /// <summary>Delivers a response to a query that this node sent.</summary>
-    void QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload);
+    void QueryResponded(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload);
 
     /// <summary>Reports that a query that this node sent has finished.</summary>
     void QueryDone(QueryId id);
@@ -90,7 +90,7 @@ internal interface IGossipOutput
 internal enum Urgency : byte
 {
     /// <summary>A response to a probe. A late response causes a live node to be suspected.</summary>
-    Answer,
+    ProbeResponse,
 
     /// <summary>Carries a refutation by this node.</summary>
     Refutation,

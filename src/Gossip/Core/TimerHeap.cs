@@ -13,7 +13,7 @@ internal enum TimerKind
     ProbeTick,
     GossipTick,
     PushPull,
-    Reunion,
+    Rejoin,
     Broadcast,
     Query,
     Reap,
@@ -50,11 +50,11 @@ internal sealed class TimerHeap
 
     public void Move(int id, TimeSpan deadline)
     {
-        int place = Locate(id);
+        int index = Locate(id);
         bool earlier = deadline < _timers[id].Deadline;
         _timers[id].Deadline = deadline;
-        if (earlier) SiftUp(place, id);
-        else SiftDown(place, id);
+        if (earlier) SiftUp(index, id);
+        else SiftDown(index, id);
     }
 
     /// <summary>Removes the timer and resets the ID. Does nothing if the ID is <see cref="None"/>.</summary>
@@ -83,23 +83,23 @@ internal sealed class TimerHeap
     /// <summary>Returns a pending timer's position in the heap. A stale ID would move or remove another timer.</summary>
     private int Locate(int id)
     {
-        int place = _timers[id].Place;
-        Invariant.Check((uint)place < (uint)Count && _heap[place] == id, $"gossip timer {(uint)id} used after it ended");
-        return place;
+        int index = _timers[id].Position;
+        Invariant.Check((uint)index < (uint)Count && _heap[index] == id, $"gossip timer {(uint)id} used after it ended");
+        return index;
     }
 
-    private void RemoveAt(int place)
+    private void RemoveAt(int index)
     {
-        int id = _heap[place];
+        int id = _heap[index];
         int last = _heap[--Count];
         if (last != id)
         {
-            bool up = place > 0 && Before(last, _heap[(place - 1) / 2]);
-            if (up) SiftUp(place, last);
-            else SiftDown(place, last);
+            bool up = index > 0 && Before(last, _heap[(index - 1) / 2]);
+            if (up) SiftUp(index, last);
+            else SiftDown(index, last);
         }
 
-        _timers[id].Place = _free;
+        _timers[id].Position = _free;
         _free = id;
     }
 
@@ -108,7 +108,7 @@ internal sealed class TimerHeap
         if (_free != None)
         {
             int id = _free;
-            _free = _timers[id].Place;
+            _free = _timers[id].Position;
             return id;
         }
 
@@ -116,38 +116,38 @@ internal sealed class TimerHeap
         return _used++;
     }
 
-    private void SiftUp(int place, int id)
+    private void SiftUp(int index, int id)
     {
-        while (place > 0)
+        while (index > 0)
         {
-            int parent = (place - 1) / 2;
+            int parent = (index - 1) / 2;
             if (!Before(id, _heap[parent])) break;
-            Put(place, _heap[parent]);
-            place = parent;
+            Put(index, _heap[parent]);
+            index = parent;
         }
 
-        Put(place, id);
+        Put(index, id);
     }
 
-    private void SiftDown(int place, int id)
+    private void SiftDown(int index, int id)
     {
         while (true)
         {
-            int child = (2 * place) + 1;
+            int child = (2 * index) + 1;
             if (child >= Count) break;
             if (child + 1 < Count && Before(_heap[child + 1], _heap[child])) child++;
             if (!Before(_heap[child], id)) break;
-            Put(place, _heap[child]);
-            place = child;
+            Put(index, _heap[child]);
+            index = child;
         }
 
-        Put(place, id);
+        Put(index, id);
     }
 
-    private void Put(int place, int id)
+    private void Put(int index, int id)
     {
-        _heap[place] = id;
-        _timers[id].Place = place;
+        _heap[index] = id;
+        _timers[id].Position = index;
     }
 
     private bool Before(int a, int b)
@@ -164,6 +164,6 @@ internal sealed class TimerHeap
         public int Argument;
 
         /// <summary>The position in the heap or, for a free entry, the next free ID.</summary>
-        public int Place;
+        public int Position;
     }
 }

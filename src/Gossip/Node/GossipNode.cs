@@ -82,11 +82,11 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         Snapshot? snapshot = null;
         try
         {
-            IPEndPoint advertised = AdvertisedOf(options, acceptor.LocalEndPoint);
+            IPEndPoint advertised = GetAdvertised(options, acceptor.LocalEndPoint);
             if (options.SnapshotPath is { } path) snapshot = Snapshot.Open(path, options.RejoinAfterLeave, logger, options.Network.Time);
             ProtocolVersions events = options.EventVersions;
             GossipCoreSettings settings = new(
-                options.Swim, options.Serf, Encoding.UTF8.GetBytes(options.Name), AddressForms.From(advertised), meta,
+                options.Swim, options.Serf, Encoding.UTF8.GetBytes(options.Name), AddressConversion.From(advertised), meta,
                 VersionVector.Consul with { DMin = events.Min, DMax = events.Max, DCur = events.Current },
                 (ushort)acceptor.LocalEndPoint.Port, (ulong)Random.Shared.NextInt64(), snapshot?.Clocks ?? default);
             loop = new NodeLoop(options, settings, endpoint, snapshot, logger);
@@ -111,7 +111,8 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
     public async Task<JoinReport> JoinAsync(IReadOnlyList<JoinAddress> addresses, bool ignoreOld = true)
     {
         JoinTarget[] targets = [.. addresses.Select(static address => new JoinTarget(
-            AddressForms.From(address.Address), address.Node is { } node ? Encoding.UTF8.GetBytes(node) : default, address.PullsFirst))];
+            AddressConversion.From(address.Address), address.Node is { } node ? Encoding.UTF8.GetBytes(node) : default,
+            address.PullsFirst))];
         (Completion done, IReadOnlyList<JoinFailure> failures) = await _loop.JoinAsync(targets, ignoreOld);
         return new JoinReport(done.Count, failures);
     }
@@ -240,7 +241,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         KeyCollection? found = await _loop.QueryKeysAsync(operation, key, relayFactor);
         return found is null
             ? null
-            : new KeyReport(found.Nodes, found.Answers, found.Errors, found.Messages, found.Keys, found.PrimaryKeys);
+            : new KeyReport(found.Nodes, found.ResponseCount, found.Errors, found.Messages, found.Keys, found.PrimaryKeys);
     }
 
     private static (TcpAcceptor Acceptor, IDatagramEndpoint Endpoint) Bind(GossipNodeOptions options, StreamServer server, ILogger logger)
@@ -263,7 +264,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         }
     }
 
-    private static IPEndPoint AdvertisedOf(GossipNodeOptions options, IPEndPoint bound)
+    private static IPEndPoint GetAdvertised(GossipNodeOptions options, IPEndPoint bound)
     {
         IPEndPoint advertised = options.Advertise ?? bound;
         if (advertised.Address.Equals(IPAddress.Any) || advertised.Address.Equals(IPAddress.IPv6Any))

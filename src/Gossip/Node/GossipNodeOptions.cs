@@ -74,5 +74,5 @@ public interface IPoolAdmission
     bool AdmitsMerge(IReadOnlyList<Member> members);
 
     /// <summary>Returns the error for joining a pool with these members, or null if the join is allowed.</summary>
-    string? MergeRefusal(IReadOnlyList<Member> members) => AdmitsMerge(members) ? null : "merge refused";
+    string? ValidateMerge(IReadOnlyList<Member> members) => AdmitsMerge(members) ? null : "merge refused";
 }

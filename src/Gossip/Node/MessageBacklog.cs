@@ -28,7 +28,7 @@ internal sealed class MessageBacklog
     {
         Lane lane = message.Type == MessageType.Alive ? _alive : _others;
         int length = message.Bytes.Length;
-        if (lane.IsFull || !TryMakeRoom(length))
+        if (lane.IsFull || !TryFreeSpace(length))
         {
             Dropped++;
             return;
@@ -51,7 +51,7 @@ internal sealed class MessageBacklog
         return found;
     }
 
-    private bool TryMakeRoom(int length)
+    private bool TryFreeSpace(int length)
     {
         if (length <= _bytes.Length - _used) return true;
         if (length > BytesMax - _used) return false;

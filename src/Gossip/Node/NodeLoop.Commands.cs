@@ -49,7 +49,7 @@ internal sealed partial class NodeLoop
         {
             if (_core.State != PoolState.Alive)
             {
-                failures.AddRange(targets.Select(static t => new JoinFailure(AddressForms.ToShownEndPoint(t.Address), JoinedTooLate)));
+                failures.AddRange(targets.Select(static t => new JoinFailure(AddressConversion.ToShownEndPoint(t.Address), JoinedTooLate)));
                 return false;
             }
 
@@ -103,7 +103,7 @@ internal sealed partial class NodeLoop
         _queries.Clear();
     }
 
-    private void AnswerKeyQueries()
+    private void RespondToKeyQueries()
     {
         while (_keyQueries.TryDequeue(out (QueryId Id, KeyOperation Operation, byte[] Key) query))
         {
@@ -134,7 +134,7 @@ internal sealed partial class NodeLoop
             _ => ring.Remove(key),
         };
         if (result == KeyringResult.Done) _options.KeyringChanged?.Invoke(ring);
-        return new SerfKeyResponse(result == KeyringResult.Done, Encoding.UTF8.GetBytes(Keyring.TextOf(result)), default, default);
+        return new SerfKeyResponse(result == KeyringResult.Done, Encoding.UTF8.GetBytes(Keyring.GetText(result)), default, default);
     }
 
     private bool Enter()

@@ -57,13 +57,13 @@ internal sealed partial class NodeLoop : IGossipOutput
     {
         // Failing to broadcast to an unreachable member does not indicate a local error.
         if (_writer.TryEnd(_head.HasChecksum, out ReadOnlyMemory<byte> datagram)
-            && AddressForms.TryToPeer(_head.Target, out PeerAddress peer))
+            && AddressConversion.TryToPeer(_head.Target, out PeerAddress peer))
         {
             _sender.Add(_head.Urgency, peer, datagram.Span, _pingSeqNo);
         }
         else
         {
-            _sender.NoteUnsent(_pingSeqNo, isLocalFault: false);
+            _sender.NoteUnsent(_pingSeqNo, isLocalError: false);
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class NodeLoop : IGossipOutput
         if (timeout <= TimeSpan.Zero) return;
         byte[] bytes = isPing ? _streamWriter.Write(request.Ping).ToArray() : [];
         OutgoingStream stream = new(
-            request.Token, request.Command, request.Kind, AddressForms.ToShownEndPoint(request.Target), request.IsJoin, bytes,
+            request.Token, request.Command, request.Kind, AddressConversion.ToShownEndPoint(request.Target), request.IsJoin, bytes,
             request.Ping.SeqNo, timeout, request.IsPullOnly);
         ThreadPool.UnsafeQueueUserWorkItem(static pair => _ = pair.Loop.RunStreamAsync(pair.Stream), (Loop: this, Stream: stream), false);
     }
@@ -87,7 +87,7 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.Member(in MemberNotice notice)
     {
-        Member member = MemberForms.From(notice.Member);
+        Member member = MemberConversion.From(notice.Member);
         bool hasMoved = Members.TryGetValue(member.Name, out Member? known)
             && (known.Port != member.Port || !known.Address.Equals(member.Address));
         Members = notice.Change == MemberChange.Reap ? Members.Remove(member.Name) : Members.SetItem(member.Name, member);
@@ -142,9 +142,9 @@ internal sealed partial class NodeLoop : IGossipOutput
         if (_queries.TryGetValue(id, out PoolQuery? query)) query.Ack(Text(from));
     }
 
-    void IGossipOutput.QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload)
+    void IGossipOutput.QueryResponded(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload)
     {
-        if (_queries.TryGetValue(id, out PoolQuery? query)) query.Answer(new PoolAnswer(Text(from), payload.ToArray()));
+        if (_queries.TryGetValue(id, out PoolQuery? query)) query.Complete(new PoolQueryResponse(Text(from), payload.ToArray()));
     }
 
     void IGossipOutput.QueryDone(QueryId id)
@@ -165,7 +165,7 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.Warn(in Warning warning)
     {
-        if (warning.Kind == WarningKind.NameConflict) TellConflict(warning);
+        if (warning.Kind == WarningKind.NameConflict) ReportConflict(warning);
         else if (warning.Kind is WarningKind.MergeRefused or WarningKind.IncompatibleVersions) return; // Logged by MergeRefused.
         else if (warning.Kind == WarningKind.Refuted) Log.Refuted(_logger);
         else if (!_logger.IsEnabled(LogLevel.Information)) return;
@@ -173,7 +173,7 @@ internal sealed partial class NodeLoop : IGossipOutput
         else Log.CoreWarning(_logger, warning.Kind.ToString(), Text(warning.Node), warning.Address.ToString());
     }
 
-    private void TellConflict(in Warning conflict)
+    private void ReportConflict(in Warning conflict)
     {
         string name = Text(conflict.Node);
         if (!Members.TryGetValue(name, out Member? known)) return;

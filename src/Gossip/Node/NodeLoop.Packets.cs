@@ -11,12 +11,12 @@ namespace Consul.Fast.Gossip.Node;
 // Decodes datagrams and feeds the messages to the core. Undecodable input is dropped.
 internal sealed partial class NodeLoop
 {
-    private static readonly TimeSpan s_decryptFaultPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_decryptErrorInterval = TimeSpan.FromSeconds(1);
 
     private readonly MessageBacklog _backlog = new();
     private long _packetsReceived;
     private long _packetsDropped;
-    private TimeSpan _decryptFaultDue;
+    private TimeSpan _decryptErrorDue;
 
     /// <summary>
     /// Processes a batch of datagrams. Pings and acks are handled and their replies sent before any other message, because a late ack makes
@@ -35,7 +35,7 @@ internal sealed partial class NodeLoop
                 continue;
             }
 
-            GossipAddress from = AddressForms.From(_batch[i].Address);
+            GossipAddress from = AddressConversion.From(_batch[i].Address);
             while (_reader.TryNext(out PacketMessage message))
             {
                 if (!TryDispatchProbe(message, from, receivedAt)) _backlog.Add(message, from);
@@ -49,11 +49,11 @@ internal sealed partial class NodeLoop
     private void Drop(PacketStatus status, PeerAddress from)
     {
         _packetsDropped++;
-        if (status == PacketStatus.Undecryptable && Now >= _decryptFaultDue)
+        if (status == PacketStatus.Undecryptable && Now >= _decryptErrorDue)
         {
             // Rate-limit the log: a member with the wrong key sends several packets per second.
-            _decryptFaultDue = Now + s_decryptFaultPause;
-            Log.DecryptFailed(_logger, Text(StreamErrors.TextOf(StreamStatus.Undecryptable)), from.ToString());
+            _decryptErrorDue = Now + s_decryptErrorInterval;
+            Log.DecryptFailed(_logger, Text(StreamErrors.GetText(StreamStatus.Undecryptable)), from.ToString());
         }
 
         if (_logger.IsEnabled(LogLevel.Debug)) Log.PacketDropped(_logger, status.ToString(), from.ToString());

@@ -25,22 +25,22 @@ internal sealed partial class NodeLoop
         using GossipCipher? cipher = NewCipher();
         using StreamMessageReader reader = new(_wire, cipher, isReply: false);
         StreamStatus status = await StreamTransfer.ReadAsync(connection, reader, limit.Token);
-        byte[]? answer = null;
+        byte[]? response = null;
         if (status == StreamStatus.Complete)
         {
-            answer = reader.Type == MessageType.PushPull
+            response = reader.Type == MessageType.PushPull
                 ? await ServePushPullAsync(reader, connection.RemoteEndPoint) : await OnLoop(() => Serve(reader));
         }
         else
         {
-            ReadOnlyMemory<byte> text = StreamErrors.TextOf(status);
+            ReadOnlyMemory<byte> text = StreamErrors.GetText(status);
             if (status != StreamStatus.Nothing) Log.ReceiveFailed(_logger, StreamErrors.Describe(status), connection.RemoteEndPoint);
-            if (!text.IsEmpty) answer = await OnLoop(() => _streamWriter.Write(new ErrResp(text)).ToArray());
+            if (!text.IsEmpty) response = await OnLoop(() => _streamWriter.Write(new ErrResp(text)).ToArray());
         }
 
-        if (answer is null) return;
+        if (response is null) return;
         limit.CancelAfter(_options.Swim.StreamTimeout);
-        await connection.Stream.WriteAsync(answer, limit.Token);
+        await connection.Stream.WriteAsync(response, limit.Token);
     }
 
     /// <returns>The reply, or null if the request is malformed or too many push/pulls are pending.</returns>
@@ -131,7 +131,7 @@ internal sealed partial class NodeLoop
             }
 
             if (status == StreamStatus.Complete) return await OnLoop(() => Take(stream, reader));
-            ReadOnlyMemory<byte> text = StreamErrors.TextOf(status);
+            ReadOnlyMemory<byte> text = StreamErrors.GetText(status);
             if (!text.IsEmpty) return Text(text);
             return status is StreamStatus.Nothing ? "EOF" : $"received an invalid message ({status}) from={stream.Target}";
         }
@@ -148,12 +148,12 @@ internal sealed partial class NodeLoop
     {
         switch (reader.Type)
         {
-            case MessageType.Err when SwimDecoder.TryDecode(reader.Message, out ErrResp refusal):
-                return $"remote error: {Text(refusal.Error)}";
+            case MessageType.Err when SwimDecoder.TryDecode(reader.Message, out ErrResp rejection):
+                return $"remote error: {Text(rejection.Error)}";
             case MessageType.AckResp when stream.Kind == StreamKind.Ping:
                 if (!SwimDecoder.TryDecode(reader.Message, out AckResp ack)) return "malformed acknowledgement";
                 if (ack.SeqNo != stream.SeqNo) return $"Sequence number from ack ({ack.SeqNo}) doesn't match ping ({stream.SeqNo})";
-                _core.OnStreamPingAnswered(Now, ack.SeqNo);
+                _core.OnStreamPingAck(Now, ack.SeqNo);
                 return null;
             case MessageType.PushPull when stream.Kind == StreamKind.PushPull:
                 if (!PushPullDecoder.TryDecode(reader.Message, _scratch, out PushPullState state)) return "malformed state";
@@ -179,9 +179,9 @@ internal sealed partial class NodeLoop
         if (_joinFailures.TryGetValue(stream.Command, out List<JoinFailure>? failures)) failures.Add(new JoinFailure(stream.Target, error));
     }
 
-    void IGossipOutput.MergeRefused(string reason)
+    void IGossipOutput.MergeRejected(string reason)
     {
-        Log.MergeRefused(_logger, reason, _mergingFrom);
+        Log.MergeRejected(_logger, reason, _mergingFrom);
         if (_merging is not null) NoteJoinFailure(_merging, reason);
     }
 

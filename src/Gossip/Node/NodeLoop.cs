@@ -31,7 +31,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private const int BatchesPerTurn = 8;
 
     /// <summary>Backoff after an unexpected exception, which may recur immediately.</summary>
-    private static readonly TimeSpan FaultPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ErrorBackoff = TimeSpan.FromMilliseconds(100);
 
     private readonly GossipNodeOptions _options;
     private readonly ILogger _logger;
@@ -142,7 +142,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
             // A bug triggered by one message must not stop the node permanently or make the loop spin.
             Log.LoopFailed(_logger, exception);
             _timerDue = TimeSpan.Zero;
-            _timer.Change(FaultPause, Timeout.InfiniteTimeSpan);
+            _timer.Change(ErrorBackoff, Timeout.InfiniteTimeSpan);
         }
 
         if (Interlocked.CompareExchange(ref _runState, Idle, Running) != Running) _poller.Post(this);
@@ -186,7 +186,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         RunInbox();
         if (_stopped) return;
         if (_core.NextDeadline is { } due && due <= Now) _core.Tick(Now);
-        AnswerKeyQueries();
+        RespondToKeyQueries();
         _snapshot?.NoteClocks(_core.Clocks);
         Flush();
         PlanTimer();
@@ -208,7 +208,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         int count = _endpoint.Receive(_batch);
         if (count == 0) return 0;
         TakeBatch();
-        AnswerKeyQueries();
+        RespondToKeyQueries();
         Flush();
         return count;
     }
@@ -229,9 +229,9 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private void Flush()
     {
         _sender.Flush();
-        while (_sender.TryTakeUnsentPing(out uint seqNo, out bool isLocalFault))
+        while (_sender.TryTakeUnsentPing(out uint seqNo, out bool isLocalError))
         {
-            _core.OnPingNotSent(Now, seqNo, isLocalFault);
+            _core.OnPingNotSent(Now, seqNo, isLocalError);
             _sender.Flush();
         }
     }

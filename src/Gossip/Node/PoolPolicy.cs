@@ -19,7 +19,7 @@ internal sealed class PoolPolicy(IPoolAdmission? admission, ILogger logger) : IP
 
     public bool Admits(in Alive candidate) =>
         admission is null
-        || admission.Admits(MemberForms.From(candidate.Node, candidate.Addr, candidate.Meta, candidate.Vsn, MemberStatus.Alive));
+        || admission.Admits(MemberConversion.From(candidate.Node, candidate.Addr, candidate.Meta, candidate.Vsn, MemberStatus.Alive));
 
     public bool AdmitsMerge(ReadOnlySpan<PushNodeState> nodes)
     {
@@ -34,15 +34,15 @@ internal sealed class PoolPolicy(IPoolAdmission? admission, ILogger logger) : IP
                 NodeState.Dead => MemberStatus.Failed,
                 _ => MemberStatus.Alive,
             };
-            members[i] = MemberForms.From(node.Name, node.Addr, node.Meta, node.Vsn, status);
+            members[i] = MemberConversion.From(node.Name, node.Addr, node.Meta, node.Vsn, status);
         }
 
-        string? refusal = admission.MergeRefusal(members);
-        MergeRefusal = refusal ?? "";
-        return refusal is null;
+        string? rejection = admission.ValidateMerge(members);
+        ValidateMerge = rejection ?? "";
+        return rejection is null;
     }
 
-    public string MergeRefusal { get; private set; } = "";
+    public string ValidateMerge { get; private set; } = "";
 
     /// <inheritdoc/>
     /// <remarks>Compares the node ID tags, which stay the same when an agent changes its address.</remarks>

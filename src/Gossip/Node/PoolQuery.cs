@@ -21,30 +21,30 @@ public sealed record PoolQueryRequest(string Name, ReadOnlyMemory<byte> Payload)
 }
 
 /// <param name="From">Name of the responding node.</param>
-public readonly record struct PoolAnswer(string From, ReadOnlyMemory<byte> Payload);
+public readonly record struct PoolQueryResponse(string From, ReadOnlyMemory<byte> Payload);
 
 /// <summary>A query in flight. Both channels complete when the query times out.</summary>
 public sealed class PoolQuery
 {
     /// <summary>Larger than any real pool; bounds the memory that forged node names can consume.</summary>
-    private const int AnswersMax = 65536;
+    private const int ResponsesMax = 65536;
 
-    private readonly Channel<string> _acks = Channel.CreateBounded<string>(AnswersMax);
-    private readonly Channel<PoolAnswer> _answers = Channel.CreateBounded<PoolAnswer>(AnswersMax);
+    private readonly Channel<string> _acks = Channel.CreateBounded<string>(ResponsesMax);
+    private readonly Channel<PoolQueryResponse> _responses = Channel.CreateBounded<PoolQueryResponse>(ResponsesMax);
 
     /// <summary>Names of the nodes that acknowledged the query; only when acks were requested.</summary>
     public ChannelReader<string> Acks => _acks.Reader;
 
-    public ChannelReader<PoolAnswer> Answers => _answers.Reader;
+    public ChannelReader<PoolQueryResponse> Responses => _responses.Reader;
 
     internal void Ack(string from) => _acks.Writer.TryWrite(from);
 
-    internal void Answer(PoolAnswer answer) => _answers.Writer.TryWrite(answer);
+    internal void Complete(PoolQueryResponse response) => _responses.Writer.TryWrite(response);
 
     internal void Done()
     {
         _acks.Writer.TryComplete();
-        _answers.Writer.TryComplete();
+        _responses.Writer.TryComplete();
     }
 }
 
@@ -55,7 +55,7 @@ public sealed class PoolQuery
 /// <param name="PrimaryKeys">Number of nodes per primary key.</param>
 public sealed record KeyReport(
     int Nodes,
-    int Answers,
+    int ResponseCount,
     int Errors,
     IReadOnlyDictionary<string, string> Messages,
     IReadOnlyDictionary<string, int> Keys,

@@ -12,7 +12,7 @@ internal static class SharedTexts
     private const int BytesMax = 64;
     private static readonly string?[] s_texts = new string?[Slots];
 
-    public static string Of(ReadOnlySpan<byte> utf8)
+    public static string Get(ReadOnlySpan<byte> utf8)
     {
         if (utf8.IsEmpty) return "";
         if (utf8.Length > BytesMax) return Encoding.UTF8.GetString(utf8);

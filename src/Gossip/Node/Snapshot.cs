@@ -40,7 +40,7 @@ internal sealed class Snapshot : IAsyncDisposable
     private bool _hasLeft;
     private volatile bool _isBroken;
     private bool _isClosed;
-    private long? _refusedAt;
+    private long? _rejectedAt;
 
     private Snapshot(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider time)
     {
@@ -66,7 +66,7 @@ internal sealed class Snapshot : IAsyncDisposable
     /// <summary>Members known in the previous run.</summary>
     public IReadOnlyList<KeyValuePair<string, IPEndPoint>> Previous { get; }
 
-    private bool IsRepairDue => _refusedAt is not { } refusedAt || _time.GetElapsedTime(refusedAt) >= s_repairInterval;
+    private bool IsRepairDue => _rejectedAt is not { } rejectedAt || _time.GetElapsedTime(rejectedAt) >= s_repairInterval;
 
     /// <summary>Replays the snapshot file, if it exists, and opens it for appending.</summary>
     /// <param name="rejoinAfterLeave">Whether to ignore a leave recorded in the file.</param>
@@ -152,8 +152,8 @@ internal sealed class Snapshot : IAsyncDisposable
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             _isBroken = true;
-            _refusedAt = _time.GetTimestamp();
-            Log.SnapshotFailed(_logger, _path, FileErrorText.Of(exception));
+            _rejectedAt = _time.GetTimestamp();
+            Log.SnapshotFailed(_logger, _path, FileErrorText.Describe(exception));
         }
     }
 
@@ -181,7 +181,7 @@ internal sealed class Snapshot : IAsyncDisposable
     {
         Rewrite();
         _isBroken = false;
-        _refusedAt = null;
+        _rejectedAt = null;
     }
 
     private void Rewrite()

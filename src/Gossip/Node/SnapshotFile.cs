@@ -48,7 +48,7 @@ internal sealed class SnapshotFile : IDisposable
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new IOException($"failed to open snapshot: open {path}: {FileErrorText.Of(exception)}", exception);
+            throw new IOException($"failed to open snapshot: open {path}: {FileErrorText.Describe(exception)}", exception);
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class PacketSender : IDisposable
     private readonly Action _wake;
     private readonly Lane _urgent;
     private readonly Lane _other;
-    private readonly Queue<(uint SeqNo, bool IsLocalFault)> _unsent = new(UnsentMax);
+    private readonly Queue<(uint SeqNo, bool IsLocalError)> _unsent = new(UnsentMax);
     private Lane _flying;
     private ValueTask<int> _flight;
     private bool _isFlying;
@@ -41,7 +41,7 @@ internal sealed class PacketSender : IDisposable
         {
             if (_endpoint.Send(to, datagram) == DatagramStatus.Sent) return;
             Dropped++;
-            NoteUnsent(pingSeqNo, isLocalFault: false);
+            NoteUnsent(pingSeqNo, isLocalError: false);
             return;
         }
 
@@ -49,21 +49,21 @@ internal sealed class PacketSender : IDisposable
         if (lane.Filling.IsFull) Flush();
         if (lane.TryAppend(to, datagram, pingSeqNo)) return;
         Dropped++;
-        NoteUnsent(pingSeqNo, isLocalFault: true);
+        NoteUnsent(pingSeqNo, isLocalError: true);
     }
 
     /// <summary>Records that a ping could not be sent.</summary>
-    /// <param name="isLocalFault">True if the error was caused by the local node rather than the target.</param>
-    public void NoteUnsent(uint pingSeqNo, bool isLocalFault)
+    /// <param name="isLocalError">True if the error was caused by the local node rather than the target.</param>
+    public void NoteUnsent(uint pingSeqNo, bool isLocalError)
     {
-        if (pingSeqNo != 0 && _unsent.Count < UnsentMax) _unsent.Enqueue((pingSeqNo, isLocalFault));
+        if (pingSeqNo != 0 && _unsent.Count < UnsentMax) _unsent.Enqueue((pingSeqNo, isLocalError));
     }
 
     /// <summary>Dequeues the next ping that could not be sent.</summary>
-    public bool TryTakeUnsentPing(out uint seqNo, out bool isLocalFault)
+    public bool TryTakeUnsentPing(out uint seqNo, out bool isLocalError)
     {
-        bool found = _unsent.TryDequeue(out (uint SeqNo, bool IsLocalFault) unsent);
-        (seqNo, isLocalFault) = unsent;
+        bool found = _unsent.TryDequeue(out (uint SeqNo, bool IsLocalError) unsent);
+        (seqNo, isLocalError) = unsent;
         return found;
     }
 
@@ -101,12 +101,12 @@ internal sealed class PacketSender : IDisposable
     {
         _isFlying = false;
         int sent = _flight.GetAwaiter().GetResult();
-        DatagramBatch flown = _flying.Flown;
-        if (sent == flown.Count) return;
-        for (int i = 0; i < flown.Count; i++)
+        DatagramBatch inFlight = _flying.InFlight;
+        if (sent == inFlight.Count) return;
+        for (int i = 0; i < inFlight.Count; i++)
         {
-            DatagramStatus status = flown[i].Status;
-            if (status != DatagramStatus.Sent) NoteUnsent(_flying.PingOf(i), status == DatagramStatus.Closed);
+            DatagramStatus status = inFlight[i].Status;
+            if (status != DatagramStatus.Sent) NoteUnsent(_flying.GetPing(i), status == DatagramStatus.Closed);
         }
     }
 
@@ -114,10 +114,10 @@ internal sealed class PacketSender : IDisposable
     private sealed class Lane(int capacity) : IDisposable
     {
         private uint[] _pings = new uint[capacity];
-        private uint[] _flownPings = new uint[capacity];
+        private uint[] _inFlightPings = new uint[capacity];
 
         /// <summary>The batch most recently swapped out for sending.</summary>
-        public DatagramBatch Flown { get; private set; } = new(PinnedBlockPool.Large, capacity, SlotBytes);
+        public DatagramBatch InFlight { get; private set; } = new(PinnedBlockPool.Large, capacity, SlotBytes);
 
         public DatagramBatch Filling { get; private set; } = new(PinnedBlockPool.Large, capacity, SlotBytes);
 
@@ -128,20 +128,20 @@ internal sealed class PacketSender : IDisposable
         }
 
         /// <summary>Returns the ping sequence number of a datagram in the swapped-out batch.</summary>
-        public uint PingOf(int index) => _flownPings[index];
+        public uint GetPing(int index) => _inFlightPings[index];
 
         public DatagramBatch Swap()
         {
-            (Filling, Flown) = (Flown, Filling);
-            (_pings, _flownPings) = (_flownPings, _pings);
+            (Filling, InFlight) = (InFlight, Filling);
+            (_pings, _inFlightPings) = (_inFlightPings, _pings);
             Filling.Clear();
-            return Flown;
+            return InFlight;
         }
 
         public void Dispose()
         {
             Filling.Dispose();
-            Flown.Dispose();
+            InFlight.Dispose();
         }
     }
 }

@@ -16,12 +16,12 @@ internal static class Compression
         [0x09, 0x82, 0xa4, (byte)'A', (byte)'l', (byte)'g', (byte)'o', LzwAlgorithm, 0xa3, (byte)'B', (byte)'u', (byte)'f'];
 
     /// <summary>Returns the size of a compressed message, including its header.</summary>
-    public static int SizeOf(int compressedBytes) => HeadBytes + WireSize.OfRaw(compressedBytes);
+    public static int GetSize(int compressedBytes) => HeadBytes + WireSize.MeasureRaw(compressedBytes);
 
     /// <summary>Prepends the header to the compressed data. The buffer must have enough headroom.</summary>
     public static void PrependHead(WireBuffer buffer, int compressedBytes)
     {
-        Span<byte> head = buffer.Prepend(SizeOf(compressedBytes) - compressedBytes);
+        Span<byte> head = buffer.Prepend(GetSize(compressedBytes) - compressedBytes);
         Head.CopyTo(head);
         Span<byte> length = head[HeadBytes..];
         switch (length.Length)

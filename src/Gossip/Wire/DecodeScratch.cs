@@ -20,7 +20,7 @@ internal sealed class DecodeScratch
 internal struct ScratchList<T>
 {
     /// <summary>An array that grew beyond this size is released when the list is cleared.</summary>
-    private const int KeptMax = 16384;
+    private const int RetainedMax = 16384;
 
     private T[]? _items;
 
@@ -30,7 +30,7 @@ internal struct ScratchList<T>
 
     public void Clear()
     {
-        if (_items?.Length > KeptMax) _items = null;
+        if (_items?.Length > RetainedMax) _items = null;
         Count = 0;
     }
 

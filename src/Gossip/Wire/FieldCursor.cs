@@ -29,11 +29,11 @@ internal struct FieldCursor
     {
         while (_read < _count && !reader.Failed)
         {
-            int place = _read++;
+            int index = _read++;
             if (_isArray)
             {
-                field = place;
-                if (place < _fields.Count) return true;
+                field = index;
+                if (index < _fields.Count) return true;
             }
             else
             {

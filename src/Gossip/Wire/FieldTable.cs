@@ -27,11 +27,11 @@ internal sealed class FieldTable
     {
         for (int i = 0; i < _sorted.Length; i++)
         {
-            int place = hint + i;
-            if (place >= _sorted.Length) place -= _sorted.Length;
-            if (!name.SequenceEqual(_sorted[place])) continue;
-            hint = place + 1 == _sorted.Length ? 0 : place + 1;
-            return _numbers[place];
+            int index = hint + i;
+            if (index >= _sorted.Length) index -= _sorted.Length;
+            if (!name.SequenceEqual(_sorted[index])) continue;
+            hint = index + 1 == _sorted.Length ? 0 : index + 1;
+            return _numbers[index];
         }
 
         return -1;

@@ -12,15 +12,15 @@ internal sealed class GossipCodec : IGossipCodec
     {
     }
 
-    public int Size(in Ping message) => WireSize.Of(message);
+    public int Size(in Ping message) => WireSize.Measure(message);
 
-    public int Size(in AckResp message) => WireSize.Of(message);
+    public int Size(in AckResp message) => WireSize.Measure(message);
 
-    public int Size(in Suspect message) => WireSize.Of(message);
+    public int Size(in Suspect message) => WireSize.Measure(message);
 
-    public int Size(in Alive message) => WireSize.Of(message);
+    public int Size(in Alive message) => WireSize.Measure(message);
 
-    public int Size(in Dead message) => WireSize.Of(message);
+    public int Size(in Dead message) => WireSize.Measure(message);
 
     public void Encode(in LeaveIntent message, IBufferWriter<byte> output) => SerfEncoder.Encode(message, output);
 

@@ -8,7 +8,7 @@ namespace Consul.Fast.Gossip.Wire;
 internal sealed class WireBuffer : IBufferWriter<byte>
 {
     /// <summary>A buffer that grew beyond this size is released on reset.</summary>
-    private const int KeptBytesMax = 512 * 1024;
+    private const int RetainedBytesMax = 512 * 1024;
 
     private readonly int _initialBytes;
     private byte[] _bytes;
@@ -31,7 +31,7 @@ internal sealed class WireBuffer : IBufferWriter<byte>
     /// <summary>Clears the buffer and reserves the given headroom.</summary>
     public void Reset(int headroom)
     {
-        if (_bytes.Length > Math.Max(KeptBytesMax, _initialBytes)) _bytes = new byte[Math.Max(_initialBytes, headroom)];
+        if (_bytes.Length > Math.Max(RetainedBytesMax, _initialBytes)) _bytes = new byte[Math.Max(_initialBytes, headroom)];
         if (_bytes.Length < headroom) _bytes = new byte[headroom];
         _start = headroom;
         _end = headroom;

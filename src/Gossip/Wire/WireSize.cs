@@ -21,30 +21,30 @@ internal static class WireSize
     private const int IncarnationField = 1 + 11;
     private const int VsnField = 1 + 3;
 
-    public static int Of(in Ping message) =>
-        TypeAndHeader + NodeField + OfRaw(message.Node.Length) + SeqNoField + OfUnsigned(message.SeqNo)
-        + OfSource(message.Source, message.SourceNode.Length);
+    public static int Measure(in Ping message) =>
+        TypeAndHeader + NodeField + MeasureRaw(message.Node.Length) + SeqNoField + MeasureUnsigned(message.SeqNo)
+        + MeasureSource(message.Source, message.SourceNode.Length);
 
-    public static int Of(in IndirectPing message) =>
-        TypeAndHeader + NackField + NodeField + OfRaw(message.Node.Length) + PortField + OfUnsigned(message.Target.Port)
-        + SeqNoField + OfUnsigned(message.SeqNo) + OfSource(message.Source, message.SourceNode.Length)
-        + TargetField + OfOptional(message.Target.Length);
+    public static int Measure(in IndirectPing message) =>
+        TypeAndHeader + NackField + NodeField + MeasureRaw(message.Node.Length) + PortField + MeasureUnsigned(message.Target.Port)
+        + SeqNoField + MeasureUnsigned(message.SeqNo) + MeasureSource(message.Source, message.SourceNode.Length)
+        + TargetField + MeasureOptional(message.Target.Length);
 
-    public static int Of(in AckResp message) =>
-        TypeAndHeader + PayloadField + OfOptional(message.Payload.Length) + SeqNoField + OfUnsigned(message.SeqNo);
+    public static int Measure(in AckResp message) =>
+        TypeAndHeader + PayloadField + MeasureOptional(message.Payload.Length) + SeqNoField + MeasureUnsigned(message.SeqNo);
 
-    public static int Of(in NackResp message) => TypeAndHeader + SeqNoField + OfUnsigned(message.SeqNo);
+    public static int Measure(in NackResp message) => TypeAndHeader + SeqNoField + MeasureUnsigned(message.SeqNo);
 
-    public static int Of(in Suspect message) => OfAccusation(message.Incarnation, message.Node.Length, message.From.Length);
+    public static int Measure(in Suspect message) => MeasureAccusation(message.Incarnation, message.Node.Length, message.From.Length);
 
-    public static int Of(in Dead message) => OfAccusation(message.Incarnation, message.Node.Length, message.From.Length);
+    public static int Measure(in Dead message) => MeasureAccusation(message.Incarnation, message.Node.Length, message.From.Length);
 
-    public static int Of(in Alive message) =>
-        TypeAndHeader + AddrField + OfOptional(message.Addr.Length) + IncarnationField + OfUnsigned(message.Incarnation)
-        + MetaField + OfOptional(message.Meta.Length) + NodeField + OfRaw(message.Node.Length)
-        + PortField + OfUnsigned(message.Addr.Port) + VsnField + OfOptional(message.Vsn.IsPresent ? VersionVector.Length : 0);
+    public static int Measure(in Alive message) =>
+        TypeAndHeader + AddrField + MeasureOptional(message.Addr.Length) + IncarnationField + MeasureUnsigned(message.Incarnation)
+        + MetaField + MeasureOptional(message.Meta.Length) + NodeField + MeasureRaw(message.Node.Length)
+        + PortField + MeasureUnsigned(message.Addr.Port) + VsnField + MeasureOptional(message.Vsn.IsPresent ? VersionVector.Length : 0);
 
-    public static int OfUnsigned(ulong value) => value switch
+    public static int MeasureUnsigned(ulong value) => value switch
     {
         < 128 => 1,
         <= byte.MaxValue => 2,
@@ -54,7 +54,7 @@ internal static class WireSize
     };
 
     /// <summary>Returns the encoded size of a string or byte string of the given length.</summary>
-    public static int OfRaw(int length) => length switch
+    public static int MeasureRaw(int length) => length switch
     {
         < 32 => 1 + length,
         <= ushort.MaxValue => 3 + length,
@@ -62,13 +62,14 @@ internal static class WireSize
     };
 
     /// <summary>Returns the encoded size of a byte string that is nil when empty.</summary>
-    private static int OfOptional(int length) => length == 0 ? 1 : OfRaw(length);
+    private static int MeasureOptional(int length) => length == 0 ? 1 : MeasureRaw(length);
 
-    private static int OfAccusation(uint incarnation, int nodeLength, int fromLength) =>
-        TypeAndHeader + FromField + OfRaw(fromLength) + IncarnationField + OfUnsigned(incarnation) + NodeField + OfRaw(nodeLength);
+    private static int MeasureAccusation(uint incarnation, int nodeLength, int fromLength) =>
+        TypeAndHeader + FromField + MeasureRaw(fromLength) + IncarnationField + MeasureUnsigned(incarnation) + NodeField
+            + MeasureRaw(nodeLength);
 
-    private static int OfSource(GossipAddress source, int nodeLength) =>
-        (source.IsEmpty ? 0 : SourceField + OfRaw(source.Length))
-        + (nodeLength == 0 ? 0 : SourceField + OfRaw(nodeLength))
-        + (source.Port == 0 ? 0 : SourceField + OfUnsigned(source.Port));
+    private static int MeasureSource(GossipAddress source, int nodeLength) =>
+        (source.IsEmpty ? 0 : SourceField + MeasureRaw(source.Length))
+        + (nodeLength == 0 ? 0 : SourceField + MeasureRaw(nodeLength))
+        + (source.Port == 0 ? 0 : SourceField + MeasureUnsigned(source.Port));
 }

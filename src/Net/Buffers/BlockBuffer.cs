@@ -28,24 +28,24 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         }
     }
 
-    private int Room => _last is null ? 0 : _last.Memory.Length - _last.Written;
+    private int FreeBytes => _last is null ? 0 : _last.Memory.Length - _last.Written;
 
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (Room < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
+        if (FreeBytes < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
         return _last!.Memory[_last.Written..];
     }
 
     public Span<byte> GetSpan(int sizeHint = 0)
     {
-        if (Room < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
+        if (FreeBytes < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
         return _last!.Memory.Span[_last.Written..];
     }
 
     public void Advance(int count)
     {
         if (count == 0) return;
-        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Room, nameof(count));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)FreeBytes, nameof(count));
         _last!.Written += count;
         Length += count;
     }
@@ -89,7 +89,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     {
         ArgumentNullException.ThrowIfNull(target);
         if (IsEmpty) return;
-        if (Length <= target.Room)
+        if (Length <= target.FreeBytes)
         {
             CopyTo(target);
             return;

@@ -46,9 +46,9 @@ internal struct ReceiveChain(MemoryPool<byte> pool)
     {
         while (!bytes.IsEmpty)
         {
-            Span<byte> room = Reserve(1).Span;
-            int count = Math.Min(room.Length, bytes.Length);
-            bytes[..count].CopyTo(room);
+            Span<byte> buffer = Reserve(1).Span;
+            int count = Math.Min(buffer.Length, bytes.Length);
+            bytes[..count].CopyTo(buffer);
             Commit(count);
             bytes = bytes[count..];
         }

@@ -31,7 +31,7 @@ public sealed record DatagramOptions
     /// Whether received datagrams report their local destination address, so that the reply can be sent from it. Applies only to wildcard
     /// addresses and batched endpoints.
     /// </summary>
-    public bool TellsLocalAddress { get; init; }
+    public bool ReportsLocalAddress { get; init; }
 
     /// <summary>
     /// The implementation to use. Even <see cref="DatagramMode.Batched"/> falls back to portable mode if the OS lacks support.

@@ -9,18 +9,18 @@ namespace Consul.Fast.Net.Datagrams;
 internal static class EndPointCache
 {
     /// <summary>Must be a power of two. A probe round and a push/pull involve only a few dozen peers.</summary>
-    private const int Places = 1024;
+    private const int SlotCount = 1024;
 
-    private static readonly Entry?[] Entries = new Entry?[Places];
+    private static readonly Entry?[] Entries = new Entry?[SlotCount];
 
     public static IPEndPoint Get(PeerAddress address)
     {
-        ref Entry? place = ref Entries[address.GetHashCode() & (Places - 1)];
-        Entry? entry = Volatile.Read(ref place);
+        ref Entry? slot = ref Entries[address.GetHashCode() & (SlotCount - 1)];
+        Entry? entry = Volatile.Read(ref slot);
         if (entry is null || entry.Address != address)
         {
             entry = new Entry(address, new IPEndPoint(address.ToIPAddress(), address.Port));
-            Volatile.Write(ref place, entry);
+            Volatile.Write(ref slot, entry);
         }
 
         return entry.EndPoint;

@@ -99,7 +99,7 @@ internal sealed class PortableDatagramEndpoint(Socket socket, ILogger logger)
         }
         catch (SocketException e)
         {
-            return StatusOf(e);
+            return FindStatus(e);
         }
 
         return SendOne(address, payload, mayRetry: false);

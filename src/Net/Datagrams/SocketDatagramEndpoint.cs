@@ -120,7 +120,7 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
 
     protected void ReturnAddress(SocketAddress address) => Volatile.Write(ref _spareAddress, address);
 
-    protected static DatagramStatus StatusOf(SocketException exception) => exception.SocketErrorCode switch
+    protected static DatagramStatus FindStatus(SocketException exception) => exception.SocketErrorCode switch
     {
         SocketError.WouldBlock or SocketError.IOPending => DatagramStatus.WouldBlock,
         SocketError.MessageSize => DatagramStatus.TooLong,
@@ -160,7 +160,7 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
         }
         catch (SocketException e)
         {
-            return StatusOf(e);
+            return FindStatus(e);
         }
         catch (ObjectDisposedException)
         {

@@ -10,26 +10,26 @@ public static class GoErrors
     private const int MaxSystemError = 4095;
 
     /// <summary>Formats a file error: <c>open f: no such file or directory</c>.</summary>
-    public static string File(string operation, string path, Exception fault) => $"{operation} {path}: {Reason(fault, path)}";
+    public static string File(string operation, string path, Exception ex) => $"{operation} {path}: {Reason(ex, path)}";
 
     /// <summary>Formats a dial error: <c>dial tcp 127.0.0.1:8500: connect: connection refused</c>.</summary>
-    public static string Dial(string network, string address, SocketException fault) => $"dial {network} {address}: {Socket(fault)}";
+    public static string Dial(string network, string address, SocketException ex) => $"dial {network} {address}: {Socket(ex)}";
 
     /// <summary>Returns true for file system errors that a user can cause.</summary>
-    public static bool IsFileFault(Exception fault) => fault is IOException or UnauthorizedAccessException;
+    public static bool IsFileError(Exception ex) => ex is IOException or UnauthorizedAccessException;
 
     /// <summary>Returns the reason for a file error, without the path: <c>permission denied</c>, <c>no space left on device</c>.</summary>
-    public static string Reason(Exception fault, string path) => fault switch
+    public static string Reason(Exception ex, string path) => ex switch
     {
         FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
         PathTooLongException => "file name too long",
         UnauthorizedAccessException => Directory.Exists(path) ? "is a directory" : "permission denied",
-        { HResult: > 0 and <= MaxSystemError } => SystemText(fault.HResult),
-        _ => fault.Message,
+        { HResult: > 0 and <= MaxSystemError } => SystemText(ex.HResult),
+        _ => ex.Message,
     };
 
     /// <summary>Formats a socket error: <c>connect: connection refused</c>.</summary>
-    public static string Socket(SocketException fault) => fault.SocketErrorCode switch
+    public static string Socket(SocketException ex) => ex.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connect: connection refused",
         SocketError.TimedOut => "connect: connection timed out",
@@ -40,7 +40,7 @@ public static class GoErrors
         SocketError.AccessDenied => "connect: permission denied",
         // Only an established connection can be reset.
         SocketError.ConnectionReset => "read: connection reset by peer",
-        _ => $"connect: {SystemText(fault.NativeErrorCode)}",
+        _ => $"connect: {SystemText(ex.NativeErrorCode)}",
     };
 
     /// <summary>Returns the OS message for an errno, with a lowercase first letter as in Consul.</summary>

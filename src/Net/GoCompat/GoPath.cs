@@ -9,15 +9,15 @@ public static class GoPath
         string joined = string.Join('/', parts.ToArray().Where(static part => part.Length > 0));
         if (joined.Length == 0) return "";
         bool rooted = joined[0] == '/';
-        List<string> kept = [];
+        List<string> retained = [];
         foreach (string part in joined.Split('/'))
         {
             if (part is "" or ".") continue;
-            if (part != ".." || (!rooted && (kept.Count == 0 || kept[^1] == ".."))) kept.Add(part);
-            else if (kept.Count > 0) kept.RemoveAt(kept.Count - 1);
+            if (part != ".." || (!rooted && (retained.Count == 0 || retained[^1] == ".."))) retained.Add(part);
+            else if (retained.Count > 0) retained.RemoveAt(retained.Count - 1);
         }
 
-        string path = string.Join('/', kept);
+        string path = string.Join('/', retained);
         if (rooted) return "/" + path;
         return path.Length == 0 ? "." : path;
     }

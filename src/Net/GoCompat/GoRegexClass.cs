@@ -126,11 +126,11 @@ internal sealed class GoRegexClass
 
             if (rest.Length > 1 && rest[0] == '\\' && "pPdDsSwW".Contains(rest[1]))
             {
-                if (ReadNamed(pattern, ref position) is { } namedFault) return namedFault;
+                if (ReadNamed(pattern, ref position) is { } namedError) return namedError;
                 continue;
             }
 
-            if (ReadRange(pattern, start, ref position) is { } fault) return fault;
+            if (ReadRange(pattern, start, ref position) is { } error) return error;
         }
 
         position++;
@@ -140,12 +140,12 @@ internal sealed class GoRegexClass
     private string? ReadRange(string pattern, int classStart, ref int position)
     {
         int start = position;
-        if (ReadCharacter(pattern, classStart, ref position, out Rune low) is { } lowFault) return lowFault;
+        if (ReadCharacter(pattern, classStart, ref position, out Rune low) is { } lowError) return lowError;
         Rune high = low;
         if (At(pattern, position) == '-' && position + 1 < pattern.Length && pattern[position + 1] != ']')
         {
             position++;
-            if (ReadCharacter(pattern, classStart, ref position, out high) is { } highFault) return highFault;
+            if (ReadCharacter(pattern, classStart, ref position, out high) is { } highError) return highError;
             if (high < low) return $"invalid character class range: `{pattern[start..position]}`";
         }
 
@@ -208,7 +208,7 @@ internal sealed class GoRegexClass
             return true;
         }
 
-        if (UnicodeScripts.RangesOf(name) is { } script)
+        if (UnicodeScripts.GetRanges(name) is { } script)
         {
             Add(script, complement);
             return true;

@@ -23,10 +23,10 @@ public static class JsonBase64
             return true;
         }
 
-        int fault = FaultOffset(source);
-        bytes = fault < 0 ? DecodeIgnoringUnusedBits(source) : [];
-        if (fault >= 0) error = string.Create(CultureInfo.InvariantCulture, $"illegal base64 data at input byte {fault}");
-        return fault < 0;
+        int problem = FindErrorOffset(source);
+        bytes = problem < 0 ? DecodeIgnoringUnusedBits(source) : [];
+        if (problem >= 0) error = string.Create(CultureInfo.InvariantCulture, $"illegal base64 data at input byte {problem}");
+        return problem < 0;
     }
 
     /// <summary>Decodes base64 whose last digit has nonzero padding bits, which .NET rejects but Consul accepts.</summary>
@@ -49,7 +49,7 @@ public static class JsonBase64
     }
 
     /// <summary>Returns the offset of the first invalid byte or of an incomplete final group, or -1 if the input is valid.</summary>
-    private static int FaultOffset(ReadOnlySpan<byte> source)
+    private static int FindErrorOffset(ReadOnlySpan<byte> source)
     {
         int digits = 0;
         for (int i = 0; i < source.Length; i++)

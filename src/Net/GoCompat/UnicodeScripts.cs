@@ -54,7 +54,7 @@ internal static class UnicodeScripts
         .ToFrozenDictionary(static pair => pair[0], static pair => pair[1], StringComparer.Ordinal);
 
     /// <returns>Null if the script name is unknown.</returns>
-    public static List<(int Low, int High)>? RangesOf(string name)
+    public static List<(int Low, int High)>? GetRanges(string name)
     {
         if (!s_scripts.TryGetValue(name, out string? encoded)) return null;
         var ranges = new List<(int, int)>();

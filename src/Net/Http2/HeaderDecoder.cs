@@ -21,7 +21,7 @@ internal sealed class HeaderDecoder
     public const int ListMax = 64 * 1024;
 
     private const byte Indexed = 0x80;
-    private const byte Kept = 0x40;
+    private const byte IncrementalIndexing = 0x40;
     private const byte Resize = 0x20;
     private const byte Huffman = 0x80;
 
@@ -37,14 +37,14 @@ internal sealed class HeaderDecoder
         while (!block.IsEmpty)
         {
             byte kind = block[0];
-            if ((kind & (Indexed | Kept | Resize)) == Resize)
+            if ((kind & (Indexed | IncrementalIndexing | Resize)) == Resize)
             {
                 if (size > 0 || !TryNumber(ref block, 5, out int limit) || !_table.TryLimit(limit)) return HeaderBlockResult.Malformed;
                 continue;
             }
 
             if (!TryField(ref block, kind, out HeaderField field)) return HeaderBlockResult.Malformed;
-            size += HeaderTable.SizeOf(field);
+            size += HeaderTable.GetSize(field);
             if (size <= ListMax) fields.Add(field);
         }
 
@@ -55,8 +55,8 @@ internal sealed class HeaderDecoder
     {
         field = default;
         if (kind >= Indexed) return TryNumber(ref block, 7, out int known) && _table.TryGet(known, out field);
-        bool isKept = (kind & Kept) != 0;
-        if (!TryNumber(ref block, isKept ? 6 : 4, out int named)) return false;
+        bool isRetained = (kind & IncrementalIndexing) != 0;
+        if (!TryNumber(ref block, isRetained ? 6 : 4, out int named)) return false;
         string name;
         if (named == 0)
         {
@@ -70,7 +70,7 @@ internal sealed class HeaderDecoder
 
         if (!TryText(ref block, out string value)) return false;
         field = new HeaderField(name, value);
-        if (isKept) _table.Add(field);
+        if (isRetained) _table.Add(field);
         return true;
     }
 
@@ -110,10 +110,10 @@ internal sealed class HeaderDecoder
         }
 
         int most = HuffmanCode.DecodedMax(length);
-        Span<byte> room = most <= 512 ? stackalloc byte[512] : new byte[most];
-        int count = HuffmanCode.Decode(bytes, room);
+        Span<byte> buffer = most <= 512 ? stackalloc byte[512] : new byte[most];
+        int count = HuffmanCode.Decode(bytes, buffer);
         if (count < 0) return false;
-        text = Encoding.Latin1.GetString(room[..count]);
+        text = Encoding.Latin1.GetString(buffer[..count]);
         return true;
     }
 }

@@ -12,7 +12,7 @@ public static class HeaderEncoder
     internal static ReadOnlySpan<byte> EmptyTableUpdate => [0x20];
 
     /// <summary>Encodes response headers with status 200.</summary>
-    public static byte[] Answer(params ReadOnlySpan<HeaderField> fields) => [Ok, .. Encode(fields)];
+    public static byte[] EncodeResponse(params ReadOnlySpan<HeaderField> fields) => [Ok, .. Encode(fields)];
 
     public static byte[] Encode(params ReadOnlySpan<HeaderField> fields)
     {

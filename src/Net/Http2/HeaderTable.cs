@@ -36,22 +36,22 @@ internal sealed class HeaderTable
     /// <summary>Size of the dynamic table, in HPACK's accounting.</summary>
     public int Size => _size;
 
-    public static int SizeOf(in HeaderField field) => field.Name.Length + field.Value.Length + FieldCost;
+    public static int GetSize(in HeaderField field) => field.Name.Length + field.Value.Length + FieldCost;
 
     /// <param name="number">The 1-based index.</param>
     public bool TryGet(int number, out HeaderField field)
     {
-        int place = number - 1 - s_known.Length;
+        int index = number - 1 - s_known.Length;
         field = default;
-        if (number < 1 || place >= (_recent?.Count ?? 0)) return false;
-        field = place < 0 ? s_known[number - 1] : _recent![^(place + 1)];
+        if (number < 1 || index >= (_recent?.Count ?? 0)) return false;
+        field = index < 0 ? s_known[number - 1] : _recent![^(index + 1)];
         return true;
     }
 
     /// <summary>Adds an entry to the dynamic table. An entry larger than the table's limit empties the table.</summary>
     public void Add(in HeaderField field)
     {
-        int size = SizeOf(field);
+        int size = GetSize(field);
         DropUntil(_limit - size);
         if (size > _limit) return;
         (_recent ??= []).Add(field);
@@ -71,7 +71,7 @@ internal sealed class HeaderTable
     private void DropUntil(int size)
     {
         int dropped = 0;
-        for (; _size > size && dropped < (_recent?.Count ?? 0); dropped++) _size -= SizeOf(_recent![dropped]);
+        for (; _size > size && dropped < (_recent?.Count ?? 0); dropped++) _size -= GetSize(_recent![dropped]);
         if (dropped > 0) _recent!.RemoveRange(0, dropped);
     }
 }

@@ -38,32 +38,32 @@ public sealed partial class Http2Connection
     private int _lastId;
     private int _receiveWindow = ReceiveWindow;
     private int _credit;
-    private volatile bool _hasHeard;
+    private volatile bool _hasReceived;
     private bool _hasSettings;
 
     /// <summary>Processes and consumes all complete frames in the input.</summary>
-    private Http2Fault? TakeFrames(ref ReadOnlySequence<byte> input)
+    private Http2ConnectionError? TakeFrames(ref ReadOnlySequence<byte> input)
     {
-        _hasHeard = true;
-        Http2Fault? fault = null;
+        _hasReceived = true;
+        Http2ConnectionError? error = null;
         Span<byte> start = stackalloc byte[Http2FrameHeader.Size];
-        while (fault is null && input.Length >= Http2FrameHeader.Size)
+        while (error is null && input.Length >= Http2FrameHeader.Size)
         {
             input.Slice(0, Http2FrameHeader.Size).CopyTo(start);
             Http2FrameHeader header = Http2FrameHeader.Read(start);
-            if (header.Length > FrameMax) return new Http2Fault(Http2Error.FrameSize, $"a frame of {header.Length} bytes");
+            if (header.Length > FrameMax) return new Http2ConnectionError(Http2Error.FrameSize, $"a frame of {header.Length} bytes");
             if (input.Length < Http2FrameHeader.Size + header.Length) break;
             ReadOnlySequence<byte> payload = input.Slice(Http2FrameHeader.Size, header.Length);
-            fault = Take(header, payload.IsSingleSegment ? payload.FirstSpan : payload.ToArray());
+            error = Take(header, payload.IsSingleSegment ? payload.FirstSpan : payload.ToArray());
             input = input.Slice(payload.End);
         }
 
         // Flush the replies to all of these frames in one write.
         Flush();
-        return fault;
+        return error;
     }
 
-    private Http2Fault? Take(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? Take(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (_block is not null && (header.Type != Http2FrameType.Continuation || header.Stream != _blockBegin.Stream))
             return Wrong("unexpected frame inside a header block");
@@ -84,9 +84,9 @@ public sealed partial class Http2Connection
         };
     }
 
-    private static Http2Fault Wrong(string text) => new(Http2Error.Protocol, text);
+    private static Http2ConnectionError Wrong(string text) => new(Http2Error.Protocol, text);
 
-    private static Http2Fault WrongSize(in Http2FrameHeader header) =>
+    private static Http2ConnectionError WrongSize(in Http2FrameHeader header) =>
         new(Http2Error.FrameSize, $"a frame of type {header.Type} with {header.Length} bytes");
 
     /// <summary>Strips a frame's padding.</summary>
@@ -98,7 +98,7 @@ public sealed partial class Http2Connection
         return true;
     }
 
-    private Http2Fault? TakeHeaders(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakeHeaders(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (header.Stream % 2 == 0) return Wrong($"a request on stream {header.Stream}");
         if (!TryUnpad(header, ref payload)) return Wrong("padding exceeds the frame length");
@@ -116,11 +116,12 @@ public sealed partial class Http2Connection
         return null;
     }
 
-    private Http2Fault? TakeContinuation(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakeContinuation(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (_block is null) return Wrong("CONTINUATION without HEADERS");
         _blockFrameBytes += Http2FrameHeader.Size + header.Length;
-        if (_blockFrameBytes > BlockMax) return new Http2Fault(Http2Error.EnhanceYourCalm, $"header block exceeds {BlockMax} bytes");
+        if (_blockFrameBytes > BlockMax)
+            return new Http2ConnectionError(Http2Error.EnhanceYourCalm, $"header block exceeds {BlockMax} bytes");
         _block.Write(payload);
         if (!header.Has(Http2Flags.EndHeaders)) return null;
         ReadOnlySpan<byte> whole = _block.WrittenSpan;
@@ -128,11 +129,12 @@ public sealed partial class Http2Connection
         return TakeBlock(whole);
     }
 
-    private Http2Fault? TakeBlock(ReadOnlySpan<byte> block)
+    private Http2ConnectionError? TakeBlock(ReadOnlySpan<byte> block)
     {
         var fields = new List<HeaderField>(8);
         HeaderBlockResult result = _headers.Decode(block, fields);
-        if (result == HeaderBlockResult.Malformed) return new Http2Fault(Http2Error.Compression, "header block cannot be decoded");
+        if (result == HeaderBlockResult.Malformed)
+            return new Http2ConnectionError(Http2Error.Compression, "header block cannot be decoded");
         bool isOver = _blockBegin.Has(Http2Flags.EndStream);
         int id = _blockBegin.Stream;
         if (id <= _lastId)
@@ -157,7 +159,7 @@ public sealed partial class Http2Connection
         });
         if (stream is null) QueueReset(id, path is null ? Http2Error.Protocol : Http2Error.RefusedStream);
         else if (isOver) TakeEnd(stream);
-        else if (stream.IsBidirectional) Answer(stream);
+        else if (stream.IsBidirectional) Dispatch(stream);
         return null;
     }
 
@@ -174,14 +176,14 @@ public sealed partial class Http2Connection
         static bool Contains(List<HeaderField>? known, string name) => known?.Exists(field => field.Name == name) == true;
     }
 
-    private Http2Fault? TakeData(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakeData(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"DATA on idle stream {header.Stream}");
         if (!TryUnpad(header, ref payload)) return Wrong("padding exceeds the frame length");
         _receiveWindow -= header.Length;
-        if (_receiveWindow < 0) return new Http2Fault(Http2Error.FlowControl, "DATA exceeds the flow-control window");
+        if (_receiveWindow < 0) return new Http2ConnectionError(Http2Error.FlowControl, "DATA exceeds the flow-control window");
         Http2Stream? stream = Find(header.Stream);
-        if (stream is null || stream.IsAnswered)
+        if (stream is null || stream.HasResponse)
         {
             // The connection's window is credited immediately, so a stream that is not being read does not block the others.
             Credit(header.Length);
@@ -194,7 +196,7 @@ public sealed partial class Http2Connection
         Credit(header.Length - payload.Length);
         stream.AddBody(payload);
         if (header.Has(Http2Flags.EndStream)) TakeEnd(stream);
-        else if (_service.IsEnough(stream.Body.Span)) Answer(stream);
+        else if (_service.IsEnough(stream.Body.Span)) Dispatch(stream);
         return null;
     }
 
@@ -235,36 +237,36 @@ public sealed partial class Http2Connection
     private void TakeEnd(Http2Stream stream)
     {
         stream.IsRequestOver = true;
-        if (stream.IsAnswered) stream.Received?.Invoke();
-        else Answer(stream);
+        if (stream.HasResponse) stream.Received?.Invoke();
+        else Dispatch(stream);
     }
 
-    private void Answer(Http2Stream stream)
+    private void Dispatch(Http2Stream stream)
     {
-        stream.IsAnswered = true;
+        stream.HasResponse = true;
         Credit(stream.Body.Length);
-        _ = _service.AnswerAsync(stream);
+        _ = _service.HandleAsync(stream);
     }
 
-    private Http2Fault? TakeReset(in Http2FrameHeader header)
+    private Http2ConnectionError? TakeReset(in Http2FrameHeader header)
     {
         if (header.Length != sizeof(int)) return WrongSize(header);
         if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"RST_STREAM on idle stream {header.Stream}");
         if (Find(header.Stream) is not { } stream) return null;
-        if (!stream.IsAnswered) Credit(stream.Body.Length);
+        if (!stream.HasResponse) Credit(stream.Body.Length);
         lock (_gate) Remove(stream);
-        stream.GoneSource?.Cancel();
+        stream.AbortSource?.Cancel();
         return null;
     }
 
-    private Http2Fault? TakePing(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakePing(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (payload.Length != PingSize) return WrongSize(header);
         if (!header.Has(Http2Flags.Ack)) QueuePingAck(payload);
         return null;
     }
 
-    private Http2Fault? TakeSettings(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakeSettings(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (header.Stream != 0) return Wrong("SETTINGS on a non-zero stream");
         if (payload.Length % SettingSize != 0 || (header.Has(Http2Flags.Ack) && !payload.IsEmpty)) return WrongSize(header);
@@ -278,14 +280,14 @@ public sealed partial class Http2Connection
             uint value = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
             reducesTable |= setting == Http2Setting.HeaderTableSize && value < HeaderTable.SizeMax;
             if (setting == Http2Setting.InitialWindowSize && (value > int.MaxValue || !TryChangeWindows((int)value)))
-                return new Http2Fault(Http2Error.FlowControl, $"a window of {value} bytes");
+                return new Http2ConnectionError(Http2Error.FlowControl, $"a window of {value} bytes");
         }
 
         QueueSettingsAck(reducesTable);
         return null;
     }
 
-    private Http2Fault? TakeWindowUpdate(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
+    private Http2ConnectionError? TakeWindowUpdate(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (payload.Length != sizeof(int)) return WrongSize(header);
         if (header.Stream > _lastId) return Wrong($"WINDOW_UPDATE on idle stream {header.Stream}");
@@ -293,7 +295,7 @@ public sealed partial class Http2Connection
         if (header.Stream == 0)
         {
             if (more == 0) return Wrong("WINDOW_UPDATE with a zero increment");
-            return TryGrow(more) ? null : new Http2Fault(Http2Error.FlowControl, "flow-control window overflow");
+            return TryGrow(more) ? null : new Http2ConnectionError(Http2Error.FlowControl, "flow-control window overflow");
         }
 
         if (Find(header.Stream) is not { } stream || (more > 0 && TryGrow(stream, more))) return null;
@@ -305,7 +307,7 @@ public sealed partial class Http2Connection
     {
         QueueReset(stream.Id, code);
         lock (_gate) Remove(stream);
-        stream.GoneSource?.Cancel();
+        stream.AbortSource?.Cancel();
     }
 
     private Http2Stream? Find(int id)

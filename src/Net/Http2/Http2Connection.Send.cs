@@ -33,13 +33,13 @@ public sealed partial class Http2Connection
     private int _firstSendWindow = FirstWindow;
     private bool _isWriting;
     private bool _needsTableUpdate;
-    private bool _isAsked;
+    private bool _isPingPending;
     private volatile bool _isSilent;
     private IMemoryOwner<byte>? _written;
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _write;
     private Action? _onWritten;
     private TaskCompletionSource? _writingEnds;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacityAvailable;
 
     private bool HasWork => !_control.IsEmpty || (_firstReady is not null && _sendWindow > 0);
 
@@ -70,7 +70,7 @@ public sealed partial class Http2Connection
         lock (_gate)
         {
             if (stream.IsClosed) return;
-            ReadOnlySpan<byte> head = stream.HasHead ? default : HeadOf(stream);
+            ReadOnlySpan<byte> head = stream.HasHead ? default : GetHead(stream);
             QueueLastHeaders(stream.Id, stream.IsRequestOver, head.IsEmpty ? trailers : [.. head, .. trailers]);
             Remove(stream);
         }
@@ -96,15 +96,15 @@ public sealed partial class Http2Connection
         QueueWindowUpdate(0, ReceiveWindow - FirstWindow);
         Flush();
 
-        static void Set(Span<byte> place, Http2Setting name, int value)
+        static void Set(Span<byte> destination, Http2Setting name, int value)
         {
-            BinaryPrimitives.WriteInt16BigEndian(place, (short)name);
-            BinaryPrimitives.WriteInt32BigEndian(place[2..], value);
+            BinaryPrimitives.WriteInt16BigEndian(destination, (short)name);
+            BinaryPrimitives.WriteInt32BigEndian(destination[2..], value);
         }
     }
 
     /// <summary>Sends a keepalive PING to an idle peer.</summary>
-    private void Ask()
+    private void SendKeepAlive()
     {
         Span<byte> nothing = stackalloc byte[PingSize];
         nothing.Clear();
@@ -112,12 +112,12 @@ public sealed partial class Http2Connection
         Flush();
     }
 
-    private void SayGoodbye(in Http2Fault fault)
+    private void SayGoodbye(in Http2ConnectionError error)
     {
-        Span<byte> farewell = stackalloc byte[2 * sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(farewell, _lastId);
-        BinaryPrimitives.WriteInt32BigEndian(farewell[sizeof(int)..], (int)fault.Code);
-        lock (_gate) QueueFrame(Http2FrameType.GoAway, Http2Flags.None, 0, farewell);
+        Span<byte> goAway = stackalloc byte[2 * sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(goAway, _lastId);
+        BinaryPrimitives.WriteInt32BigEndian(goAway[sizeof(int)..], (int)error.Code);
+        lock (_gate) QueueFrame(Http2FrameType.GoAway, Http2Flags.None, 0, goAway);
         Flush();
     }
 
@@ -152,13 +152,13 @@ public sealed partial class Http2Connection
     }
 
     /// <summary>Completes when the control frame queue is no longer over its limit.</summary>
-    private Task AwaitRoomAsync()
+    private Task AwaitCapacityAsync()
     {
         lock (_gate)
         {
             if (_control.Length <= ControlMax) return Task.CompletedTask;
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _room.Task;
+            _capacityAvailable ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _capacityAvailable.Task;
         }
     }
 
@@ -170,14 +170,14 @@ public sealed partial class Http2Connection
         QueueFrame(Http2FrameType.Reset, Http2Flags.None, id, payload);
     }
 
-    private ReadOnlySpan<byte> HeadOf(Http2Stream stream) =>
+    private ReadOnlySpan<byte> GetHead(Http2Stream stream) =>
         (stream.ResponseHead.IsEmpty ? _service.ResponseHead : stream.ResponseHead).Span;
 
     private void QueueHead(Http2Stream stream)
     {
         if (stream.HasHead) return;
         stream.HasHead = true;
-        QueueHeaders(stream.Id, Http2Flags.None, HeadOf(stream));
+        QueueHeaders(stream.Id, Http2Flags.None, GetHead(stream));
     }
 
     /// <summary>Queues the header block that ends a response. The caller must hold the lock.</summary>
@@ -325,7 +325,7 @@ public sealed partial class Http2Connection
             ends = _writingEnds.Task;
         }
 
-        await ends.WaitAsync(FarewellLimit, _timers.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ends.WaitAsync(CloseTimeout, _timers.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ends.IsCompleted) return;
         BreakWrite();
         await ends;
@@ -357,14 +357,14 @@ public sealed partial class Http2Connection
         _written?.Dispose();
         _written = null;
         _control.Clear();
-        NoteRoom();
+        SignalCapacity();
         _writingEnds?.TrySetResult();
     }
 
-    private void NoteRoom()
+    private void SignalCapacity()
     {
-        _room?.TrySetResult();
-        _room = null;
+        _capacityAvailable?.TrySetResult();
+        _capacityAvailable = null;
     }
 
     /// <summary>
@@ -383,13 +383,14 @@ public sealed partial class Http2Connection
     {
         int at = (int)Math.Min(_control.Length, block.Length);
         _control.Take(block[..at]);
-        if (_control.IsEmpty) NoteRoom();
+        if (_control.IsEmpty) SignalCapacity();
         while (_firstReady is not null && _sendWindow > 0)
         {
-            int room = block.Length - at - Http2FrameHeader.Size;
-            if (room < Math.Min(_firstReady.Unsent.Length, PieceMin)) break;
+            int available = block.Length - at - Http2FrameHeader.Size;
+            if (available < Math.Min(_firstReady.Unsent.Length, PieceMin)) break;
             Http2Stream stream = TakeReady();
-            int count = (int)Math.Min(Math.Min(stream.Unsent.Length, room), Math.Min(Math.Min(stream.SendWindow, _sendWindow), FrameMax));
+            int count = (int)Math.Min(
+                Math.Min(stream.Unsent.Length, available), Math.Min(Math.Min(stream.SendWindow, _sendWindow), FrameMax));
             if (count <= 0) continue;
             new Http2FrameHeader(count, Http2FrameType.Data, Http2Flags.None, stream.Id).Write(block[at..]);
             stream.Unsent.Span[..count].CopyTo(block[(at + Http2FrameHeader.Size)..]);

@@ -21,7 +21,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
     /// <summary>How long to wait for the peer to accept the final frames, such as GOAWAY.</summary>
-    private static readonly TimeSpan FarewellLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Stream _output;
@@ -67,17 +67,17 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     {
         Greet();
         _timers.Schedule(this, SilenceMax);
-        Http2Fault? fault = null;
+        Http2ConnectionError? error = null;
         try
         {
-            while (fault is null)
+            while (error is null)
             {
                 ReadResult read = await _input.ReadAsync();
                 ReadOnlySequence<byte> rest = read.Buffer;
-                fault = TakeFrames(ref rest);
+                error = TakeFrames(ref rest);
                 _input.AdvanceTo(rest.Start, rest.End);
                 if (read.IsCompleted) break;
-                await AwaitRoomAsync();
+                await AwaitCapacityAsync();
             }
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -85,10 +85,10 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
             // Finish() below notifies the streams.
         }
 
-        if (fault is { } wrong) SayGoodbye(wrong);
+        if (error is { } wrong) SayGoodbye(wrong);
         Finish();
         await EndWritingAsync();
-        return fault?.Text;
+        return error?.Text;
     }
 
     /// <summary>Releases the buffers. Call after the connection has ended.</summary>
@@ -101,32 +101,32 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     void IThreadPoolWorkItem.Execute()
     {
         if (_isSilent) BreakWrite();
-        else Ask();
+        else SendKeepAlive();
     }
 
     /// <summary>Checks whether anything has been received since the last timer tick.</summary>
     protected internal override void OnTimer()
     {
-        if (_hasHeard)
+        if (_hasReceived)
         {
-            (_hasHeard, _isAsked) = (false, false);
+            (_hasReceived, _isPingPending) = (false, false);
             _timers.Schedule(this, SilenceMax);
             return;
         }
 
-        _isSilent = _isAsked;
-        _isAsked = true;
+        _isSilent = _isPingPending;
+        _isPingPending = true;
         if (!_isSilent) _timers.Schedule(this, PingTimeout);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <inheritdoc cref="Http2Stream.Gone"/>
-    internal CancellationToken GoneOf(Http2Stream stream)
+    /// <inheritdoc cref="Http2Stream.Aborted"/>
+    internal CancellationToken GetAbortToken(Http2Stream stream)
     {
         lock (_gate)
         {
             if (stream.IsClosed) return new CancellationToken(canceled: true);
-            return (stream.GoneSource ??= new CancellationTokenSource()).Token;
+            return (stream.AbortSource ??= new CancellationTokenSource()).Token;
         }
     }
 
@@ -142,7 +142,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         }
 
         _timers.Cancel(this);
-        foreach (Http2Stream stream in left) stream.GoneSource?.Cancel();
+        foreach (Http2Stream stream in left) stream.AbortSource?.Cancel();
     }
 
     /// <summary>Removes a stream and fails its pending write. The caller must hold the lock.</summary>

@@ -51,7 +51,7 @@ internal enum Http2Setting
 }
 
 /// <summary>A fatal connection error.</summary>
-internal readonly record struct Http2Fault(Http2Error Code, string Text);
+internal readonly record struct Http2ConnectionError(Http2Error Code, string Text);
 
 /// <summary>The nine-byte frame header.</summary>
 /// <param name="Length">The payload length.</param>

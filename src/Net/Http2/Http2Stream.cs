@@ -37,7 +37,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     public Action? Received { get; set; }
 
     /// <summary>Cancelled when the peer resets the stream or the connection ends.</summary>
-    public CancellationToken Gone => _connection.GoneOf(this);
+    public CancellationToken Aborted => _connection.GetAbortToken(this);
 
     internal int Id { get; }
 
@@ -50,7 +50,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     internal bool IsRequestOver { get; set; }
 
     /// <summary>True once the response has started; further request data is discarded unless the stream is bidirectional.</summary>
-    internal bool IsAnswered { get; set; }
+    internal bool HasResponse { get; set; }
 
     /// <summary>True once the response headers are queued.</summary>
     internal bool HasHead { get; set; }
@@ -68,7 +68,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
 
     internal bool IsReady { get; set; }
 
-    internal CancellationTokenSource? GoneSource { get; set; }
+    internal CancellationTokenSource? AbortSource { get; set; }
 
     /// <summary>Returns the first value of a retained request header, or an empty string.</summary>
     public string FindHeader(string name) => Headers?.Find(field => field.Name == name).Value ?? "";

@@ -3,7 +3,7 @@ namespace Consul.Fast.Net.Http2;
 /// <summary>Handles the requests of an HTTP/2 connection. Thread safe.</summary>
 public interface IHttp2Service
 {
-    /// <summary>The headers of every response, from <see cref="HeaderEncoder.Answer"/>.</summary>
+    /// <summary>The headers of every response, from <see cref="HeaderEncoder.EncodeResponse"/>.</summary>
     ReadOnlyMemory<byte> ResponseHead { get; }
 
     /// <summary>Returns whether streams keep a request header for <see cref="Http2Stream.FindHeader"/>.</summary>
@@ -21,5 +21,5 @@ public interface IHttp2Service
     /// <summary>
     /// Responds to a request and ends its stream. Runs on the connection's read loop until its first await, and must not throw.
     /// </summary>
-    Task AnswerAsync(Http2Stream stream);
+    Task HandleAsync(Http2Stream stream);
 }

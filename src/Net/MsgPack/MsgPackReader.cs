@@ -228,7 +228,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     {
         for (long left = 1; left > 0 && !Failed;)
         {
-            _position = MsgPackScanner.PassShortValues(_input, _position, ref left, room: long.MaxValue);
+            _position = MsgPackScanner.PassShortValues(_input, _position, ref left, available: long.MaxValue);
             if (left > 0) left += SkipHead() - 1;
         }
     }

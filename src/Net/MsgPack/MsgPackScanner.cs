@@ -106,7 +106,7 @@ public struct MsgPackScanner
     /// </summary>
     /// <param name="left">Number of values still expected.</param>
     /// <returns>The position after the skipped values.</returns>
-    internal static int PassShortValues(ReadOnlySpan<byte> piece, int position, ref long left, long room)
+    internal static int PassShortValues(ReadOnlySpan<byte> piece, int position, ref long left, long available)
     {
         long values = left;
         for (; values > 0 && position < piece.Length; values--)
@@ -115,7 +115,7 @@ public struct MsgPackScanner
             int end = position + 1;
             if (code is >= MsgPackCode.FixRaw and < MsgPackCode.Nil) end += code & 0x1f;
             else if (code is not (< MsgPackCode.FixMap or MsgPackCode.Nil or MsgPackCode.False or MsgPackCode.True)) break;
-            if (end > piece.Length || end + values > room) break;
+            if (end > piece.Length || end + values > available) break;
             position = end;
         }
 

@@ -1,7 +1,7 @@
 namespace Consul.Fast.Net.Names;
 
 /// <summary>How a host name performed in its last lookup. Faster names may use more of the resolver's threads.</summary>
-internal enum NameStanding
+internal enum NameLatencyClass
 {
     /// <summary>The last lookup was fast.</summary>
     Quick,
@@ -15,26 +15,26 @@ internal enum NameStanding
 /// <summary>A pending lookup, shared by its callers. The resolver's lock guards its fields.</summary>
 internal sealed class Lookup
 {
-    private readonly TaskCompletionSource<NameAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NameLookupResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Lookup(string host, NameStanding standing)
+    public Lookup(string host, NameLatencyClass latencyClass)
     {
         Host = host;
-        Standing = standing;
-        Place = new LinkedListNode<Lookup>(this);
+        LatencyClass = latencyClass;
+        ListNode = new LinkedListNode<Lookup>(this);
     }
 
     public string Host { get; }
 
-    public NameStanding Standing { get; }
+    public NameLatencyClass LatencyClass { get; }
 
     /// <summary>The lookup's queue node; linked until a thread picks the lookup up.</summary>
-    public LinkedListNode<Lookup> Place { get; }
+    public LinkedListNode<Lookup> ListNode { get; }
 
     /// <summary>Number of callers waiting for the result.</summary>
     public int Callers { get; set; }
 
-    public Task<NameAnswer> Answer => _answer.Task;
+    public Task<NameLookupResult> Result => _result.Task;
 
-    public void Complete(NameAnswer answer) => _answer.SetResult(answer);
+    public void Complete(NameLookupResult result) => _result.SetResult(result);
 }

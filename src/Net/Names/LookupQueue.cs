@@ -16,7 +16,7 @@ internal sealed class LookupQueue
 
     /// <summary>For each standing, the maximum number of threads used by names of that standing or worse.</summary>
     private readonly int[] _shares;
-    private readonly Dictionary<string, NameStanding> _known = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, NameLatencyClass> _known = new(StringComparer.OrdinalIgnoreCase);
 
     public LookupQueue(int threads) => _shares = [threads, threads - Math.Max(1, threads / 8), Math.Max(1, threads / 2)];
 
@@ -24,16 +24,16 @@ internal sealed class LookupQueue
 
     public Lookup Add(string host)
     {
-        var lookup = new Lookup(host, _known.GetValueOrDefault(host, NameStanding.Unknown));
-        _waiting[(int)lookup.Standing].AddLast(lookup.Place);
+        var lookup = new Lookup(host, _known.GetValueOrDefault(host, NameLatencyClass.Unknown));
+        _waiting[(int)lookup.LatencyClass].AddLast(lookup.ListNode);
         return lookup;
     }
 
     /// <summary>Removes a queued lookup. Returns false if a thread has already picked it up.</summary>
     public bool Remove(Lookup lookup)
     {
-        if (lookup.Place.List is null) return false;
-        _waiting[(int)lookup.Standing].Remove(lookup.Place);
+        if (lookup.ListNode.List is null) return false;
+        _waiting[(int)lookup.LatencyClass].Remove(lookup.ListNode);
         return true;
     }
 
@@ -55,9 +55,9 @@ internal sealed class LookupQueue
     /// <summary>Releases a finished lookup's thread and records whether the name was slow.</summary>
     public void Ended(Lookup lookup, bool wasSlow)
     {
-        _running[(int)lookup.Standing]--;
+        _running[(int)lookup.LatencyClass]--;
         if (_known.Count >= KnownMax) _known.Clear();
-        _known[lookup.Host] = wasSlow ? NameStanding.Slow : NameStanding.Quick;
+        _known[lookup.Host] = wasSlow ? NameLatencyClass.Slow : NameLatencyClass.Quick;
     }
 
     private int BusyFrom(int standing)

@@ -17,12 +17,12 @@ public sealed class NameResolver
     private const int StackBytes = 512 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Lookup> _underWay = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Lookup> _inFlight = new(StringComparer.Ordinal);
     private readonly LookupQueue _queue;
     private readonly string _purpose;
-    private readonly Func<string, NameAnswer> _find;
+    private readonly Func<string, NameLookupResult> _find;
 
-    internal NameResolver(string purpose, int threads, Func<string, NameAnswer>? find = null)
+    internal NameResolver(string purpose, int threads, Func<string, NameLookupResult>? find = null)
     {
         _purpose = purpose;
         _queue = new LookupQueue(threads);
@@ -51,20 +51,20 @@ public sealed class NameResolver
     /// Resolves a host name or IP literal. Concurrent calls for the same name share one lookup. Errors are returned in the result.
     /// </summary>
     /// <exception cref="OperationCanceledException">The caller cancelled the lookup.</exception>
-    public async ValueTask<NameAnswer> ResolveAsync(string host, CancellationToken cancellation)
+    public async ValueTask<NameLookupResult> ResolveAsync(string host, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(host);
-        if (IPAddress.TryParse(host, out IPAddress? literal)) return new NameAnswer([literal], null);
-        if (host.Length == 0) return NameAnswer.Failed(host, "no such host");
+        if (IPAddress.TryParse(host, out IPAddress? literal)) return new NameLookupResult([literal], null);
+        if (host.Length == 0) return NameLookupResult.Failed(host, "no such host");
         cancellation.ThrowIfCancellationRequested();
-        if (Enter(host) is not { } lookup) return NameAnswer.Failed(host, "too many names are being looked up");
+        if (Enter(host) is not { } lookup) return NameLookupResult.Failed(host, "too many names are being looked up");
         try
         {
-            return await lookup.Answer.WaitAsync(Limit, cancellation).ConfigureAwait(false);
+            return await lookup.Result.WaitAsync(Limit, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            return NameAnswer.Failed(host, "i/o timeout");
+            return NameLookupResult.Failed(host, "i/o timeout");
         }
         finally
         {
@@ -78,11 +78,11 @@ public sealed class NameResolver
         Lookup? lookup, next;
         lock (_gate)
         {
-            if (!_underWay.TryGetValue(host, out lookup))
+            if (!_inFlight.TryGetValue(host, out lookup))
             {
                 if (_queue.Waiting >= WaitingMax) return null;
                 lookup = _queue.Add(host);
-                _underWay.Add(host, lookup);
+                _inFlight.Add(host, lookup);
             }
 
             lookup.Callers++;
@@ -98,7 +98,7 @@ public sealed class NameResolver
     {
         lock (_gate)
         {
-            if (--lookup.Callers == 0 && _queue.Remove(lookup)) _underWay.Remove(lookup.Host);
+            if (--lookup.Callers == 0 && _queue.Remove(lookup)) _inFlight.Remove(lookup.Host);
         }
     }
 
@@ -112,7 +112,7 @@ public sealed class NameResolver
         {
             // The OS cannot create another thread; the next lookup will try again.
             End(first, wasSlow: false);
-            first.Complete(NameAnswer.Failed(first.Host, "no thread is left"));
+            first.Complete(NameLookupResult.Failed(first.Host, "no thread is left"));
         }
     }
 
@@ -122,9 +122,9 @@ public sealed class NameResolver
         for (Lookup? lookup = first; lookup is not null;)
         {
             long start = Stopwatch.GetTimestamp();
-            NameAnswer answer = _find(lookup.Host);
+            NameLookupResult result = _find(lookup.Host);
             End(lookup, Stopwatch.GetElapsedTime(start) > SlowAfter);
-            lookup.Complete(answer);
+            lookup.Complete(result);
             lock (_gate) lookup = _queue.Take();
         }
     }
@@ -134,7 +134,7 @@ public sealed class NameResolver
         lock (_gate)
         {
             _queue.Ended(lookup, wasSlow);
-            _underWay.Remove(lookup.Host);
+            _inFlight.Remove(lookup.Host);
         }
     }
 }

@@ -7,21 +7,21 @@ namespace Consul.Fast.Net.Names;
 internal static class SystemNames
 {
     /// <summary>Resolves a host name synchronously. Blocks for many seconds if a name server is unresponsive.</summary>
-    public static NameAnswer Find(string host)
+    public static NameLookupResult Find(string host)
     {
         try
         {
-            return new NameAnswer(Dns.GetHostAddresses(host), null);
+            return new NameLookupResult(Dns.GetHostAddresses(host), null);
         }
         catch (SocketException error)
         {
             bool isUnknown = error.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData;
-            return NameAnswer.Failed(host, isUnknown ? "no such host" : "server misbehaving");
+            return NameLookupResult.Failed(host, isUnknown ? "no such host" : "server misbehaving");
         }
         catch (ArgumentException)
         {
             // The name is too long or contains invalid characters.
-            return NameAnswer.Failed(host, "no such host");
+            return NameLookupResult.Failed(host, "no such host");
         }
     }
 }

@@ -25,7 +25,7 @@ public static class CurrentPlatform
 
     public static IProcessCalls Processes { get; } = IsPortable ? new PortableProcessCalls() : new LinuxProcessCalls();
 
-    public static IHostFacts Host { get; } = IsPortable ? new PortableHostFacts() : new LinuxHostFacts();
+    public static IHostInfo Host { get; } = IsPortable ? new PortableHostInfo() : new LinuxHostInfo();
 
     /// <summary>The operating system, named as Go names it.</summary>
     public static string SystemName =>

@@ -24,7 +24,7 @@ public sealed class ProcessSignals : IDisposable
     public ChannelReader<PosixSignal> Caught => _caught.Reader;
 
     /// <summary>Listens for the signals that terminate any command: SIGINT and SIGTERM.</summary>
-    public static ProcessSignals OfEnd() => new(PosixSignal.SIGINT, PosixSignal.SIGTERM);
+    public static ProcessSignals ForEnd() => new(PosixSignal.SIGINT, PosixSignal.SIGTERM);
 
     /// <summary>
     /// Lets SIGINT and SIGTERM terminate the process until a handler is registered. Must be called before any output, because initializing

@@ -64,7 +64,7 @@ public abstract class SpawnedProcess : IDisposable
         {
             await using (pipe.ConfigureAwait(false)) await pipe.WriteAsync(bytes).ConfigureAwait(false);
         }
-        catch (Exception fault) when (fault is IOException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or ObjectDisposedException or OperationCanceledException)
         {
             // A command need not read its input.
         }

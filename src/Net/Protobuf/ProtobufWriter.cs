@@ -86,7 +86,7 @@ public sealed class ProtobufWriter
     public void End(int start)
     {
         int length = Length - start;
-        int more = SizeOf((ulong)length) - 1;
+        int more = GetSize((ulong)length) - 1;
         if (more > 0)
         {
             Take(more);
@@ -112,18 +112,18 @@ public sealed class ProtobufWriter
         return _bytes.AsSpan(start, count);
     }
 
-    private static int SizeOf(ulong value)
+    private static int GetSize(ulong value)
     {
         int size = 1;
         for (; value >= 0x80; value >>= 7) size++;
         return size;
     }
 
-    private static int Put(Span<byte> place, ulong value)
+    private static int Put(Span<byte> destination, ulong value)
     {
         int length = 0;
-        for (; value >= 0x80; value >>= 7) place[length++] = (byte)(value | 0x80);
-        place[length++] = (byte)value;
+        for (; value >= 0x80; value >>= 7) destination[length++] = (byte)(value | 0x80);
+        destination[length++] = (byte)value;
         return length;
     }
 }

@@ -17,7 +17,7 @@ public static class QueryMetaFields
     public static int CountBefore(ReadOnlySpan<byte> key)
     {
         int count = 0;
-        while (count < Count && key.SequenceCompareTo(KeyOf(count)) > 0) count++;
+        while (count < Count && key.SequenceCompareTo(GetKey(count)) > 0) count++;
         return count;
     }
 
@@ -26,7 +26,7 @@ public static class QueryMetaFields
     {
         for (int field = from; field < to; field++)
         {
-            writer.WriteKey(KeyOf(field));
+            writer.WriteKey(GetKey(field));
             switch (field)
             {
                 case 0:
@@ -55,7 +55,7 @@ public static class QueryMetaFields
     }
 
     /// <summary>Returns the key of a field. The keys are in sorted order.</summary>
-    private static ReadOnlySpan<byte> KeyOf(int field) => field switch
+    private static ReadOnlySpan<byte> GetKey(int field) => field switch
     {
         0 => "Backend"u8,
         1 => "ConsistencyLevel"u8,

@@ -13,7 +13,7 @@ internal sealed class ReplyBudget(long totalMax, long connectionMax)
 
     public ReplyShare NewShare() => new(this);
 
-    internal bool HasRoomFor(long heldByConnection) =>
+    internal bool HasCapacityFor(long heldByConnection) =>
         heldByConnection < connectionMax && (Volatile.Read(ref _held) < totalMax || heldByConnection < ReplyShare.AlwaysMax);
 
     internal void Add(long bytes) => Interlocked.Add(ref _held, bytes);
@@ -41,7 +41,7 @@ internal sealed class ReplyShare(ReplyBudget budget)
 
     private long _held;
 
-    public bool HasRoom => budget.HasRoomFor(Volatile.Read(ref _held));
+    public bool HasCapacity => budget.HasCapacityFor(Volatile.Read(ref _held));
 
     public void Hold(long bytes)
     {
@@ -56,13 +56,13 @@ internal sealed class ReplyShare(ReplyBudget budget)
     }
 
     /// <summary>Completes on the thread pool once the budget has room.</summary>
-    public async Task WhenRoomAsync(CancellationToken cancellation)
+    public async Task WhenCapacityAsync(CancellationToken cancellation)
     {
-        while (!HasRoom)
+        while (!HasCapacity)
         {
             Task released = budget.NextReleaseAsync();
             // Check again: a release before the task was obtained does not signal it.
-            if (HasRoom) return;
+            if (HasCapacity) return;
             await released.WaitAsync(cancellation).ConfigureAwait(false);
         }
     }

@@ -47,16 +47,16 @@ public sealed class RpcCall
     /// <summary>The size of the reply, which is not flushed yet; zero unless the RPC has succeeded.</summary>
     public long ReplyBytes => _hasSucceeded ? _output.UnflushedBytes : 0;
 
-    internal bool IsAnswered { get; private set; }
+    internal bool HasReply { get; private set; }
 
     /// <summary>True if the stream must be closed after this RPC.</summary>
     internal bool ClosesStream { get; private set; }
 
     /// <summary>
     /// False while this connection, or all connections together, have too many unread reply bytes. A method must then await
-    /// <see cref="WhenReplyRoomAsync"/> before replying.
+    /// <see cref="WhenReplyCapacityAsync"/> before replying.
     /// </summary>
-    public bool HasReplyRoom => _replies.HasRoom;
+    public bool HasReplyCapacity => _replies.HasCapacity;
 
     /// <summary>
     /// True if the caller has disconnected. Check this before encoding a reply, and call <see cref="Abandon"/> instead, to avoid wasted
@@ -65,12 +65,12 @@ public sealed class RpcCall
     public bool IsAbandoned => _stream.IsBroken;
 
     /// <summary>Completes once the reply budget has room.</summary>
-    public Task WhenReplyRoomAsync() => _replies.WhenRoomAsync(Cancellation);
+    public Task WhenReplyCapacityAsync() => _replies.WhenCapacityAsync(Cancellation);
 
     /// <summary>Writes a success header. The method must write exactly one msgpack value to the returned writer.</summary>
     public IBufferWriter<byte> Succeed(WriteNotices notices = default)
     {
-        BeginAnswer();
+        BeginReply();
         _hasSucceeded = true;
         if (notices == default) RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span);
         else RpcHeaders.WriteSuccess(_output, Seq, _encodedName.Span, notices);
@@ -81,7 +81,7 @@ public sealed class RpcCall
     public void Fail(string error)
     {
         ArgumentNullException.ThrowIfNull(error);
-        BeginAnswer();
+        BeginReply();
         // The caller would interpret an empty error as success.
         RpcHeaders.WriteFailure(_output, Seq, _encodedName.Span, error.Length == 0 ? RpcErrors.EmptyText : error);
     }
@@ -89,7 +89,7 @@ public sealed class RpcCall
     /// <summary>Ends the RPC without a reply, because it <see cref="IsAbandoned"/>.</summary>
     public void Abandon()
     {
-        BeginAnswer();
+        BeginReply();
         ClosesStream = true;
     }
 
@@ -115,12 +115,12 @@ public sealed class RpcCall
         Seq = seq;
         _encodedName = encodedName;
         Body = body;
-        IsAnswered = _hasSucceeded = false;
+        HasReply = _hasSucceeded = false;
     }
 
-    private void BeginAnswer()
+    private void BeginReply()
     {
-        if (IsAnswered) throw new InvalidOperationException("A call is answered once.");
-        IsAnswered = true;
+        if (HasReply) throw new InvalidOperationException("A call is answered once.");
+        HasReply = true;
     }
 }

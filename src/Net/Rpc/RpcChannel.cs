@@ -21,7 +21,7 @@ internal sealed class RpcChannel
     private ThreadPoolHop? _hop;
     private RpcMethod? _method;
     private byte[]? _unknownName;
-    private string? _refusal;
+    private string? _rejection;
     private ulong _seq;
     private bool _hasHeader;
     private bool _over;
@@ -49,7 +49,7 @@ internal sealed class RpcChannel
     {
         Wait,
         Run,
-        Refuse,
+        Reject,
         Close,
     }
 
@@ -68,9 +68,9 @@ internal sealed class RpcChannel
                         if (_server.IsDraining && IsIdle) return;
                         _reader.Accept(await _input.ReadAsync().ConfigureAwait(false));
                         continue;
-                    case Step.Refuse:
-                        _call.Reject(_refusal!);
-                        _server.OnRequestError(_remote, _refusal!);
+                    case Step.Reject:
+                        _call.Reject(_rejection!);
+                        _server.OnRequestError(_remote, _rejection!);
                         break;
                     case Step.Run when !_server.TryBegin(_remote):
                         _call.Fail(RpcErrors.Overloaded(_server.Settings.MaxInFlight));
@@ -81,7 +81,7 @@ internal sealed class RpcChannel
                         try
                         {
                             await method.InvokeAsync(_call).ConfigureAwait(false);
-                            if (!_call.IsAnswered) OnDefect(method, new InvalidOperationException("The call was not answered."));
+                            if (!_call.HasReply) OnDefect(method, new InvalidOperationException("The call was not answered."));
                         }
                         catch (Exception exception)
                         {
@@ -161,14 +161,14 @@ internal sealed class RpcChannel
         if (body == RpcReadStatus.NeedMore) return Step.Wait;
         _hasHeader = false;
         _call.Begin(_seq, _unknownName ?? _method!.Encoded.EncodedField, message);
-        if (_refusal is null && body == RpcReadStatus.Message) return Step.Run;
-        _refusal ??= body switch
+        if (_rejection is null && body == RpcReadStatus.Message) return Step.Run;
+        _rejection ??= body switch
         {
             RpcReadStatus.TooLarge => RpcErrors.RequestTooLarge(_server.Settings.MaxRequestBytes),
             RpcReadStatus.Malformed => RpcErrors.UndecodableBody([]),
             _ => RpcErrors.EndOfFile,
         };
-        return Step.Refuse;
+        return Step.Reject;
     }
 
     private bool TakeHeader(ReadOnlySpan<byte> value)
@@ -177,7 +177,7 @@ internal sealed class RpcChannel
         _method = _server.Registry.Find(name);
         if (_method is null)
         {
-            _refusal = _server.Registry.WhyUnknown(name);
+            _rejection = _server.Registry.DescribeUnknown(name);
             _unknownName = RpcName.Encode(name);
         }
 
@@ -212,7 +212,7 @@ internal sealed class RpcChannel
 
         RpcLog.MethodDefect(_server.Logger, method.Name, _remote, exception);
         // A partial reply cannot be undone; resetting the stream is the only way to signal that it is incomplete.
-        if (_call.IsAnswered) _over = _reset = true;
+        if (_call.HasReply) _over = _reset = true;
         else _call.Reject(RpcErrors.Internal(method.Name));
     }
 

@@ -143,7 +143,7 @@ internal sealed class RpcClientStream
         if (taken)
         {
             GiveBack(keep: false);
-            call.Fault(exception);
+            call.FailWithException(exception);
         }
         else
         {
@@ -167,7 +167,7 @@ internal sealed class RpcClientStream
                     continue;
                 }
 
-                failure = WhyUnusable(status);
+                failure = DescribeUnusable(status);
                 if (failure is not null) break;
                 if (!_hasHeader)
                 {
@@ -194,7 +194,7 @@ internal sealed class RpcClientStream
         End(failure);
     }
 
-    private string? WhyUnusable(RpcReadStatus status) => status switch
+    private string? DescribeUnusable(RpcReadStatus status) => status switch
     {
         RpcReadStatus.Message => null,
         RpcReadStatus.End or RpcReadStatus.Truncated => _stream.Failure ?? RpcErrors.EndOfFile,
@@ -210,7 +210,7 @@ internal sealed class RpcClientStream
         if (call is null) return false;
         RpcOutcome outcome = RpcOutcome.Success;
         string? error = null;
-        if (_error is not null) (outcome, error) = (RpcOutcome.Refused, _error);
+        if (_error is not null) (outcome, error) = (RpcOutcome.Rejected, _error);
         else if (!TryTakeReply(call, body)) (outcome, error) = (RpcOutcome.Broken, RpcErrors.UndecodableReply);
         _reader.Release();
         if (error is not null && RpcErrors.IsEofLike(error)) _connection.Drop(error);

@@ -98,7 +98,7 @@ internal static class RpcHeaders
         int fields = isMap ? reader.ReadMapHeader() : reader.ReadArrayHeader();
         for (int i = 0; i < fields && !reader.Failed; i++)
         {
-            switch (isMap ? ElementOf(reader.ReadKey()) : i)
+            switch (isMap ? GetElement(reader.ReadKey()) : i)
             {
                 case MethodElement:
                     name = reader.ReadKey();
@@ -121,7 +121,7 @@ internal static class RpcHeaders
         return !reader.Failed;
     }
 
-    private static int ElementOf(ReadOnlySpan<byte> key)
+    private static int GetElement(ReadOnlySpan<byte> key)
     {
         if (key.SequenceEqual("Seq"u8)) return SeqElement;
         if (key.SequenceEqual("ServiceMethod"u8)) return MethodElement;

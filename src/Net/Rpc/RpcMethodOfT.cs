@@ -50,17 +50,17 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
     private ValueTask ServeAsync(RpcCall call, TRequest request)
     {
         ValueTask<RpcResult<TReply>> running = _handle(request, call.Cancellation);
-        if (!running.IsCompletedSuccessfully || !call.HasReplyRoom) return AnswerLaterAsync(call, request, running);
-        Answer(call, request, running.Result);
+        if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
+        SendReply(call, request, running.Result);
         return default;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask AnswerLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running)
+    private async ValueTask SendReplyLaterAsync(RpcCall call, TRequest request, ValueTask<RpcResult<TReply>> running)
     {
         RpcResult<TReply> result = await running.ConfigureAwait(false);
-        if (!call.HasReplyRoom) await call.WhenReplyRoomAsync().ConfigureAwait(false);
-        Answer(call, request, result);
+        if (!call.HasReplyCapacity) await call.WhenReplyCapacityAsync().ConfigureAwait(false);
+        SendReply(call, request, result);
     }
 
     private bool TryDecode(RpcCall call, out TRequest request)
@@ -78,7 +78,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
         return true;
     }
 
-    private void Answer(RpcCall call, TRequest request, RpcResult<TReply> result)
+    private void SendReply(RpcCall call, TRequest request, RpcResult<TReply> result)
     {
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is null) _encode(new MsgPackWriter(call.Succeed(result.Meta.Notices)), result);

@@ -23,7 +23,7 @@ internal static class RpcOneShot
             if (!RpcHeaders.TryReadResponse(value.Span, out _, out string? error)) return Broken<TReply>(RpcErrors.UndecodableReply);
             reader.Release();
             (failure, value) = await ReadAsync(reader, channel.Input, maxBytes, cancellation).ConfigureAwait(false);
-            if (error is not null) return new RpcResponse<TReply>(RpcOutcome.Refused, default!, error);
+            if (error is not null) return new RpcResponse<TReply>(RpcOutcome.Rejected, default!, error);
             return failure is not null ? Broken<TReply>(failure) : Decode(method, value.Span);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)

@@ -54,7 +54,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     }
 
     /// <summary>Fails an RPC whose request could not be written, passing the exception to the caller.</summary>
-    public abstract void Fault(Exception exception);
+    public abstract void FailWithException(Exception exception);
 
     /// <summary>
     /// Sets the result. Must be called once, by the code that removed the RPC from its stream, as its last use of the RPC. May complete the

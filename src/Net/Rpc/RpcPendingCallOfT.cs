@@ -30,7 +30,7 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
         return !reader.Failed;
     }
 
-    public override void Fault(Exception exception) => _core.SetException(exception);
+    public override void FailWithException(Exception exception) => _core.SetException(exception);
 
     public RpcResponse<TReply> GetResult(short token)
     {

@@ -21,7 +21,7 @@ public sealed partial class RpcPool
     private async ValueTask<Dialed> ConnectAsync(RpcServerAddress server, CancellationToken cancellation)
     {
         if (server.ProtocolVersion < ProtocolVersionMin) return new Dialed(null, RpcErrors.UnsupportedVersion(server.ProtocolVersion));
-        RpcPoolKey key = LaneWithRoom(server, out _);
+        RpcPoolKey key = LaneWithCapacity(server, out _);
         TaskCompletionSource<Dialed>? dial;
         bool lead;
         lock (_gate)

@@ -81,13 +81,13 @@ public sealed partial class RpcPool : IAsyncDisposable
 
     private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
     {
-        LaneWithRoom(server, out RpcPoolConnection? connection);
+        LaneWithCapacity(server, out RpcPoolConnection? connection);
         return connection?.TrySend(call, cancellation) == true;
     }
 
     /// <summary>Returns the server's first lane with spare capacity, so that later lanes become idle as load drops.</summary>
     /// <param name="connection">The lane's connection; null if it has none yet.</param>
-    private RpcPoolKey LaneWithRoom(RpcServerAddress server, out RpcPoolConnection? connection)
+    private RpcPoolKey LaneWithCapacity(RpcServerAddress server, out RpcPoolConnection? connection)
     {
         var key = new RpcPoolKey(server.Node, server.EndPoint, Lane: 0);
         while (_connections.TryGetValue(key, out connection) && connection.IsFull) key = key with { Lane = key.Lane + 1 };

@@ -82,16 +82,16 @@ internal sealed class RpcPoolConnection
     public bool Return(RpcClientStream stream, bool keep)
     {
         bool close;
-        bool kept;
+        bool retained;
         lock (_gate)
         {
-            kept = keep && !_dropped && _idle.Count < Pool.Settings.IdleStreamsMax;
-            if (kept) _idle.Add(stream);
+            retained = keep && !_dropped && _idle.Count < Pool.Settings.IdleStreamsMax;
+            if (retained) _idle.Add(stream);
             close = LeaveLocked();
         }
 
         if (close) Close();
-        return kept;
+        return retained;
     }
 
     /// <summary>Removes a closed stream from the free list.</summary>

@@ -37,7 +37,7 @@ public sealed class RpcRegistry
         var table = new RpcMethod?[(int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(_methods.Count * 2, 2))];
         foreach (RpcMethod method in _methods.Values)
         {
-            int slot = SlotOf(method.Encoded.Utf8, table.Length);
+            int slot = GetSlot(method.Encoded.Utf8, table.Length);
             while (table[slot] is not null) slot = (slot + 1) & (table.Length - 1);
             table[slot] = method;
         }
@@ -48,7 +48,7 @@ public sealed class RpcRegistry
     internal RpcMethod? Find(ReadOnlySpan<byte> name)
     {
         RpcMethod?[] table = _table;
-        for (int slot = SlotOf(name, table.Length); table[slot] is { } method; slot = (slot + 1) & (table.Length - 1))
+        for (int slot = GetSlot(name, table.Length); table[slot] is { } method; slot = (slot + 1) & (table.Length - 1))
         {
             if (name.SequenceEqual(method.Encoded.Utf8)) return method;
         }
@@ -57,7 +57,7 @@ public sealed class RpcRegistry
     }
 
     /// <summary>Returns the error for a name that <see cref="Find"/> did not find.</summary>
-    internal string WhyUnknown(ReadOnlySpan<byte> name)
+    internal string DescribeUnknown(ReadOnlySpan<byte> name)
     {
         string text = Encoding.UTF8.GetString(name);
         int dot = text.LastIndexOf('.');
@@ -66,7 +66,7 @@ public sealed class RpcRegistry
     }
 
     /// <summary>Hashes only the name's length and both ends, which is enough because the set of names is fixed.</summary>
-    private static int SlotOf(ReadOnlySpan<byte> name, int tableLength)
+    private static int GetSlot(ReadOnlySpan<byte> name, int tableLength)
     {
         ulong hash = (ulong)name.Length;
         if (name.Length >= sizeof(ulong))

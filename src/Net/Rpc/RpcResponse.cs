@@ -7,7 +7,7 @@ public enum RpcOutcome
     Success,
 
     /// <summary>The server replied with an error.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>The connection or stream failed, or the reply was malformed. The server may or may not have run the RPC.</summary>
     Broken,

@@ -22,8 +22,8 @@ public sealed partial class RpcServer : IAsyncDisposable
     private RpcChannel? _firstChannel;
     private int _channels;
     private int _inFlight;
-    private long _refused;
-    private long _nextRefusalLog;
+    private long _rejected;
+    private long _nextRejectionLog;
 
     /// <param name="registry">The methods to serve. The registry is frozen by this call.</param>
     /// <param name="timers">Drives session deadlines; its clock also measures the drain timeout.</param>
@@ -83,7 +83,7 @@ public sealed partial class RpcServer : IAsyncDisposable
     {
         if (Interlocked.Increment(ref _inFlight) <= Settings.MaxInFlight) return true;
         Interlocked.Decrement(ref _inFlight);
-        LogRefusal(remote);
+        LogRejection(remote);
         return false;
     }
 
@@ -127,12 +127,12 @@ public sealed partial class RpcServer : IAsyncDisposable
     }
 
     /// <summary>Logs a rejected RPC, at most once a second so that an overload does not also flood the log.</summary>
-    private void LogRefusal(IPEndPoint remote)
+    private void LogRejection(IPEndPoint remote)
     {
-        long refused = Interlocked.Increment(ref _refused);
+        long rejected = Interlocked.Increment(ref _rejected);
         long now = _time.GetTimestamp();
-        long next = Volatile.Read(ref _nextRefusalLog);
-        if (now < next || Interlocked.CompareExchange(ref _nextRefusalLog, now + _time.TimestampFrequency, next) != next) return;
-        RpcLog.Overloaded(Logger, refused, Settings.MaxInFlight, remote);
+        long next = Volatile.Read(ref _nextRejectionLog);
+        if (now < next || Interlocked.CompareExchange(ref _nextRejectionLog, now + _time.TimestampFrequency, next) != next) return;
+        RpcLog.Overloaded(Logger, rejected, Settings.MaxInFlight, remote);
     }
 }

@@ -11,7 +11,7 @@ public static class CertificateNames
 {
     private const string SubjectAlternativeName = "2.5.29.17";
 
-    public static List<string> Of(X509Certificate2 certificate)
+    public static List<string> Read(X509Certificate2 certificate)
     {
         var names = new List<string>();
         foreach (X509Extension extension in certificate.Extensions)

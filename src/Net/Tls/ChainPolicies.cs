@@ -10,18 +10,18 @@ namespace Consul.Fast.Net.Tls;
 public static class ChainPolicies
 {
     /// <summary>Returns a policy that trusts the system CAs. It may be shared by connections.</summary>
-    public static X509ChainPolicy OfSystem() => new()
+    public static X509ChainPolicy ForSystem() => new()
     {
         RevocationMode = X509RevocationMode.NoCheck,
         DisableCertificateDownloads = true,
     };
 
     /// <summary>Returns a policy that trusts only the given CAs. It may be shared by connections.</summary>
-    public static X509ChainPolicy Of(X509Certificate2Collection authorities)
+    public static X509ChainPolicy Create(X509Certificate2Collection caCertificates)
     {
-        X509ChainPolicy policy = OfSystem();
+        X509ChainPolicy policy = ForSystem();
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        policy.CustomTrustStore.AddRange(authorities);
+        policy.CustomTrustStore.AddRange(caCertificates);
         return policy;
     }
 }

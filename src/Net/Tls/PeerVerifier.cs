@@ -16,7 +16,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>True if the issuing CA is trusted for server names, so the certificate's names may be used.</summary>
-    private bool _vouchesForServers;
+    private bool _canVerifyServers;
 
     /// <summary>The verification error in Go's wording, or null if the peer was accepted.</summary>
     public string? Failure { get; private set; }
@@ -29,7 +29,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     /// <summary>Returns a chain policy that trusts only the configured CAs and requires the key usage of the peer's role.</summary>
     public X509ChainPolicy Policy(bool peerIsServer)
     {
-        X509ChainPolicy policy = ChainPolicies.Of(material.Authorities);
+        X509ChainPolicy policy = ChainPolicies.Create(material.CaCertificates);
         policy.ApplicationPolicy.Add(new Oid(peerIsServer ? ServerAuthentication : ClientAuthentication));
         return policy;
     }
@@ -38,16 +38,16 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     public bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (!demanded) return true;
-        Failure = Judge(certificate as X509Certificate2, chain);
+        Failure = VerifyCertificate(certificate as X509Certificate2, chain);
         Verified = Failure is null;
         return Verified;
     }
 
-    private string? Judge(X509Certificate2? certificate, X509Chain? chain)
+    private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain)
     {
         if (certificate is null || chain is null) return "tls: client didn't provide a certificate";
         if (ChainFailure(chain) is { } failure) return failure;
-        List<string> names = _vouchesForServers ? CertificateNames.Of(certificate) : [];
+        List<string> names = _canVerifyServers ? CertificateNames.Read(certificate) : [];
         IsOwnServer = CertificateNames.Matches(names, material.Settings.ServerName(material.Settings.Datacenter));
         if (name is null || CertificateNames.Matches(names, name)) return null;
         return names.Count == 0
@@ -69,7 +69,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
             }
 
             if (!material.IsTrusted(element.Certificate)) continue;
-            _vouchesForServers = material.VouchesForServers(element.Certificate);
+            _canVerifyServers = material.CanVerifyServers(element.Certificate);
             return null;
         }
 

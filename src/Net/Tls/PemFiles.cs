@@ -21,9 +21,9 @@ internal sealed class PemFiles(TlsSettings settings)
     };
 
     /// <summary>Loads the CAs from one file, or from all files under a directory in name order.</summary>
-    public bool TryLoadAuthorities(X509Certificate2Collection authorities, out string? error)
+    public bool TryLoadCaCertificates(X509Certificate2Collection caCertificates, out string? error)
     {
-        if (settings.CaFile.Length > 0) return TryAddAuthorities(settings.CaFile, "ca_file", authorities, out error);
+        if (settings.CaFile.Length > 0) return TryAddCaCertificates(settings.CaFile, "ca_file", caCertificates, out error);
         error = null;
         if (settings.CaPath.Length == 0) return true;
         string[] files;
@@ -33,13 +33,13 @@ internal sealed class PemFiles(TlsSettings settings)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            error = $"lstat {settings.CaPath}: {FileErrorText.Of(exception)}{Correct("ca_path")}";
+            error = $"lstat {settings.CaPath}: {FileErrorText.Describe(exception)}{Correct("ca_path")}";
             return false;
         }
 
         foreach (string path in files)
         {
-            if (!TryAddAuthorities(path, "ca_path", authorities, out error)) return false;
+            if (!TryAddCaCertificates(path, "ca_path", caCertificates, out error)) return false;
         }
 
         if (files.Length == 0) error = $"Error loading from CAPath: no CAs found{Correct("ca_path")}";
@@ -50,7 +50,8 @@ internal sealed class PemFiles(TlsSettings settings)
     public bool TryLoadKeyPair(out X509Certificate2? certificate, X509Certificate2Collection others, out string? error)
     {
         certificate = null;
-        if (settings.Given is { Certificate.Length: > 0 } given) error = Join(given.Certificate, given.Key, out certificate, others);
+        if (settings.AutoConfigCertificates is { Certificate.Length: > 0 } certificates)
+            error = Join(certificates.Certificate, certificates.Key, out certificate, others);
         else if (TryRead(settings.CertFile, "cert_file", out string certText, out error)
             && TryRead(settings.KeyFile, "key_file", out string keyText, out error))
         {
@@ -111,7 +112,7 @@ internal sealed class PemFiles(TlsSettings settings)
         }
     }
 
-    private bool TryAddAuthorities(string path, string key, X509Certificate2Collection authorities, out string? error)
+    private bool TryAddCaCertificates(string path, string key, X509Certificate2Collection caCertificates, out string? error)
     {
         if (!TryRead(path, key, out string text, out string? cause))
         {
@@ -119,14 +120,14 @@ internal sealed class PemFiles(TlsSettings settings)
             return false;
         }
 
-        int before = authorities.Count;
+        int before = caCertificates.Count;
         foreach (PemPart part in PemPart.All(text))
         {
             // As in Consul, skip blocks that are not certificates or cannot be parsed.
             if (part.Label != CertificateLabel) continue;
             try
             {
-                authorities.Add(X509CertificateLoader.LoadCertificate(part.Data));
+                caCertificates.Add(X509CertificateLoader.LoadCertificate(part.Data));
             }
             catch (CryptographicException)
             {
@@ -135,11 +136,11 @@ internal sealed class PemFiles(TlsSettings settings)
         }
 
         // Unlike Consul, don't print the file's content: if the path mistakenly points to the key, that would log a secret.
-        error = authorities.Count == before ? $"failed to parse PEM {path}{Correct(key)}" : null;
+        error = caCertificates.Count == before ? $"failed to parse PEM {path}{Correct(key)}" : null;
         return error is null;
     }
 
-    private string Key(string name) => settings.KeyOf(name);
+    private string Key(string name) => settings.GetKey(name);
 
     /// <summary>Returns the parenthesized hint that names the configuration key to fix, with a leading space.</summary>
     private string Correct(string name) => $" (correct {Key(name)})";

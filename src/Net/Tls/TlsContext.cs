@@ -36,7 +36,7 @@ public sealed class TlsContext
     public bool HasCertificate => _material.Certificate is not null;
 
     /// <summary>True if peers can also be verified, which is required for TLS without a mode byte.</summary>
-    public bool IsMutualCapable => _material is { Certificate: not null, Authorities.Count: > 0 };
+    public bool IsMutualCapable => _material is { Certificate: not null, CaCertificates.Count: > 0 };
 
     /// <summary>True if the RPC port rejects plaintext and requires client certificates.</summary>
     public bool VerifiesIncoming => _material.Settings.VerifiesRpc;
@@ -51,12 +51,12 @@ public sealed class TlsContext
     public X509Certificate2? Certificate => _material.Certificate?.TargetCertificate;
 
     /// <summary>The cluster's CAs in PEM, excluding the Connect CAs.</summary>
-    public IReadOnlyList<string> OwnAuthorities
+    public IReadOnlyList<string> LocalCaCertificates
     {
         get
         {
             TlsMaterial material = _material;
-            return [.. material.Authorities.Take(material.OwnAuthorities).Select(static one => one.ExportCertificatePem() + "\n")];
+            return [.. material.CaCertificates.Take(material.LocalCaCount).Select(static one => one.ExportCertificatePem() + "\n")];
         }
     }
 
@@ -163,13 +163,15 @@ public sealed class TlsContext
     /// Returns client options for arbitrary servers. They present the local certificate and trust the configured CAs, or the system CAs if
     /// there are none. The caller verifies the server name.
     /// </summary>
-    public SslClientAuthenticationOptions ForStrangers()
+    public SslClientAuthenticationOptions ForExternalServers()
     {
         TlsMaterial material = _material;
         return new SslClientAuthenticationOptions
         {
             ClientCertificateContext = material.Certificate,
-            CertificateChainPolicy = material.Authorities.Count > 0 ? ChainPolicies.Of(material.Authorities) : ChainPolicies.OfSystem(),
+            CertificateChainPolicy = material.CaCertificates.Count > 0
+                ? ChainPolicies.Create(material.CaCertificates)
+                : ChainPolicies.ForSystem(),
             EnabledSslProtocols = material.Protocols,
             CipherSuitesPolicy = material.Ciphers,
             EncryptionPolicy = material.Encryption,
@@ -178,7 +180,7 @@ public sealed class TlsContext
     }
 
     /// <summary>Returns true if the certificate is a trusted CA, which need not be a root.</summary>
-    public bool IsAuthority(X509Certificate2 certificate) => _material.IsTrusted(certificate);
+    public bool IsCa(X509Certificate2 certificate) => _material.IsTrusted(certificate);
 
     private TlsHandshake ForClients(bool demanded)
     {
@@ -201,7 +203,7 @@ public sealed class TlsContext
     {
         if (material.Settings.CertFile.Length > 0 != material.Settings.KeyFile.Length > 0) TransportLog.HalfKeyPair(_logger);
         X509Certificate2? certificate = material.Certificate?.TargetCertificate;
-        TransportLog.Loaded(_logger, certificate?.Subject ?? "", material.Authorities.Count);
+        TransportLog.Loaded(_logger, certificate?.Subject ?? "", material.CaCertificates.Count);
         if (certificate is null || !OldRules.AreNeededFor(certificate)) return;
         TransportLog.ShortKey(_logger, material.Settings.CertFile, OldRules.RsaBits(certificate));
     }

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>The result of a handshake: the stream and its TLS details, or an error message.</summary>
-public readonly record struct TlsOutcome(SslStream? Stream, TlsFacts? Facts, string? Failure);
+public readonly record struct TlsOutcome(SslStream? Stream, TlsConnectionInfo? Info, string? Failure);
 
 /// <summary>A single-use client or server TLS handshake, with the certificates that were current when it was created.</summary>
 public sealed class TlsHandshake
@@ -46,7 +46,7 @@ public sealed class TlsHandshake
         {
             if (Server is not null) await stream.AuthenticateAsServerAsync(Server, cancellation);
             else await stream.AuthenticateAsClientAsync(Client!, cancellation);
-            return new TlsOutcome(stream, Facts(stream), Failure: null);
+            return new TlsOutcome(stream, Info(stream), Failure: null);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
@@ -55,11 +55,11 @@ public sealed class TlsHandshake
         }
     }
 
-    private TlsFacts Facts(SslStream stream)
+    private TlsConnectionInfo Info(SslStream stream)
     {
         var peer = stream.RemoteCertificate as X509Certificate2;
         string alpn = stream.NegotiatedApplicationProtocol.ToString();
-        return new TlsFacts(stream.SslProtocol, alpn, peer, _verifier.Verified, _verifier.Verified && _verifier.IsOwnServer);
+        return new TlsConnectionInfo(stream.SslProtocol, alpn, peer, _verifier.Verified, _verifier.Verified && _verifier.IsOwnServer);
     }
 
     private string Text(Exception exception)

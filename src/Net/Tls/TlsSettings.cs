@@ -41,7 +41,7 @@ public sealed record TlsSettings
     public bool VerifyServerHostname { get; init; }
 
     /// <summary>Certificates received from the cluster; null if there are none.</summary>
-    public AutoConfigCertificates? Given { get; init; }
+    public AutoConfigCertificates? AutoConfigCertificates { get; init; }
 
     /// <summary>True if the cluster will provide the certificate later, so its absence is not an error.</summary>
     public bool AwaitsCertificate { get; init; }
@@ -65,5 +65,5 @@ public sealed record TlsSettings
     internal string ServerName(string datacenter) => $"server.{datacenter}.{(Domain.EndsWith('.') ? Domain[..^1] : Domain)}";
 
     /// <summary>Returns the full configuration key of a file setting.</summary>
-    internal string KeyOf(string name) => HttpsKeys.Contains(name) ? HttpsBlock + name : name;
+    internal string GetKey(string name) => HttpsKeys.Contains(name) ? HttpsBlock + name : name;
 }

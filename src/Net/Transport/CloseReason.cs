@@ -19,7 +19,7 @@ public enum CloseKind
     Timeout,
 
     /// <summary>The peer requested something unsupported or not allowed.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>The TLS handshake or certificate verification failed.</summary>
     Tls,
@@ -53,12 +53,12 @@ public sealed record CloseReason(CloseKind Kind, string Text)
         ArgumentNullException.ThrowIfNull(exception);
         return exception switch
         {
-            SocketException socket => new CloseReason(CloseKind.Lost, SocketErrorText.Of(socket.SocketErrorCode)),
+            SocketException socket => new CloseReason(CloseKind.Lost, SocketErrorText.Describe(socket.SocketErrorCode)),
             IOException { InnerException: SocketException socket } =>
-                new CloseReason(CloseKind.Lost, SocketErrorText.Of(socket.SocketErrorCode)),
+                new CloseReason(CloseKind.Lost, SocketErrorText.Describe(socket.SocketErrorCode)),
             AuthenticationException => new CloseReason(CloseKind.Tls, exception.Message),
             ObjectDisposedException or IOException { InnerException: ObjectDisposedException } =>
-                new CloseReason(CloseKind.Local, SocketErrorText.Of(SocketError.OperationAborted)),
+                new CloseReason(CloseKind.Local, SocketErrorText.Describe(SocketError.OperationAborted)),
             _ => new CloseReason(CloseKind.Lost, exception.Message),
         };
     }

@@ -21,7 +21,7 @@ namespace Consul.Fast.Net.Transport;
 internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult>, ICancelableWait
 {
     /// <summary>Minimum free space for appending to the current block instead of renting another.</summary>
-    private const int RoomMin = 4096;
+    private const int FreeBytesMin = 4096;
 
     private readonly Lock _gate = new();
     private readonly Stream _stream;
@@ -209,7 +209,7 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
             _hasMore = false;
             if (_socket is null)
             {
-                if (!TryStart(Pending.Bytes, _chain.Reserve(RoomMin))) return false;
+                if (!TryStart(Pending.Bytes, _chain.Reserve(FreeBytesMin))) return false;
                 FinishRead();
                 return true;
             }
@@ -218,10 +218,10 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         }
     }
 
-    private bool TryStart(Pending what, Memory<byte> room)
+    private bool TryStart(Pending what, Memory<byte> buffer)
     {
 #pragma warning disable CA2012 // Consumed once, in FinishRead.
-        _read = _stream.ReadAsync(room).ConfigureAwait(false).GetAwaiter();
+        _read = _stream.ReadAsync(buffer).ConfigureAwait(false).GetAwaiter();
 #pragma warning restore CA2012
         _pending = what;
         return _read.IsCompleted;
@@ -239,12 +239,12 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
 
     private bool TryReceiveNow(Socket socket)
     {
-        Memory<byte> room = _chain.Reserve(RoomMin);
-        int count = socket.Receive(room.Span, SocketFlags.None, out SocketError error);
+        Memory<byte> buffer = _chain.Reserve(FreeBytesMin);
+        int count = socket.Receive(buffer.Span, SocketFlags.None, out SocketError error);
         if (error == SocketError.Success)
         {
             // A full block suggests that more data is available, so skip the next zero-byte read.
-            _hasMore = count == room.Length;
+            _hasMore = count == buffer.Length;
             Took(count);
             return true;
         }

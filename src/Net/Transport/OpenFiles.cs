@@ -32,7 +32,7 @@ public sealed class OpenFiles
     /// </summary>
     private const int FewForServer = 8192;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly IDescriptorTable _table;
     private readonly LogThrottle _shortage = LogThrottle.OncePerSeries(TimeProvider.System);
@@ -49,16 +49,16 @@ public sealed class OpenFiles
     }
 
     /// <summary>Returns true if a connection may be accepted now.</summary>
-    public bool HasRoom(ConnectionUse use) => _table.NextFree() is >= 0 and int next && !IsReserved(next, use);
+    public bool HasCapacity(ConnectionUse use) => _table.NextFree() is >= 0 and int next && !IsReserved(next, use);
 
     /// <summary>Waits until a connection may be accepted. Accept loops call this before each accept. Does not throw.</summary>
     /// <param name="logger">Receives one warning per shortage, regardless of how many connections are affected.</param>
-    public async ValueTask WaitForRoomAsync(ConnectionUse use, ILogger logger, CancellationToken stop)
+    public async ValueTask WaitForCapacityAsync(ConnectionUse use, ILogger logger, CancellationToken stop)
     {
-        while (!HasRoom(use) && !stop.IsCancellationRequested)
+        while (!HasCapacity(use) && !stop.IsCancellationRequested)
         {
             Note(logger);
-            await Task.Delay(Pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

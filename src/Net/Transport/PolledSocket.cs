@@ -18,7 +18,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
     private readonly Action? _onArrival;
     private ManualResetValueTaskSourceCore<bool> _arrival;
 #pragma warning disable CA2213 // A source without a timer has nothing to dispose, and a waiter may still hold its token.
-    private CancellationTokenSource? _gone;
+    private CancellationTokenSource? _aborted;
 #pragma warning restore CA2213
     private int _state;
     private volatile bool _hasEnded;
@@ -32,13 +32,13 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
     }
 
     /// <summary>Cancelled, on the thread pool, once the peer has disconnected and no data is left to receive.</summary>
-    public CancellationToken Gone
+    public CancellationToken Aborted
     {
         get
         {
-            if (_gone is null) Interlocked.CompareExchange(ref _gone, new CancellationTokenSource(), null);
-            if (_hasEnded && IsExhausted()) _gone.Cancel();
-            return _gone.Token;
+            if (_aborted is null) Interlocked.CompareExchange(ref _aborted, new CancellationTokenSource(), null);
+            if (_hasEnded && IsExhausted()) _aborted.Cancel();
+            return _aborted.Token;
         }
     }
 
@@ -54,13 +54,13 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
     /// <summary>Receives the available data. Returns false if there is none.</summary>
     /// <param name="count">Bytes received; 0 at EOF.</param>
     /// <exception cref="SocketException">The connection is broken.</exception>
-    public bool TryReceive(Span<byte> room, out int count)
+    public bool TryReceive(Span<byte> buffer, out int count)
     {
         // Reset the state before receiving, so that data arriving afterwards is not missed.
         Interlocked.Exchange(ref _state, Empty);
-        count = _socket.Receive(room, SocketFlags.None, out SocketError error);
+        count = _socket.Receive(buffer, SocketFlags.None, out SocketError error);
         // Edge-triggered epoll does not signal the remaining data or EOF again.
-        if (count == room.Length || _hasEnded) Volatile.Write(ref _state, Readable);
+        if (count == buffer.Length || _hasEnded) Volatile.Write(ref _state, Readable);
         return error switch
         {
             SocketError.Success => true,
@@ -69,8 +69,8 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
         };
     }
 
-    /// <summary>Clears the callbacks registered on <see cref="Gone"/>, because a connection outlives its requests.</summary>
-    public void ForgetListeners() => _gone?.TryReset();
+    /// <summary>Clears the callbacks registered on <see cref="Aborted"/>, because a connection outlives its requests.</summary>
+    public void ForgetListeners() => _aborted?.TryReset();
 
     /// <summary>Notifies the reader, on the thread pool, that the socket was closed locally, which the poller does not report.</summary>
     public void OnClosed() =>
@@ -91,8 +91,8 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
         _onArrival?.Invoke();
         if (hasEnded) _hasEnded = true;
         if (Interlocked.Exchange(ref _state, Readable) == Awaited) _arrival.SetResult(true);
-        else if (hasEnded && _gone is { } gone && IsExhausted())
-            ThreadPool.UnsafeQueueUserWorkItem(static gone => gone.Cancel(), gone, preferLocal: false);
+        else if (hasEnded && _aborted is { } aborted && IsExhausted())
+            ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), aborted, preferLocal: false);
     }
 
     private bool IsExhausted()
@@ -101,7 +101,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
         {
             return _socket.Available == 0;
         }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
         {
             return true;
         }

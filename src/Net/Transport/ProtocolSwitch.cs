@@ -22,7 +22,7 @@ public sealed class ProtocolSwitch(
     private const int LastMode = (int)ProtocolMode.Grpc;
 
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
-    private readonly ConcurrentDictionary<Arrival, bool> _open = new();
+    private readonly ConcurrentDictionary<AcceptedConnection, bool> _open = new();
     private volatile CloseReason? _over;
 
     /// <summary>
@@ -42,28 +42,28 @@ public sealed class ProtocolSwitch(
 
     public async Task ServeAsync(ITcpSocket socket)
     {
-        var arrival = new Arrival(socket, timers);
-        _open.TryAdd(arrival, true);
-        if (_over is { } over) arrival.Abort(over);
+        var accepted = new AcceptedConnection(socket, timers);
+        _open.TryAdd(accepted, true);
+        if (_over is { } over) accepted.Abort(over);
         try
         {
             // Await the handler here, so that the classification state is not retained for the connection's lifetime.
-            Task? handler = await ClassifyAsync(arrival);
+            Task? handler = await ClassifyAsync(accepted);
             if (handler is not null) await handler;
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            arrival.Note(CloseReason.FromException(exception));
-            TransportLog.Ended(logger, arrival.Remote, arrival.Reason!);
+            accepted.Note(CloseReason.FromException(exception));
+            TransportLog.Ended(logger, accepted.Remote, accepted.Reason!);
         }
         catch (Exception exception)
         {
-            TransportLog.HandlerFailed(logger, arrival.Remote, exception);
+            TransportLog.HandlerFailed(logger, accepted.Remote, exception);
         }
         finally
         {
-            _open.TryRemove(arrival, out _);
-            await arrival.DisposeAsync();
+            _open.TryRemove(accepted, out _);
+            await accepted.DisposeAsync();
         }
     }
 
@@ -71,91 +71,91 @@ public sealed class ProtocolSwitch(
     public void AbortAll(CloseReason reason)
     {
         _over = reason;
-        foreach (Arrival arrival in _open.Keys) arrival.Abort(reason);
+        foreach (AcceptedConnection accepted in _open.Keys) accepted.Abort(reason);
     }
 
     /// <summary>Reads the mode and starts its handler. Returns null if the connection should be closed.</summary>
-    private async ValueTask<Task?> ClassifyAsync(Arrival arrival)
+    private async ValueTask<Task?> ClassifyAsync(AcceptedConnection accepted)
     {
-        arrival.StartDeadline(HandshakeTimeout);
-        if (tls is { IsMutualCapable: true } && await arrival.PeekAsync() > LastMode) return await StartNativeAsync(arrival, tls);
-        int first = await arrival.ReadAsync();
-        arrival.EndDeadline();
+        accepted.StartDeadline(HandshakeTimeout);
+        if (tls is { IsMutualCapable: true } && await accepted.PeekAsync() > LastMode) return await StartNativeAsync(accepted, tls);
+        int first = await accepted.ReadAsync();
+        accepted.EndDeadline();
         if (first < 0)
         {
-            if (arrival.Reason is { } reason) TransportLog.Ended(logger, arrival.Remote, reason);
+            if (accepted.Reason is { } reason) TransportLog.Ended(logger, accepted.Remote, reason);
             return null;
         }
 
         var mode = (ProtocolMode)first;
-        if (mode == ProtocolMode.Tls) return await StartInsideAsync(arrival);
-        if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(arrival);
-        if (tls is { VerifiesIncoming: true }) return Refuse(arrival, "plaintext connection, but incoming connections require TLS", mode);
-        return await StartAsync(arrival, mode, Attach(arrival, arrival.Socket.OpenStream(), facts: null));
+        if (mode == ProtocolMode.Tls) return await StartInsideAsync(accepted);
+        if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(accepted);
+        if (tls is { VerifiesIncoming: true }) return Reject(accepted, "plaintext connection, but incoming connections require TLS", mode);
+        return await StartAsync(accepted, mode, Attach(accepted, accepted.Socket.OpenStream(), info: null));
     }
 
     /// <summary>Handles mode byte 3. The deadline covers the TLS handshake and the inner mode byte.</summary>
-    private async ValueTask<Task?> StartInsideAsync(Arrival arrival)
+    private async ValueTask<Task?> StartInsideAsync(AcceptedConnection accepted)
     {
-        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no TLS certificate is configured", ProtocolMode.Tls);
-        arrival.StartDeadline(HandshakeTimeout);
-        if (await HandshakeAsync(arrival, tls.ForUpgrade()) is not { } connection) return null;
-        int inner = await arrival.ReadAsync(connection.Stream);
-        arrival.EndDeadline();
-        return inner < 0 ? null : await StartAsync(arrival, (ProtocolMode)inner, connection);
+        if (tls is not { HasCertificate: true }) return Reject(accepted, "no TLS certificate is configured", ProtocolMode.Tls);
+        accepted.StartDeadline(HandshakeTimeout);
+        if (await HandshakeAsync(accepted, tls.ForUpgrade()) is not { } connection) return null;
+        int inner = await accepted.ReadAsync(connection.Stream);
+        accepted.EndDeadline();
+        return inner < 0 ? null : await StartAsync(accepted, (ProtocolMode)inner, connection);
     }
 
     /// <summary>Handles mode byte 7, for callers that have no certificate yet. There is no inner mode byte.</summary>
-    private async ValueTask<Task?> StartInsecureAsync(Arrival arrival)
+    private async ValueTask<Task?> StartInsecureAsync(AcceptedConnection accepted)
     {
-        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no TLS certificate is configured", ProtocolMode.TlsInsecure);
-        arrival.StartDeadline(HandshakeTimeout);
-        TcpConnection? connection = await HandshakeAsync(arrival, tls.ForInsecure());
-        arrival.EndDeadline();
+        if (tls is not { HasCertificate: true }) return Reject(accepted, "no TLS certificate is configured", ProtocolMode.TlsInsecure);
+        accepted.StartDeadline(HandshakeTimeout);
+        TcpConnection? connection = await HandshakeAsync(accepted, tls.ForInsecure());
+        accepted.EndDeadline();
         await MoveToThreadPool();
-        return connection is null || !MayServeClient(arrival) ? null : handlers.OnInsecureRpcAsync(connection);
+        return connection is null || !MayServeClient(accepted) ? null : handlers.OnInsecureRpcAsync(connection);
     }
 
     /// <summary>Handles a connection that starts directly with TLS. ALPN selects the mode.</summary>
-    private async ValueTask<Task?> StartNativeAsync(Arrival arrival, TlsContext context)
+    private async ValueTask<Task?> StartNativeAsync(AcceptedConnection accepted, TlsContext context)
     {
-        TcpConnection? connection = await HandshakeAsync(arrival, context.ForNative(RpcAlpn.Offered));
-        arrival.EndDeadline();
+        TcpConnection? connection = await HandshakeAsync(accepted, context.ForNative(RpcAlpn.Offered));
+        accepted.EndDeadline();
         if (connection is null) return null;
         return RpcAlpn.TryGetMode(connection.Tls!.Alpn, out ProtocolMode mode)
-            ? await StartAsync(arrival, mode, connection)
-            : Refuse(arrival, $"no protocol for the ALPN name \"{connection.Tls.Alpn}\"", ProtocolMode.Tls);
+            ? await StartAsync(accepted, mode, connection)
+            : Reject(accepted, $"no protocol for the ALPN name \"{connection.Tls.Alpn}\"", ProtocolMode.Tls);
     }
 
-    private async ValueTask<TcpConnection?> HandshakeAsync(Arrival arrival, TlsHandshake handshake)
+    private async ValueTask<TcpConnection?> HandshakeAsync(AcceptedConnection accepted, TlsHandshake handshake)
     {
-        TlsOutcome outcome = await handshake.RunAsync(arrival.Socket.OpenStream(forTls: true), CancellationToken.None);
-        if (outcome.Stream is not null) return Attach(arrival, outcome.Stream, outcome.Facts);
-        arrival.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
-        TransportLog.HandshakeFailed(logger, arrival.Remote, arrival.Reason!);
+        TlsOutcome outcome = await handshake.RunAsync(accepted.Socket.OpenStream(forTls: true), CancellationToken.None);
+        if (outcome.Stream is not null) return Attach(accepted, outcome.Stream, outcome.Info);
+        accepted.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
+        TransportLog.HandshakeFailed(logger, accepted.Remote, accepted.Reason!);
         return null;
     }
 
-    private TcpConnection Attach(Arrival arrival, Stream stream, TlsFacts? facts)
+    private TcpConnection Attach(AcceptedConnection accepted, Stream stream, TlsConnectionInfo? info)
     {
-        var connection = new TcpConnection(stream, arrival.Socket, facts, _pool);
-        arrival.Attach(connection);
+        var connection = new TcpConnection(stream, accepted.Socket, info, _pool);
+        accepted.Attach(connection);
         return connection;
     }
 
     /// <summary>Client requests must not run on the thread that admits Raft connections.</summary>
     private static ConfiguredTaskAwaitable MoveToThreadPool() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-    private async ValueTask<Task?> StartAsync(Arrival arrival, ProtocolMode mode, TcpConnection connection)
+    private async ValueTask<Task?> StartAsync(AcceptedConnection accepted, ProtocolMode mode, TcpConnection connection)
     {
         if (mode != ProtocolMode.Raft) await MoveToThreadPool();
-        if (mode != ProtocolMode.Raft && !MayServeClient(arrival)) return null;
+        if (mode != ProtocolMode.Raft && !MayServeClient(accepted)) return null;
         switch (mode)
         {
             case ProtocolMode.Rpc:
                 return handlers.OnRpcAsync(connection);
             case ProtocolMode.Raft when !MayRaft(connection):
-                return Refuse(arrival, "the certificate does not belong to a server in this datacenter", mode);
+                return Reject(accepted, "the certificate does not belong to a server in this datacenter", mode);
             case ProtocolMode.Raft:
                 return handlers.OnRaftAsync(connection);
             case ProtocolMode.Multiplexed:
@@ -165,9 +165,9 @@ public sealed class ProtocolSwitch(
             case ProtocolMode.Grpc:
                 return handlers.OnGrpcAsync(connection);
             case ProtocolMode.Tls or ProtocolMode.TlsInsecure:
-                return Refuse(arrival, "TLS inside TLS", mode);
+                return Reject(accepted, "TLS inside TLS", mode);
             default:
-                return Refuse(arrival, "unrecognized RPC byte", mode);
+                return Reject(accepted, "unrecognized RPC byte", mode);
         }
     }
 
@@ -175,10 +175,10 @@ public sealed class ProtocolSwitch(
     /// Checks the file descriptor reserve. An agent that is disconnected immediately tries another server; if left waiting, it would just
     /// consider this server slow.
     /// </summary>
-    private bool MayServeClient(Arrival arrival)
+    private bool MayServeClient(AcceptedConnection accepted)
     {
-        if (arrival.Socket.Native is not { } socket || Files.MayServeClient(socket, logger)) return true;
-        arrival.Note(new CloseReason(CloseKind.Refused, "too many open files"));
+        if (accepted.Socket.Native is not { } socket || Files.MayServeClient(socket, logger)) return true;
+        accepted.Note(new CloseReason(CloseKind.Rejected, "too many open files"));
         return false;
     }
 
@@ -186,10 +186,10 @@ public sealed class ProtocolSwitch(
     private bool MayRaft(TcpConnection connection) =>
         connection.Tls is not { IsOwnServer: false } || tls is not { DemandsServersForRaft: true };
 
-    private Task? Refuse(Arrival arrival, string why, ProtocolMode mode)
+    private Task? Reject(AcceptedConnection accepted, string reason, ProtocolMode mode)
     {
-        arrival.Note(new CloseReason(CloseKind.Refused, why));
-        TransportLog.Refused(logger, arrival.Remote, why, (byte)mode);
+        accepted.Note(new CloseReason(CloseKind.Rejected, reason));
+        TransportLog.Rejected(logger, accepted.Remote, reason, (byte)mode);
         return null;
     }
 }

@@ -17,7 +17,7 @@ public sealed class SingleProtocolServer(
     /// <summary>The first byte of a TLS connection.</summary>
     private const int HandshakeRecord = 0x16;
 
-    private readonly ConcurrentDictionary<Arrival, bool> _open = new();
+    private readonly ConcurrentDictionary<AcceptedConnection, bool> _open = new();
     private volatile CloseReason? _over;
 
     /// <summary>Whether a port with TLS also accepts plaintext, which it recognizes by the first byte.</summary>
@@ -25,53 +25,53 @@ public sealed class SingleProtocolServer(
 
     public async Task ServeAsync(ITcpSocket socket)
     {
-        var arrival = new Arrival(socket, timers);
-        _open.TryAdd(arrival, true);
-        if (_over is { } over) arrival.Abort(over);
+        var accepted = new AcceptedConnection(socket, timers);
+        _open.TryAdd(accepted, true);
+        if (_over is { } over) accepted.Abort(over);
         try
         {
-            if (await ConnectAsync(arrival) is not { } connection) return;
-            arrival.Attach(connection);
+            if (await ConnectAsync(accepted) is not { } connection) return;
+            accepted.Attach(connection);
             await handler(connection);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            arrival.Note(CloseReason.FromException(exception));
-            TransportLog.Ended(logger, arrival.Remote, arrival.Reason!);
+            accepted.Note(CloseReason.FromException(exception));
+            TransportLog.Ended(logger, accepted.Remote, accepted.Reason!);
         }
         catch (Exception exception)
         {
-            TransportLog.HandlerFailed(logger, arrival.Remote, exception);
+            TransportLog.HandlerFailed(logger, accepted.Remote, exception);
         }
         finally
         {
-            _open.TryRemove(arrival, out _);
-            await arrival.DisposeAsync();
+            _open.TryRemove(accepted, out _);
+            await accepted.DisposeAsync();
         }
     }
 
     public void AbortAll(CloseReason reason)
     {
         _over = reason;
-        foreach (Arrival arrival in _open.Keys) arrival.Abort(reason);
+        foreach (AcceptedConnection accepted in _open.Keys) accepted.Abort(reason);
     }
 
     /// <returns>Null if the TLS handshake fails.</returns>
-    private async ValueTask<TcpConnection?> ConnectAsync(Arrival arrival)
+    private async ValueTask<TcpConnection?> ConnectAsync(AcceptedConnection accepted)
     {
-        ITcpSocket socket = arrival.Socket;
-        if (createHandshake is not null) arrival.StartDeadline(handshakeTimeout);
-        if (createHandshake is null || (AllowsPlaintext && await arrival.PeekAsync() != HandshakeRecord))
+        ITcpSocket socket = accepted.Socket;
+        if (createHandshake is not null) accepted.StartDeadline(handshakeTimeout);
+        if (createHandshake is null || (AllowsPlaintext && await accepted.PeekAsync() != HandshakeRecord))
         {
-            arrival.EndDeadline();
+            accepted.EndDeadline();
             return new TcpConnection(socket, PinnedBlockPool.Large);
         }
 
         TlsOutcome outcome = await createHandshake().RunAsync(socket.OpenStream(forTls: true), CancellationToken.None);
-        arrival.EndDeadline();
-        if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Facts, PinnedBlockPool.Large);
-        arrival.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
-        TransportLog.HandshakeFailed(logger, arrival.Remote, arrival.Reason!);
+        accepted.EndDeadline();
+        if (outcome.Stream is not null) return new TcpConnection(outcome.Stream, socket, outcome.Info, PinnedBlockPool.Large);
+        accepted.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
+        TransportLog.HandshakeFailed(logger, accepted.Remote, accepted.Reason!);
         return null;
     }
 }

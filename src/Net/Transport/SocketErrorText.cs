@@ -5,7 +5,7 @@ namespace Consul.Fast.Net.Transport;
 /// <summary>Network error messages in Go's wording, which Consul users know.</summary>
 internal static class SocketErrorText
 {
-    public static string Of(SocketError error) => error switch
+    public static string Describe(SocketError error) => error switch
     {
         SocketError.ConnectionRefused => "connection refused",
         SocketError.ConnectionReset => "connection reset by peer",

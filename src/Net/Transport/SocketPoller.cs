@@ -126,9 +126,9 @@ public sealed class SocketPoller : IDisposable
     private void Run()
     {
         _ofThread = this;
-        for (bool goesOn = true; goesOn;)
+        for (bool continues = true; continues;)
         {
-            goesOn = RunBatch(_events.Wait(_timers.PlanWait()));
+            continues = RunBatch(_events.Wait(_timers.PlanWait()));
             if (_running.Count == 0) continue;
             _running.Clear();
             DedicatedWork.Finish();

@@ -24,8 +24,8 @@ public interface ITcpServer
 /// </summary>
 public sealed class TcpAcceptor : IAsyncDisposable
 {
-    private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(1);
 
     private readonly ITcpServer _server;
     private readonly ConnectionLimiter _limiter;
@@ -119,19 +119,19 @@ public sealed class TcpAcceptor : IAsyncDisposable
         }
         catch (SocketException exception)
         {
-            string cause = SocketErrorText.Of(exception.SocketErrorCode);
+            string cause = SocketErrorText.Describe(exception.SocketErrorCode);
             throw new IOException($"listen {(endPoint is IPEndPoint ? "tcp" : "unix")} {endPoint}: bind: {cause}", exception);
         }
     }
 
     private async Task AcceptAsync()
     {
-        var backoff = new Backoff(PauseMin, PauseMax);
+        var backoff = new Backoff(BackoffMin, BackoffMax);
         while (!_stop.IsCancellationRequested)
         {
             try
             {
-                await _files.WaitForRoomAsync(_use, _logger, _stop.Token);
+                await _files.WaitForCapacityAsync(_use, _logger, _stop.Token);
                 Admit(await _listener.AcceptAsync(_stop.Token));
                 backoff.Reset();
             }
@@ -139,7 +139,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
             {
                 break;
             }
-            catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+            catch (SocketException ex) when (ex.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
                 // The peer disconnected while in the backlog, which does not affect other connections.
             }

@@ -16,7 +16,7 @@ namespace Consul.Fast.Net.Transport;
 public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 {
     /// <summary>Completing the writer with this exception makes it discard its buffer instead of flushing to a closed connection.</summary>
-    private static readonly IOException Gone = new("connection closed");
+    private static readonly IOException ClosedError = new("connection closed");
 
     private readonly ITcpSocket _socket;
     private readonly MemoryPool<byte> _pool;
@@ -29,7 +29,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     /// <param name="stream">The socket's stream, or an authenticated TLS stream over it.</param>
     /// <param name="tls">The TLS handshake results; null for plaintext.</param>
     /// <param name="pool">The pool for read and write buffers. Its block size is the amount transferred per system call.</param>
-    public TcpConnection(Stream stream, ITcpSocket socket, TlsFacts? tls, MemoryPool<byte> pool)
+    public TcpConnection(Stream stream, ITcpSocket socket, TlsConnectionInfo? tls, MemoryPool<byte> pool)
     {
         ArgumentNullException.ThrowIfNull(socket);
         ArgumentNullException.ThrowIfNull(pool);
@@ -56,7 +56,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     public IPEndPoint LocalEndPoint { get; }
 
-    public TlsFacts? Tls { get; }
+    public TlsConnectionInfo? Tls { get; }
 
     public PipeReader Input { get; }
 
@@ -115,7 +115,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
         if (CloseReason is null) await FinishAsync();
         Interlocked.CompareExchange(ref _closeReason, Transport.CloseReason.LocalClose, null);
-        if (_output is not null) await _output.CompleteAsync(Gone);
+        if (_output is not null) await _output.CompleteAsync(ClosedError);
         await Input.CompleteAsync();
         await Stream.DisposeAsync();
         _socket.Dispose();
@@ -124,15 +124,15 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     private async Task FinishAsync()
     {
         // Only TLS needs a close notification; for plaintext, closing the socket is enough.
-        Task farewell = Stream is SslStream ? ShutdownSendAsync().AsTask() : FlushAsync();
+        Task closing = Stream is SslStream ? ShutdownSendAsync().AsTask() : FlushAsync();
         try
         {
-            await farewell.WaitAsync(CloseLimit, _socket.Network.Time);
+            await closing.WaitAsync(CloseLimit, _socket.Network.Time);
         }
         catch (TimeoutException)
         {
             Abort(Transport.CloseReason.CloseTimeout);
-            await farewell;
+            await closing;
         }
     }
 

@@ -77,7 +77,7 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
             return new DialResult(null, failure);
         }
 
-        var connection = new TcpConnection(outcome.Stream, socket, outcome.Facts, _pool);
+        var connection = new TcpConnection(outcome.Stream, socket, outcome.Info, _pool);
         if (insecure) return new DialResult(connection, null);
         try
         {

@@ -18,7 +18,7 @@ internal sealed class StreamTable
     public YamuxStream? Find(uint id)
     {
         Slot[] slots = _slots;
-        for (int at = SlotOf(id); ; at = (at + 1) & (slots.Length - 1))
+        for (int at = GetSlot(id); ; at = (at + 1) & (slots.Length - 1))
         {
             ref Slot slot = ref slots[at];
             if (slot.Stream is null) return null;
@@ -30,14 +30,14 @@ internal sealed class StreamTable
     public void Add(uint id, YamuxStream stream)
     {
         if ((Count + 1) * 4 > _slots.Length * 3) Resize(_slots.Length * 2);
-        Place(id, stream);
+        Insert(id, stream);
         Count++;
     }
 
     public bool Remove(uint id)
     {
         int mask = _slots.Length - 1;
-        int at = SlotOf(id);
+        int at = GetSlot(id);
         for (; ; at = (at + 1) & mask)
         {
             if (_slots[at].Stream is null) return false;
@@ -65,14 +65,14 @@ internal sealed class StreamTable
         return streams;
     }
 
-    private int SlotOf(uint id) => (int)((id * s_multiplier) >> _shift);
+    private int GetSlot(uint id) => (int)((id * s_multiplier) >> _shift);
 
     /// <summary>Backward-shift deletion: moves later entries into the gap, unless that would put them before their home slot.</summary>
     private void CloseGap(int gap, int mask)
     {
         for (int at = (gap + 1) & mask; _slots[at].Stream is not null; at = (at + 1) & mask)
         {
-            int home = SlotOf(_slots[at].Id);
+            int home = GetSlot(_slots[at].Id);
             if (((at - home) & mask) < ((at - gap) & mask)) continue;
             _slots[gap] = _slots[at];
             gap = at;
@@ -81,9 +81,9 @@ internal sealed class StreamTable
         _slots[gap] = default;
     }
 
-    private void Place(uint id, YamuxStream stream)
+    private void Insert(uint id, YamuxStream stream)
     {
-        int at = SlotOf(id);
+        int at = GetSlot(id);
         for (; _slots[at].Stream is not null; at = (at + 1) & (_slots.Length - 1))
             Invariant.Check(_slots[at].Id != id, $"yamux stream ID {id} used by two streams");
         _slots[at] = new Slot { Id = id, Stream = stream };
@@ -98,7 +98,7 @@ internal sealed class StreamTable
         for (int i = 0; left > 0; i++)
         {
             if (old[i].Stream is not { } stream) continue;
-            Place(old[i].Id, stream);
+            Insert(old[i].Id, stream);
             left--;
         }
     }

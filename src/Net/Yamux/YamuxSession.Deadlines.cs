@@ -18,12 +18,12 @@ public sealed partial class YamuxSession
     private uint _pingNumber;
 
     /// <summary>True if data has arrived since the last check.</summary>
-    private volatile bool _heard;
+    private volatile bool _hasReceived;
 
     /// <summary>Called on the thread pool when the earliest deadline may have passed.</summary>
     internal void OnDeadline()
     {
-        string? fault;
+        string? error;
         bool claimed = false;
         YamuxStream? late = null;
         uint lateId = 0;
@@ -33,8 +33,8 @@ public sealed partial class YamuxSession
             {
                 if (_ended) return;
                 long now = Now;
-                fault = OverdueLocked(now);
-                if (fault is null)
+                error = OverdueLocked(now);
+                if (error is null)
                 {
                     late = TakeLateLocked(now);
                     lateId = late?.Id ?? 0;
@@ -51,9 +51,9 @@ public sealed partial class YamuxSession
 
             late?.Reader.Abandon(lateId);
         }
-        while (late is not null && fault is null);
+        while (late is not null && error is null);
 
-        if (fault is not null) Overdue(fault);
+        if (error is not null) Overdue(error);
         if (claimed) Pump();
     }
 
@@ -76,7 +76,7 @@ public sealed partial class YamuxSession
     {
         if (now >= _pongDue)
         {
-            if (!_heard) return "keepalive timeout";
+            if (!_hasReceived) return "keepalive timeout";
             ListenLocked(now);
         }
 
@@ -110,12 +110,12 @@ public sealed partial class YamuxSession
 
     private void ListenLocked(long now)
     {
-        _heard = false;
+        _hasReceived = false;
         _pongDue = now + Stamps(_settings.PingTimeout ?? _settings.WriteTimeout);
     }
 
     /// <summary>Handles a ping reply. Replies with an unexpected ping ID are ignored.</summary>
-    private void PingAnsweredLocked(uint number)
+    private void OnPingAckLocked(uint number)
     {
         if (_pongDue == long.MaxValue || number != _pingNumber) return;
         _pingNumber++;

@@ -35,7 +35,7 @@ public sealed partial class YamuxSession
             while (!_ended)
             {
                 ReadResult result = await _input.ReadAsync().ConfigureAwait(false);
-                _heard = true;
+                _hasReceived = true;
                 if (!HandleBatch(result.Buffer)) break;
                 _input.AdvanceTo(result.Buffer.End);
                 if (result.IsCompleted) End(_headerBytes == 0 && _payloadLeft == 0 ? "EOF" : "unexpected EOF");
@@ -121,7 +121,7 @@ public sealed partial class YamuxSession
 
     private bool Handle(in FrameHeader header)
     {
-        if (header.Version != 0) return Refuse("invalid protocol version");
+        if (header.Version != 0) return Reject("invalid protocol version");
         switch (header.Type)
         {
             case FrameType.Data:
@@ -133,7 +133,7 @@ public sealed partial class YamuxSession
             case FrameType.GoAway:
                 return HandleGoAway((GoAwayCode)header.Length);
             default:
-                return Refuse("invalid msg type");
+                return Reject("invalid msg type");
         }
     }
 
@@ -142,14 +142,14 @@ public sealed partial class YamuxSession
         uint id = header.StreamId;
         YamuxStream? accepted = null;
         YamuxStream? stream;
-        string? fault = null;
+        string? error = null;
         bool over = false;
         lock (Gate)
         {
             if (_ended) return false;
-            if (header.Has(FrameFlags.Syn)) fault = AdmitLocked(id, out accepted);
+            if (header.Has(FrameFlags.Syn)) error = AdmitLocked(id, out accepted);
             stream = _table.Find(id);
-            if (fault is null && stream is not null) fault = ApplyLocked(stream, header);
+            if (error is null && stream is not null) error = ApplyLocked(stream, header);
             if (stream is { IsRemoved: true })
             {
                 over = header.Has(FrameFlags.Rst);
@@ -157,7 +157,7 @@ public sealed partial class YamuxSession
             }
         }
 
-        if (fault is not null) return ProtocolError(fault);
+        if (error is not null) return ProtocolError(error);
         if (stream is null) YamuxLog.FrameForMissingStream(_logger, _peer, header.Type, header.Flags, id, header.Length);
         if (over) stream!.Reader.Abandon(id);
         else if (accepted is not null) _acceptor!.OnStream(accepted);
@@ -231,7 +231,7 @@ public sealed partial class YamuxSession
         {
             if (_ended) return;
             if (header.Has(FrameFlags.Syn)) QueueControl(new FrameHeader(FrameType.Ping, FrameFlags.Ack, 0, header.Length));
-            else PingAnsweredLocked(header.Length);
+            else OnPingAckLocked(header.Length);
         }
     }
 
@@ -250,18 +250,18 @@ public sealed partial class YamuxSession
                 openers?.TrySetResult();
                 return true;
             case GoAwayCode.ProtocolError:
-                return Refuse("yamux protocol error");
+                return Reject("yamux protocol error");
             case GoAwayCode.InternalError:
-                return Refuse("remote yamux internal error");
+                return Reject("remote yamux internal error");
             default:
-                return Refuse("unexpected go away received");
+                return Reject("unexpected go away received");
         }
     }
 
     /// <summary>Ends the session without notifying the peer.</summary>
-    private bool Refuse(string text)
+    private bool Reject(string text)
     {
-        YamuxLog.Refused(_logger, _peer, text);
+        YamuxLog.Rejected(_logger, _peer, text);
         End(text);
         return false;
     }
@@ -278,6 +278,6 @@ public sealed partial class YamuxSession
         }
 
         if (claimed) Pump();
-        return Refuse(text);
+        return Reject(text);
     }
 }

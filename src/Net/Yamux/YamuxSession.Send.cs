@@ -86,7 +86,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         }
 
         if (claimed) Pump();
-        return full ? WaitForRoom(stream, cancellation) : default;
+        return full ? WaitForCapacity(stream, cancellation) : default;
     }
 
     internal void FlushAndClose(YamuxStream stream)
@@ -117,7 +117,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
 
     private bool HasWork => _control.Length > 0 || _small.First is not null || _round.First is not null;
 
-    private ValueTask<FlushResult> WaitForRoom(YamuxStream stream, CancellationToken cancellation)
+    private ValueTask<FlushResult> WaitForCapacity(YamuxStream stream, CancellationToken cancellation)
     {
         short version;
         WaitCancellation? registration;
@@ -311,9 +311,9 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         int at = TakeControl(block);
         while ((_small.First ?? _round.First) is { } stream)
         {
-            int room = block.Length - at;
+            int available = block.Length - at;
             int sendable = (int)Math.Min(Math.Min(stream.Queued.Length, stream.SendWindow), PayloadMax);
-            if (room < FrameHeader.Size + Math.Min(sendable, PieceMin)) break;
+            if (available < FrameHeader.Size + Math.Min(sendable, PieceMin)) break;
             if (!stream.CanSend)
             {
                 stream.SendLink.List!.Remove(stream);

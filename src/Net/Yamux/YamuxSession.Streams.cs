@@ -24,16 +24,16 @@ public sealed partial class YamuxSession
     internal void CloseStream(YamuxStream stream)
     {
         bool claimed;
-        bool gone;
+        bool isClosed;
         uint id = stream.Id;
         lock (Gate)
         {
             if (stream.IsRemoved || stream.IsFinQueued) return;
-            gone = CloseLocked(stream);
+            isClosed = CloseLocked(stream);
             claimed = ClaimWriter();
         }
 
-        if (gone) stream.Reader.End(id);
+        if (isClosed) stream.Reader.End(id);
         if (claimed) Pump();
     }
 
@@ -115,7 +115,7 @@ public sealed partial class YamuxSession
         if (_acceptor is null || _inbound >= _settings.MaxStreams)
         {
             QueueReset(id);
-            if (!_limitLogged) YamuxLog.StreamRefused(_logger, _peer, id, _acceptor is null ? "none are accepted" : "too many are open");
+            if (!_limitLogged) YamuxLog.StreamRejected(_logger, _peer, id, _acceptor is null ? "none are accepted" : "too many are open");
             _limitLogged = true;
             return null;
         }

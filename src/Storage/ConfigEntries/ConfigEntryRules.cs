@@ -63,7 +63,7 @@ public static class ConfigEntryRules
 
     /// <summary>Returns the other services that an entry references.</summary>
     public static IEnumerable<string> OtherServices(IConfigEntry entry) =>
-        RelatedServices.Of(entry).Where(service => service != entry.Name);
+        RelatedServices.Find(entry).Where(service => service != entry.Name);
 
     /// <summary>Returns warnings to log about settings that may cause problems later.</summary>
     public static IEnumerable<string> Warnings(IConfigEntry entry) =>

@@ -40,7 +40,7 @@ public sealed record IntentionDecision
     /// <param name="found">The matching intention, if any.</param>
     /// <param name="defaultAllow">Whether connections are allowed when no intention matches.</param>
     /// <param name="permissionsAllow">Whether an intention with L7 permissions is treated as allowing the connection.</param>
-    public static IntentionDecision Of(Intention? found, bool defaultAllow, bool permissionsAllow = false)
+    public static IntentionDecision From(Intention? found, bool defaultAllow, bool permissionsAllow = false)
     {
         if (found is null) return new IntentionDecision { Allowed = defaultAllow, DefaultAllow = defaultAllow };
         bool hasPermissions = IsPerRequest(found);

@@ -16,7 +16,7 @@ public sealed class GradualDeleter
     /// <summary>Each step frees at least 1/<c>Parts</c> of the deferred bytes, so freeing keeps up with any deletion rate.</summary>
     internal const int Parts = 256;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly Queue<DeletedFile> _files = [];
@@ -48,7 +48,7 @@ public sealed class GradualDeleter
         DeletedFile? file = DeletedFile.Delete(path);
         try
         {
-            if (file is null || !HasRoomToHold(Path.GetDirectoryName(Path.GetFullPath(path))!, file.Length)) return;
+            if (file is null || !HasSpaceToHold(Path.GetDirectoryName(Path.GetFullPath(path))!, file.Length)) return;
             bool isFirst;
             lock (_gate)
             {
@@ -78,7 +78,7 @@ public sealed class GradualDeleter
     }
 
     /// <summary>Returns whether the directory's file system has enough free space to defer freeing the given bytes.</summary>
-    internal bool HasRoomToHold(string directory, long bytes) => _freeSpace(directory) >= Reserve + Held + bytes;
+    internal bool HasSpaceToHold(string directory, long bytes) => _freeSpace(directory) >= Reserve + Held + bytes;
 
     /// <summary>Truncates the next file by one step, round-robin. Returns false when no files remain.</summary>
     internal bool Step()
@@ -104,7 +104,7 @@ public sealed class GradualDeleter
             file.Shorten(bytes);
             return file.Length;
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // Closing the file frees the rest.
             return 0;
@@ -113,7 +113,7 @@ public sealed class GradualDeleter
 
     private void Run()
     {
-        do Thread.Sleep(s_pause);
+        do Thread.Sleep(s_interval);
         while (Step());
     }
 }

@@ -19,7 +19,7 @@ internal static class LargeFile
         {
             return File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
         }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             // The caller falls back to a plain delete, which needs no descriptor or write permission and reports its own errors.
             return null;

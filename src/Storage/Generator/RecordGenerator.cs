@@ -21,9 +21,9 @@ public sealed class RecordGenerator : IIncrementalGenerator
         context.RegisterSourceOutput(declared.SelectMany(static (item, _) => item.Findings), static (output, finding) =>
             output.ReportDiagnostic(finding.ToDiagnostic()));
         context.RegisterSourceOutput(declared.Where(static item => item.Model is not null), static (output, item) =>
-            output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Codec.g.cs", CodecCode.Of(item.Model)));
+            output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Codec.g.cs", CodecCode.Generate(item.Model)));
         context.RegisterSourceOutput(declared.Where(static item => item.Model is { IsNumbered: true }), static (output, item) =>
-            output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Protobuf.g.cs", ProtobufCode.Of(item.Model)));
+            output.AddSource($"{item.Model!.Namespace}.{item.Model.Name}Protobuf.g.cs", ProtobufCode.Generate(item.Model)));
         IncrementalValuesProvider<EquatableList<KindModel>> kinds = context.SyntaxProvider.CreateSyntaxProvider(
             static (node, _) => node is ClassDeclarationSyntax { Identifier.Text: KindModel.ListClass },
             static (found, cancellation) => ReadKinds(found.SemanticModel.GetDeclaredSymbol(found.Node, cancellation)!));
@@ -31,14 +31,14 @@ public sealed class RecordGenerator : IIncrementalGenerator
             output.AddSource($"{KindModel.Namespace}.{KindModel.ListClass}.g.cs", KindCode.Generate(all)));
         var comparisons = HostReader.ByParameter("Same", 0, FieldFlags.NotCompared, keepsOwn: true);
         var writers = HostReader.ByParameter("Write", 1, FieldFlags.NotInJson | FieldFlags.InputOnly, keepsOwn: false);
-        Host(context, Attributes.Comparisons, comparisons, ComparisonCode.Of);
-        Host(context, Attributes.JsonWriters, writers, JsonWriterCode.Of);
-        Host(context, Attributes.JsonReaders, HostReader.ByName(FieldFlags.NotInJson, keepsOwn: true), JsonReaderCode.Of);
+        Host(context, Attributes.Comparisons, comparisons, ComparisonCode.Generate);
+        Host(context, Attributes.JsonWriters, writers, JsonWriterCode.Generate);
+        Host(context, Attributes.JsonReaders, HostReader.ByName(FieldFlags.NotInJson, keepsOwn: true), JsonReaderCode.Generate);
         HostReader blocks = HostReader.ByName(FieldFlags.NotInFiles | FieldFlags.NotInJson, keepsOwn: true);
-        Host(context, Attributes.BlockReaders, blocks, BlockReaderCode.Of);
-        Host(context, Attributes.EntryReaders, HostReader.ByName(FieldFlags.NotInJson, keepsOwn: true), EntryReaderCode.Of);
-        Host(context, Attributes.DebugGroups, HostReader.ByName(FieldFlags.InputOnly, keepsOwn: true), DebugGroupCode.Of);
-        Host(context, Attributes.Selectors, HostReader.ByName(FieldFlags.NotInFilter, keepsOwn: false), SelectorCode.Of);
+        Host(context, Attributes.BlockReaders, blocks, BlockReaderCode.Generate);
+        Host(context, Attributes.EntryReaders, HostReader.ByName(FieldFlags.NotInJson, keepsOwn: true), EntryReaderCode.Generate);
+        Host(context, Attributes.DebugGroups, HostReader.ByName(FieldFlags.InputOnly, keepsOwn: true), DebugGroupCode.Generate);
+        Host(context, Attributes.Selectors, HostReader.ByName(FieldFlags.NotInFilter, keepsOwn: false), SelectorCode.Generate);
     }
 
     /// <summary>Adds the output of <paramref name="write"/> to each class marked with the attribute.</summary>

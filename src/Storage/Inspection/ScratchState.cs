@@ -44,29 +44,29 @@ public sealed class ScratchState
 
     /// <summary>Returns the inconsistencies that would affect a server restoring this state, one sentence each.</summary>
     /// <param name="snapshotIndex">The Raft index in the snapshot's metadata.</param>
-    public IReadOnlyList<string> FindFaults(ulong snapshotIndex)
+    public IReadOnlyList<string> FindErrors(ulong snapshotIndex)
     {
-        var faults = new List<string>();
+        var errors = new List<string>();
         foreach (ByteMapEntry<IndexRow> row in Tables.Index.All())
         {
             if (row.Value.Value > snapshotIndex && row.Value.Name != IndexNames.CaSerial)
-                faults.Add($"index {GoText.Quote(row.Value.Name)} is {row.Value.Value}, beyond the snapshot's own index {snapshotIndex}");
+                errors.Add($"index {GoText.Quote(row.Value.Name)} is {row.Value.Value}, beyond the snapshot's own index {snapshotIndex}");
         }
 
         foreach (ByteMapEntry<DirEntry> entry in Tables.Kv.All())
         {
             string session = entry.Value.Session;
-            if (session.Length > 0 && Tables.Sessions.Get(RowKey.OfUuid(session)) is null)
-                faults.Add($"key {GoText.Quote(entry.Key)} is locked by session {session}, which does not exist");
+            if (session.Length > 0 && Tables.Sessions.Get(RowKey.FromUuid(session)) is null)
+                errors.Add($"key {GoText.Quote(entry.Key)} is locked by session {session}, which does not exist");
         }
 
         foreach (ByteMapEntry<Session> session in Tables.Sessions.All())
         {
-            if (Tables.Nodes.Get(RowKey.OfName(session.Value.Node)) is null)
-                faults.Add($"session {session.Value.Id} belongs to node {GoText.Quote(session.Value.Node)}, which does not exist");
+            if (Tables.Nodes.Get(RowKey.FromName(session.Value.Node)) is null)
+                errors.Add($"session {session.Value.Id} belongs to node {GoText.Quote(session.Value.Node)}, which does not exist");
         }
 
-        return faults;
+        return errors;
     }
 
     private sealed class Counter(StateTables tables) : ISnapshotTableVisitor

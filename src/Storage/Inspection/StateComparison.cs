@@ -25,7 +25,7 @@ public sealed class StateComparison
 
     /// <param name="ignoreIndexes">Compares contents only, ignoring Raft indexes.</param>
     /// <param name="limit">The maximum number of differences to describe.</param>
-    public static StateComparison Of(ScratchState first, ScratchState second, bool ignoreIndexes = false, int limit = int.MaxValue)
+    public static StateComparison Compare(ScratchState first, ScratchState second, bool ignoreIndexes = false, int limit = int.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(first);
         ArgumentNullException.ThrowIfNull(second);

@@ -18,7 +18,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
     public int CountTogether(ReadOnlySpan<EntryLocation> locations)
     {
         long start = locations[0].Address;
-        long limit = start + Math.Min(MaxBlock, geometry.Room(start));
+        long limit = start + Math.Min(MaxBlock, geometry.GetPageRemainder(start));
         int count = 0;
         // A rewritten entry is stored after its former successors, so only ascending addresses form one block.
         for (long end = start; count < locations.Length; count++)
@@ -65,7 +65,7 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
             long address = location.Address;
             for (Span<byte> rest = record; rest.Length > 0;)
             {
-                Span<byte> piece = rest[..Math.Min(rest.Length, geometry.Room(address))];
+                Span<byte> piece = rest[..Math.Min(rest.Length, geometry.GetPageRemainder(address))];
                 files.Read(address, piece);
                 rest = rest[piece.Length..];
                 address = geometry.PageStart(address) + geometry.PageSize + LogGeometry.Overhead;

@@ -23,7 +23,7 @@ public sealed class FasterRaftLog : ILogStore
     private const long ReadMax = 4 << 20;
 
     /// <summary>A batch buffer that grows beyond this size is not reused.</summary>
-    private const int KeptBuffer = 4 << 20;
+    private const int RetainedBufferMax = 4 << 20;
 
     private readonly Lock _gate = new();
     private readonly SegmentFiles _files;
@@ -113,7 +113,7 @@ public sealed class FasterRaftLog : ILogStore
         if (scanned.HasRemains) StorageLog.CutUnfinishedBatch(logger, path, offset);
         foreach (var number in files.Numbers)
         {
-            var length = files.LengthOf(number);
+            var length = files.GetLength(number);
             if (length < files.Size) StorageLog.ShortFile(logger, files.Locate(number * files.Size).Path, length, files.Size);
         }
     }
@@ -226,7 +226,7 @@ public sealed class FasterRaftLog : ILogStore
             entry = _reader.Read(index, location, headOnly);
             return true;
         }
-        catch (Exception gone) when (gone is ObjectDisposedException or FileNotFoundException)
+        catch (Exception ex) when (ex is ObjectDisposedException or FileNotFoundException)
         {
             // Expected if the head was truncated concurrently; any other cause is an error.
             lock (_gate)
@@ -276,7 +276,7 @@ public sealed class FasterRaftLog : ILogStore
             _reader.ReadTogether(first, locations[..count], entries, headsOnly);
             return count;
         }
-        catch (Exception gone) when (gone is ObjectDisposedException or FileNotFoundException)
+        catch (Exception ex) when (ex is ObjectDisposedException or FileNotFoundException)
         {
             // Fall back to individual reads, which detect the entries that were truncated.
             return 0;
@@ -308,7 +308,7 @@ public sealed class FasterRaftLog : ILogStore
     private void EndBatch()
     {
         _givesSpaceBack = false;
-        if (_buffer.Capacity > KeptBuffer) _buffer = new ArrayBufferWriter<byte>(64 << 10);
+        if (_buffer.Capacity > RetainedBufferMax) _buffer = new ArrayBufferWriter<byte>(64 << 10);
         else _buffer.ResetWrittenCount();
     }
 }

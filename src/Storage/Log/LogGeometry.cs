@@ -15,19 +15,19 @@ internal readonly record struct LogGeometry(int PageSize)
     public const int Overhead = sizeof(int) + LogFrame.HeaderSize;
 
     /// <summary>If fewer bytes than this remain in a page, they are left empty.</summary>
-    private const int MinimalRoom = Overhead + 8;
+    private const int MinimalSpace = Overhead + 8;
 
     /// <summary>Returns the start of the page that contains <paramref name="address"/>.</summary>
     public long PageStart(long address) => address & -(long)PageSize;
 
     /// <summary>Returns the number of bytes from <paramref name="address"/> to the end of its page.</summary>
-    public int Room(long address) => PageSize - (int)(address & (PageSize - 1));
+    public int GetPageRemainder(long address) => PageSize - (int)(address & (PageSize - 1));
 
     /// <summary>Returns the address of the next batch's first frame when the log ends at <paramref name="tail"/>.</summary>
-    public long NextFrame(long tail) => Room(tail) < MinimalRoom ? PageStart(tail) + PageSize : tail;
+    public long NextFrame(long tail) => GetPageRemainder(tail) < MinimalSpace ? PageStart(tail) + PageSize : tail;
 
     /// <summary>Returns the maximum payload size of a frame that starts at <paramref name="frame"/>.</summary>
-    public int Capacity(long frame) => Room(frame) - Overhead;
+    public int Capacity(long frame) => GetPageRemainder(frame) - Overhead;
 
     /// <summary>Returns the address just past a frame with the given payload size; frames are aligned to four bytes.</summary>
     public static long FrameEnd(long frame, int payload) => frame + ((Overhead + payload + 3) & ~3);
@@ -35,7 +35,7 @@ internal readonly record struct LogGeometry(int PageSize)
     /// <summary>
     /// Returns the address of byte <paramref name="offset"/> of the batch whose first frame is at <paramref name="batch"/>.
     /// </summary>
-    public long AddressOf(long batch, long offset)
+    public long GetAddress(long batch, long offset)
     {
         var first = Capacity(batch);
         if (offset < first) return batch + Overhead + offset;

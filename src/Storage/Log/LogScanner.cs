@@ -63,13 +63,13 @@ internal sealed class LogScanner
         var address = start == 0 ? _tail.Address : SkipForgotten(start);
         var lastBatch = _tail.Address;
         for (var batch = address; TryReadBatch(ref address); batch = address) lastBatch = _geometry.NextFrame(batch);
-        if (_tail.Batch < _mark.Batch || HasLaterBatch(address)) throw Damage(WhyUnreadable(address), address);
+        if (_tail.Batch < _mark.Batch || HasLaterBatch(address)) throw Damage(DescribeUnreadable(address), address);
         if (End <= _mark.Segment * _files.Size) throw Damage("the file is missing", End);
         if (!_knowsStart || _entriesMissing) throw Damage("the entries before this file are missing", start);
         return new ScannedLog(_entries, _hardState, _tail, lastBatch, address != _tail.Address || HasBytes(address));
     }
 
-    private string WhyUnreadable(long address) => _files.LengthOf((int)(address / _files.Size)) switch
+    private string DescribeUnreadable(long address) => _files.GetLength((int)(address / _files.Size)) switch
     {
         < 0 => "the file is missing",
         var length when length <= address % _files.Size => $"the file was truncated to {length} bytes, acknowledged batches are missing",
@@ -127,7 +127,7 @@ internal sealed class LogScanner
         while (stream.Length > 0)
         {
             var offset = length - stream.Length;
-            var address = _geometry.AddressOf(batch, offset);
+            var address = _geometry.GetAddress(batch, offset);
             if (!LogRecord.TryTake(stream, out var kind, out var record)) throw Damage("a record cannot be read", address);
             stream = stream[record.Length..];
             switch (kind)

@@ -9,8 +9,8 @@ internal sealed class PendingBatch
 {
     private readonly EntryTable _durable;
     private readonly List<(LogEntry Entry, int Offset, int Length)> _added = [];
-    private ulong _keptFirst;
-    private ulong _keptLast;
+    private ulong _retainedFirst;
+    private ulong _retainedLast;
 
     public PendingBatch(EntryTable durable)
     {
@@ -19,15 +19,15 @@ internal sealed class PendingBatch
     }
 
     /// <summary>The first index; 0 when empty.</summary>
-    public ulong First => KeepsAny ? _keptFirst : _added.Count > 0 ? _added[0].Entry.Index : 0;
+    public ulong First => KeepsAny ? _retainedFirst : _added.Count > 0 ? _added[0].Entry.Index : 0;
 
     /// <summary>The last index; 0 when empty.</summary>
-    public ulong Last => _added.Count > 0 ? _added[^1].Entry.Index : KeepsAny ? _keptLast : 0;
+    public ulong Last => _added.Count > 0 ? _added[^1].Entry.Index : KeepsAny ? _retainedLast : 0;
 
-    private bool KeepsAny => _keptFirst != 0;
+    private bool KeepsAny => _retainedFirst != 0;
 
     /// <summary>Returns whether the batch retains the durable entry at this index.</summary>
-    public bool KeepsDurable(ulong index) => KeepsAny && index >= _keptFirst && index <= _keptLast;
+    public bool KeepsDurable(ulong index) => KeepsAny && index >= _retainedFirst && index <= _retainedLast;
 
     /// <summary>Returns an entry added by the batch, or null.</summary>
     public LogEntry? Find(ulong index) =>
@@ -47,9 +47,9 @@ internal sealed class PendingBatch
     {
         if (_added.Count > 0 && index >= _added[0].Entry.Index)
             _added.RemoveRange(0, (int)Math.Min((ulong)_added.Count, index - _added[0].Entry.Index + 1));
-        if (!KeepsAny || index < _keptFirst) return;
-        if (index >= _keptLast) KeepNone();
-        else _keptFirst = index + 1;
+        if (!KeepsAny || index < _retainedFirst) return;
+        if (index >= _retainedLast) KeepNone();
+        else _retainedFirst = index + 1;
     }
 
     public void Clear()
@@ -62,8 +62,8 @@ internal sealed class PendingBatch
     public void Discard()
     {
         _added.Clear();
-        _keptFirst = _durable.First;
-        _keptLast = _durable.Last;
+        _retainedFirst = _durable.First;
+        _retainedLast = _durable.Last;
     }
 
     /// <summary>Applies the batch's changes to the entry table once the batch is durable.</summary>
@@ -72,8 +72,8 @@ internal sealed class PendingBatch
     {
         if (KeepsAny)
         {
-            if (_keptLast < _durable.Last) _durable.RemoveFrom(_keptLast + 1);
-            _durable.RemoveTo(_keptFirst - 1);
+            if (_retainedLast < _durable.Last) _durable.RemoveFrom(_retainedLast + 1);
+            _durable.RemoveTo(_retainedFirst - 1);
         }
         else
         {
@@ -81,7 +81,7 @@ internal sealed class PendingBatch
         }
         foreach (var (entry, offset, length) in _added)
         {
-            var address = geometry.AddressOf(batch, offset);
+            var address = geometry.GetAddress(batch, offset);
             _durable.TryAdd(entry.Index, new EntryLocation(address, length, (int)(address - batch)));
         }
         Discard();
@@ -91,13 +91,13 @@ internal sealed class PendingBatch
     {
         if (_added.Count > 0 && index <= _added[^1].Entry.Index)
         {
-            var kept = index <= _added[0].Entry.Index ? 0 : (int)(index - _added[0].Entry.Index);
-            _added.RemoveRange(kept, _added.Count - kept);
+            var retained = index <= _added[0].Entry.Index ? 0 : (int)(index - _added[0].Entry.Index);
+            _added.RemoveRange(retained, _added.Count - retained);
         }
-        if (!KeepsAny || index > _keptLast) return;
-        if (index <= _keptFirst) KeepNone();
-        else _keptLast = index - 1;
+        if (!KeepsAny || index > _retainedLast) return;
+        if (index <= _retainedFirst) KeepNone();
+        else _retainedLast = index - 1;
     }
 
-    private void KeepNone() => (_keptFirst, _keptLast) = (0, 0);
+    private void KeepNone() => (_retainedFirst, _retainedLast) = (0, 0);
 }

@@ -61,13 +61,13 @@ internal sealed class SegmentFiles : IDisposable
     /// <summary>
     /// Returns a segment's file length, which is less than <see cref="Size"/> if it was truncated, or -1 if the segment does not exist.
     /// </summary>
-    public long LengthOf(int number)
+    public long GetLength(int number)
     {
         lock (_gate) return _open.TryGetValue(number, out var file) ? RandomAccess.GetLength(file) : -1;
     }
 
     /// <summary>Returns the file and offset for a log address.</summary>
-    public (string Path, long Offset) Locate(long address) => (PathOf((int)(address / Size)), address % Size);
+    public (string Path, long Offset) Locate(long address) => (GetPath((int)(address / Size)), address % Size);
 
     /// <summary>Fills <paramref name="target"/> from one segment; bytes past the end of the file read as zero.</summary>
     /// <exception cref="FileNotFoundException">The segment has been deleted.</exception>
@@ -77,7 +77,7 @@ internal sealed class SegmentFiles : IDisposable
         SafeFileHandle? file;
         lock (_gate)
         {
-            if (!_open.TryGetValue(number, out file)) throw new FileNotFoundException($"{PathOf(number)} is gone");
+            if (!_open.TryGetValue(number, out file)) throw new FileNotFoundException($"{GetPath(number)} is gone");
         }
         var offset = address % Size;
         while (target.Length > 0)
@@ -183,7 +183,7 @@ internal sealed class SegmentFiles : IDisposable
         {
             if (_open.TryGetValue(number, out var existing)) return existing;
         }
-        var path = PathOf(number);
+        var path = GetPath(number);
         var created = !File.Exists(path);
         SafeFileHandle? file = null;
         try
@@ -213,11 +213,11 @@ internal sealed class SegmentFiles : IDisposable
             SafeFileHandle? file;
             lock (_gate) _open.Remove(number, out file);
             file?.Dispose();
-            _io.Delete(PathOf(number));
+            _io.Delete(GetPath(number));
             any = true;
         }
         if (any) _io.SyncDirectory(_directory);
     }
 
-    private string PathOf(int number) => Path.Combine(_directory, number.ToString("D10", CultureInfo.InvariantCulture) + Suffix);
+    private string GetPath(int number) => Path.Combine(_directory, number.ToString("D10", CultureInfo.InvariantCulture) + Suffix);
 }

@@ -14,7 +14,7 @@ internal static class GoNumber
     {
         bool isNegative = text.StartsWith('-');
         ReadOnlySpan<char> digits = isNegative || text.StartsWith('+') ? text.AsSpan(1) : text;
-        int radix = RadixOf(digits, out int prefix);
+        int radix = GetRadix(digits, out int prefix);
         bool isValid = !digits.IsEmpty && HasDigitsAroundUnderscores(digits);
         UInt128 number = 0;
         foreach (char c in digits[prefix..])
@@ -25,9 +25,9 @@ internal static class GoNumber
             number = UInt128.Min((number * (UInt128)radix) + (UInt128)digit, ulong.MaxValue);
         }
 
-        if (!isValid) throw Fault("StringToInt: strconv.ParseInt", text, "invalid syntax");
+        if (!isValid) throw CreateError("StringToInt: strconv.ParseInt", text, "invalid syntax");
         if (number > (UInt128)long.MaxValue + (isNegative ? 1u : 0u))
-            throw Fault("StringToInt: strconv.ParseInt", text, "value out of range");
+            throw CreateError("StringToInt: strconv.ParseInt", text, "value out of range");
         return isNegative ? unchecked(-(long)number) : (long)number;
     }
 
@@ -46,8 +46,8 @@ internal static class GoNumber
             && (char.IsAsciiDigit(unsigned[0]) || unsigned[0] == '.');
         string digits = text.Replace("_", "", StringComparison.Ordinal);
         if (!isValid || !double.TryParse(digits, style, CultureInfo.InvariantCulture, out double number))
-            throw Fault("StringToFloat: strconv.ParseFloat", text, "invalid syntax");
-        return double.IsFinite(number) ? number : throw Fault("StringToFloat: strconv.ParseFloat", text, "value out of range");
+            throw CreateError("StringToFloat: strconv.ParseFloat", text, "invalid syntax");
+        return double.IsFinite(number) ? number : throw CreateError("StringToFloat: strconv.ParseFloat", text, "value out of range");
     }
 
     /// <exception cref="HilException">The string is not a valid boolean.</exception>
@@ -55,7 +55,7 @@ internal static class GoNumber
     {
         "1" or "t" or "T" or "TRUE" or "true" or "True" => true,
         "0" or "f" or "F" or "FALSE" or "false" or "False" => false,
-        _ => throw Fault("StringToBool: strconv.ParseBool", text, "invalid syntax"),
+        _ => throw CreateError("StringToBool: strconv.ParseBool", text, "invalid syntax"),
     };
 
     /// <summary>Returns the shortest string that round-trips, using an exponent for magnitudes below 1e-4 or at least 1e6.</summary>
@@ -80,7 +80,7 @@ internal static class GoNumber
         return number.ToString($"F{(scientific.Contains('.') ? decimals : Math.Max(0, -exponent))}", CultureInfo.InvariantCulture);
     }
 
-    private static int RadixOf(ReadOnlySpan<char> digits, out int prefix)
+    private static int GetRadix(ReadOnlySpan<char> digits, out int prefix)
     {
         prefix = 0;
         if (digits.IsEmpty || digits[0] != '0') return 10;
@@ -102,6 +102,6 @@ internal static class GoNumber
         return true;
     }
 
-    private static HilException Fault(string function, string text, string what) =>
+    private static HilException CreateError(string function, string text, string what) =>
         new($"__builtin_{function}: parsing {GoText.Quote(text)}: {what}");
 }

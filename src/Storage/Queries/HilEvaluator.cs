@@ -32,7 +32,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
     {
         Variable(index.Target);
         Evaluate(index.Key);
-        throw Fault(index, "invalid index operation into non-indexable type: TypeString");
+        throw CreateError(index, "invalid index operation into non-indexable type: TypeString");
     }
 
     private string Join(HilText text)
@@ -47,7 +47,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         if (call.Function != "match") throw new HilException($"{call.At}: unknown function called: {call.Function}");
         if (call.Arguments.Count != 1) throw new HilException($"{call.At}: match: expected 1 arguments, got {call.Arguments.Count}");
         object argument = Evaluate(call.Arguments[0]);
-        if (argument is bool) throw Fault(call, "match: argument 1 should be type int, got type bool");
+        if (argument is bool) throw CreateError(call, "match: argument 1 should be type int, got type bool");
         return budget.Insert(match((long)ConvertTo(typeof(long), argument)));
     }
 
@@ -56,11 +56,11 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
     /// </summary>
     private static object Choose(HilChoice choice, object condition, object then, object @else)
     {
-        if (!HasWay(condition, typeof(bool))) throw Fault(choice, $"condition must be type bool, not {Describe(condition)}");
+        if (!CanConvert(condition, typeof(bool))) throw CreateError(choice, $"condition must be type bool, not {Describe(condition)}");
         bool verdict = (bool)ConvertTo(typeof(bool), condition);
         Type type = (then is string ? @else : then).GetType();
-        if (!HasWay(then, type) || !HasWay(@else, type))
-            throw Fault(choice, $"true and false expression types must match; have {Describe(then)} and {Describe(@else)}");
+        if (!CanConvert(then, type) || !CanConvert(@else, type))
+            throw CreateError(choice, $"true and false expression types must match; have {Describe(then)} and {Describe(@else)}");
         (then, @else) = (ConvertTo(type, then), ConvertTo(type, @else));
         return verdict ? then : @else;
     }
@@ -71,8 +71,8 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         // The first operand decides the type of the comparison.
         Type type = isLogical ? typeof(bool) : operation.Sign is "==" or "!=" ? left.GetType()
             : left is double || right is double ? typeof(double) : typeof(long);
-        if (!HasWay(left, type)) throw Mismatch(operation, 1, type, left);
-        if (!HasWay(right, type)) throw Mismatch(operation, 2, type, right);
+        if (!CanConvert(left, type)) throw Mismatch(operation, 1, type, left);
+        if (!CanConvert(right, type)) throw Mismatch(operation, 2, type, right);
         (left, right) = (ConvertTo(type, left), ConvertTo(type, right));
         return (operation.Sign, left, right) switch
         {
@@ -85,12 +85,12 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         };
     }
 
-    private static HilException Mismatch(HilOperation operation, int place, Type type, object value)
+    private static HilException Mismatch(HilOperation operation, int index, Type type, object value)
     {
         string what = operation.Sign is "&&" or "||"
-            ? $"logical operators require boolean operands, not {NameOf(value.GetType())}"
-            : $"operand {place} should be {NameOf(type)}, got {NameOf(value.GetType())}";
-        return Fault(operation, what);
+            ? $"logical operators require boolean operands, not {GetName(value.GetType())}"
+            : $"operand {index} should be {GetName(type)}, got {GetName(value.GetType())}";
+        return CreateError(operation, what);
     }
 
     private static object Calculate(string sign, double left, double right) => sign switch
@@ -126,7 +126,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
     /// <summary>
     /// Returns whether a conversion exists. Strings convert to and from every type; booleans and numbers do not convert to each other.
     /// </summary>
-    private static bool HasWay(object value, Type type) =>
+    private static bool CanConvert(object value, Type type) =>
         value is string || type == typeof(string) || (value is bool == (type == typeof(bool)));
 
     private static object ConvertTo(Type type, object value) => value switch
@@ -142,11 +142,11 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         _ => GoNumber.Format((double)value),
     };
 
-    private static HilException Fault(HilNode node, string what) => new($"At column {node.At.Column}, line {node.At.Line}: {what}");
+    private static HilException CreateError(HilNode node, string what) => new($"At column {node.At.Column}, line {node.At.Line}: {what}");
 
     private static string Describe(object value) =>
         value switch { bool => "type bool", long => "type int", double => "type float", _ => "type string" };
 
-    private static string NameOf(Type type) =>
+    private static string GetName(Type type) =>
         type == typeof(bool) ? "TypeBool" : type == typeof(long) ? "TypeInt" : type == typeof(double) ? "TypeFloat" : "TypeString";
 }

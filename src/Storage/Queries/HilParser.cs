@@ -27,7 +27,7 @@ internal sealed class HilParser
 
     private HilNode Text(HilTokenKind literal, HilTokenKind end)
     {
-        HilPlace at = Next.At;
+        HilPosition at = Next.At;
         var parts = new List<HilNode>();
         while (true)
         {
@@ -63,8 +63,8 @@ internal sealed class HilParser
                 {
                     '\\' or '"' => next.Value,
                     'n' => '\n',
-                    null => throw Fault(Locate(token, i), "unfinished backslash escape sequence"),
-                    _ => throw Fault(Locate(token, i), "invalid backslash escape sequence"),
+                    null => throw CreateError(Locate(token, i), "unfinished backslash escape sequence"),
+                    _ => throw CreateError(Locate(token, i), "invalid backslash escape sequence"),
                 };
                 i++;
             }
@@ -75,7 +75,7 @@ internal sealed class HilParser
         return text.ToString();
     }
 
-    private static HilPlace Locate(HilToken token, int offset) =>
+    private static HilPosition Locate(HilToken token, int offset) =>
         token.At with { Column = token.At.Column + token.Text[..offset].EnumerateRunes().Count() };
 
     /// <summary>Parses an expression and its closing bracket.</summary>
@@ -88,8 +88,8 @@ internal sealed class HilParser
 
     private HilNode Expression()
     {
-        if (++_depth > MaxDepth) throw Fault(Next.At, "nested too deeply");
-        HilPlace at = Next.At;
+        if (++_depth > MaxDepth) throw CreateError(Next.At, "nested too deeply");
+        HilPosition at = Next.At;
         HilNode expression = Operation(0);
         if (Next.Is("?"))
         {
@@ -106,11 +106,11 @@ internal sealed class HilParser
     /// <summary>Parses binary operations at the given precedence level or higher.</summary>
     private HilNode Operation(int level)
     {
-        HilPlace at = Next.At;
+        HilPosition at = Next.At;
         HilNode left = Term();
-        while (LevelOf(Next) is var found && found >= level)
+        while (GetLevel(Next) is var found && found >= level)
         {
-            if (++_operations > MaxOperations) throw Fault(Next.At, "too many operations");
+            if (++_operations > MaxOperations) throw CreateError(Next.At, "too many operations");
             string sign = Take().Text;
             left = new HilOperation(sign, left, Operation(found + 1), at);
         }
@@ -118,7 +118,7 @@ internal sealed class HilParser
         return left;
     }
 
-    private static int LevelOf(HilToken token) =>
+    private static int GetLevel(HilToken token) =>
         token.Kind == HilTokenKind.Sign ? Array.FindIndex(s_levels, level => level.Contains(token.Text)) : -1;
 
     private HilNode Term()
@@ -130,12 +130,12 @@ internal sealed class HilParser
                 return Nested(() => Text(HilTokenKind.Quoted, HilTokenKind.CloseQuote));
             case HilTokenKind.Integer:
                 if (!long.TryParse(token.Text, NumberStyles.None, CultureInfo.InvariantCulture, out long integer))
-                    throw Fault(token.At, $"invalid integer: strconv.Atoi: parsing \"{token.Text}\": value out of range");
+                    throw CreateError(token.At, $"invalid integer: strconv.Atoi: parsing \"{token.Text}\": value out of range");
                 return new HilValue(integer, token.At);
             case HilTokenKind.Float:
                 double number = double.Parse(token.Text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture);
                 if (!double.IsFinite(number))
-                    throw Fault(token.At, $"invalid float: strconv.ParseFloat: parsing \"{token.Text}\": value out of range");
+                    throw CreateError(token.At, $"invalid float: strconv.ParseFloat: parsing \"{token.Text}\": value out of range");
                 return new HilValue(number, token.At);
             case HilTokenKind.Name when token.Text is "true" or "false":
                 return new HilValue(token.Text == "true", token.At);
@@ -156,7 +156,7 @@ internal sealed class HilParser
     {
         if (Next.Is("["))
         {
-            HilPlace at = Take().At;
+            HilPosition at = Take().At;
             return new HilIndex(new HilVariable(name.Text, name.At), Closed("]"), at);
         }
 
@@ -176,7 +176,7 @@ internal sealed class HilParser
 
     private HilNode Nested(Func<HilNode> read)
     {
-        if (++_depth > MaxDepth) throw Fault(Next.At, "nested too deeply");
+        if (++_depth > MaxDepth) throw CreateError(Next.At, "nested too deeply");
         HilNode node = read();
         _depth--;
         return node;
@@ -191,9 +191,9 @@ internal sealed class HilParser
         if (!token.Is(sign)) throw Expected(name, token);
     }
 
-    private static HilException Expected(string wanted, HilToken found) => Fault(found.At, $"expected {wanted} but found {found}");
+    private static HilException Expected(string wanted, HilToken found) => CreateError(found.At, $"expected {wanted} but found {found}");
 
-    private static HilException Fault(HilPlace at, string message) => new($"parse error at {at}: {message}");
+    private static HilException CreateError(HilPosition at, string message) => new($"parse error at {at}: {message}");
 }
 
 /// <summary>A template cannot be parsed or evaluated.</summary>

@@ -25,12 +25,12 @@ internal enum HilTokenKind
 }
 
 /// <summary>A source position, for error messages.</summary>
-internal readonly record struct HilPlace(int Line, int Column)
+internal readonly record struct HilPosition(int Line, int Column)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Line}:{Column}");
 }
 
-internal readonly record struct HilToken(HilTokenKind Kind, string Text, HilPlace At)
+internal readonly record struct HilToken(HilTokenKind Kind, string Text, HilPosition At)
 {
     public bool Is(string sign) => Kind == HilTokenKind.Sign && Text == sign;
 
@@ -65,7 +65,7 @@ internal sealed class HilScanner(string text)
 
     private ReadOnlySpan<char> Rest => text.AsSpan(_position);
 
-    private HilPlace At => new(_line, _column);
+    private HilPosition At => new(_line, _column);
 
     /// <summary>Returns all tokens, followed by an end token.</summary>
     public IReadOnlyList<HilToken> Scan()
@@ -82,7 +82,7 @@ internal sealed class HilScanner(string text)
     /// <returns>False at the end of the input.</returns>
     private bool ScanText()
     {
-        HilPlace at = At;
+        HilPosition at = At;
         int start = _position;
         bool isQuoted = _depth > 0;
         while (_position < text.Length && !Rest.StartsWith("${") && !(isQuoted && text[_position] == '"'))

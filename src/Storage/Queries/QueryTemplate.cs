@@ -43,7 +43,8 @@ internal static class QueryTemplate
             ["name.suffix"] = name.StartsWith(query.Name, StringComparison.Ordinal) ? name[query.Name.Length..] : name,
             ["agent.segment"] = segment,
         };
-        var evaluator = new HilEvaluator(variables, place => place >= 0 && place < matches.Length ? name[matches[place]] : "", budget);
+        var evaluator = new HilEvaluator(
+            variables, position => position >= 0 && position < matches.Length ? name[matches[position]] : "", budget);
         ServiceQuery filled = Each(query.Service, (path, text) => Fill(evaluator, parsed[path], path, text));
         if (query.Template.RemoveEmptyTags) filled = filled with { Tags = [.. (filled.Tags ?? []).Where(static tag => tag.Length > 0)] };
         return query with { Service = filled };
@@ -58,9 +59,9 @@ internal static class QueryTemplate
         {
             return evaluator.Fill(parsed);
         }
-        catch (HilException fault) when (!fault.ExceedsLimit)
+        catch (HilException ex) when (!ex.ExceedsLimit)
         {
-            throw new HilException($"Bad evaluation for '{text}' in Service{path}: {fault.Message}");
+            throw new HilException($"Bad evaluation for '{text}' in Service{path}: {ex.Message}");
         }
     }
 
@@ -71,9 +72,9 @@ internal static class QueryTemplate
             parsed[path] = HilParser.Parse(text);
             return text;
         }
-        catch (HilException fault)
+        catch (HilException ex)
         {
-            throw new HilException($"Bad format '{text}' in Service{path}: {fault.Message}");
+            throw new HilException($"Bad format '{text}' in Service{path}: {ex.Message}");
         }
     }
 
@@ -86,8 +87,8 @@ internal static class QueryTemplate
             Failover = query.Failover with
             {
                 Datacenters = List(".Failover.Datacenters", query.Failover.Datacenters),
-                Targets = query.Failover.Targets?.Select((target, place) =>
-                    target with { Datacenter = replace($".Failover.Targets[{place}].Datacenter", target.Datacenter) }).ToArray(),
+                Targets = query.Failover.Targets?.Select((target, index) =>
+                    target with { Datacenter = replace($".Failover.Targets[{index}].Datacenter", target.Datacenter) }).ToArray(),
             },
             IgnoreCheckIds = List(".IgnoreCheckIDs", query.IgnoreCheckIds),
             Near = replace(".Near", query.Near),
@@ -97,7 +98,7 @@ internal static class QueryTemplate
         };
 
         string[]? List(string path, IReadOnlyList<string>? texts) =>
-            texts is null ? null : [.. texts.Select((text, place) => replace($"{path}[{place}]", text))];
+            texts is null ? null : [.. texts.Select((text, index) => replace($"{path}[{index}]", text))];
 
         SortedMap<string>? Map(string path, SortedMap<string>? texts) => texts is null ? null
             : SortedMap<string>.Create(texts.Select(pair => KeyValuePair.Create(pair.Key, replace($"{path}[{pair.Key}]", pair.Value))));

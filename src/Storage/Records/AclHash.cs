@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Records;
 public static class AclHash
 {
     /// <summary>Hashes all mutable fields of a token.</summary>
-    public static byte[] Of(AclToken token)
+    public static byte[] Compute(AclToken token)
     {
         ArgumentNullException.ThrowIfNull(token);
         var texts = new ArrayBufferWriter<byte>();
@@ -23,7 +23,7 @@ public static class AclHash
         return Blake2b.Hash(texts.WrittenSpan);
     }
 
-    public static byte[] Of(AclPolicy policy)
+    public static byte[] Compute(AclPolicy policy)
     {
         ArgumentNullException.ThrowIfNull(policy);
         var texts = new ArrayBufferWriter<byte>();
@@ -34,7 +34,7 @@ public static class AclHash
         return Blake2b.Hash(texts.WrittenSpan);
     }
 
-    public static byte[] Of(AclRole role)
+    public static byte[] Compute(AclRole role)
     {
         ArgumentNullException.ThrowIfNull(role);
         var texts = new ArrayBufferWriter<byte>();
@@ -47,7 +47,7 @@ public static class AclHash
     }
 
     /// <summary>Hashes the wire encoding of a whole record.</summary>
-    public static byte[] Of<T>(T record, Action<MsgPackWriter, T> write)
+    public static byte[] Compute<T>(T record, Action<MsgPackWriter, T> write)
     {
         ArgumentNullException.ThrowIfNull(write);
         var bytes = new ArrayBufferWriter<byte>();

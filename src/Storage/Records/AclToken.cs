@@ -116,7 +116,7 @@ public sealed record LegacyAcl
     public ulong ModifyIndex { get; init; }
 
     /// <summary>Converts a token to the legacy format; returns null if it is not legacy-compatible.</summary>
-    public static LegacyAcl? Of(AclToken token)
+    public static LegacyAcl? From(AclToken token)
     {
         ArgumentNullException.ThrowIfNull(token);
         return token.Type.Length == 0 ? null : new LegacyAcl

@@ -95,7 +95,7 @@ internal ref struct DirEntryView
         ModifyIndex == entry.ModifyIndex && CreateIndex == entry.CreateIndex && Flags == entry.Flags && LockIndex == entry.LockIndex
         && Session == entry.Session && Key.SequenceEqual(entry.Key) && Value.SequenceEqual(entry.Value) && Expiry == entry.Expiry;
 
-    public static DirEntryView Of(DirEntry entry) => new()
+    public static DirEntryView From(DirEntry entry) => new()
     {
         Key = entry.Key,
         Value = entry.Value,

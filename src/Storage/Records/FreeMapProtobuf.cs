@@ -59,7 +59,7 @@ internal static class FreeMapProtobuf
             Level level = open.Peek();
             if (reader.ReadTag() is > 0 and var number)
             {
-                if (level.InnerOf(number) is { } inner) open.Push(new Level(inner, reader.Enter()));
+                if (level.GetInner(number) is { } inner) open.Push(new Level(inner, reader.Enter()));
                 else level.ReadField(ref reader, number);
                 continue;
             }
@@ -126,7 +126,7 @@ internal static class FreeMapProtobuf
         private List<object?> Items => _items ??= [];
 
         /// <summary>Returns the kind of the nested message in this field, or null if the field is not a message.</summary>
-        public Message? InnerOf(int number) => (Kind, number) switch
+        public Message? GetInner(int number) => (Kind, number) switch
         {
             (Message.Map, 1) => Message.Pair,
             (Message.Pair, 2) or (Message.List, 1) => Message.Value,

@@ -18,7 +18,7 @@ public readonly record struct GoTime(long Seconds, int Nanoseconds, int? ZoneSec
 
     public bool IsZero => Seconds == 0 && Nanoseconds == 0;
 
-    public static GoTime Of(DateTime utc) =>
+    public static GoTime From(DateTime utc) =>
         new(utc.Ticks / TimeSpan.TicksPerSecond, (int)(utc.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick), null);
 
     /// <summary>Converts to UTC, rounding down to 100 nanoseconds.</summary>

@@ -11,7 +11,7 @@ public sealed record KvExpiry(long TtlNs, long UnixMilliseconds = 0)
 
     public static readonly StateFeature Feature = new(2, "key TTLs");
 
-    public GoTime ExpiresAt => GoTime.Of(DateTime.UnixEpoch.AddMilliseconds(UnixMilliseconds));
+    public GoTime ExpiresAt => GoTime.From(DateTime.UnixEpoch.AddMilliseconds(UnixMilliseconds));
 }
 
 /// <summary>A snapshot record with a key's deadline on the TTL clock. The record without a key holds the clock itself.</summary>

@@ -63,7 +63,7 @@ public readonly record struct ServiceAddress([property: Field(Number = 1)] strin
     /// <summary>
     /// Validates a service address and returns the error, or null. Wildcard addresses are rejected because other hosts cannot reach them.
     /// </summary>
-    public static string? Fault(string address) => address is "0.0.0.0" or "::" or "[::]" ? "Invalid service address" : null;
+    public static string? Validate(string address) => address is "0.0.0.0" or "::" or "[::]" ? "Invalid service address" : null;
 }
 
 [ConsulStruct("Weights")]

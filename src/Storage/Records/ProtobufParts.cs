@@ -74,17 +74,17 @@ public static class ProtobufParts
     {
         string key = "";
         T? value = default;
-        bool isGiven = false;
+        bool isSpecified = false;
         int outer = reader.Enter();
         while (reader.ReadTag() is > 0 and var number)
         {
             if (number == 1) key = reader.ReadText();
-            else if (number == 2) (value, isGiven) = (Read(ref reader, read), true);
+            else if (number == 2) (value, isSpecified) = (Read(ref reader, read), true);
             else reader.Skip();
         }
 
         reader.Leave(outer);
-        if (!isGiven)
+        if (!isSpecified)
         {
             // An absent value decodes as an empty message.
             var nothing = new ProtobufReader([]);

@@ -33,7 +33,7 @@ internal static class BlockStream
     /// <summary>
     /// Checks a state file's magic bytes and trailer, which detects truncation without reading the whole file. Returns the error, or null.
     /// </summary>
-    public static string? FindEndFault(string path, long size)
+    public static string? FindEndError(string path, long size)
     {
         using var file = File.OpenHandle(path);
         var length = RandomAccess.GetLength(file);

@@ -51,17 +51,17 @@ public sealed class FileSnapshotStore : ISnapshotStore
     public IReadOnlyList<SnapshotMeta> List()
     {
         var found = new List<SnapshotMeta>();
-        foreach (var (id, meta, fault) in ReadAll())
+        foreach (var (id, meta, error) in ReadAll())
         {
             if (meta is not null) found.Add(meta);
-            else StorageLog.SkippedSnapshot(_logger, id, fault);
+            else StorageLog.SkippedSnapshot(_logger, id, error);
         }
         found.Sort(NewestFirst);
         return found;
     }
 
     public IReadOnlyList<string> FindDamage() =>
-        [.. ReadAll().Where(s => s.Meta is null && IsId(s.Id)).Select(s => s.Fault)];
+        [.. ReadAll().Where(s => s.Meta is null && IsId(s.Id)).Select(s => s.Error)];
 
     public ISnapshotSink Create(ulong index, ulong term, ClusterConfiguration configuration, ulong configurationIndex)
     {
@@ -70,10 +70,10 @@ public sealed class FileSnapshotStore : ISnapshotStore
             for (var time = _time.GetUtcNow().ToUnixTimeMilliseconds(); ; time++)
             {
                 var id = $"{term}-{index}-{time}";
-                var path = PathOf(id);
+                var path = GetPath(id);
                 if (Directory.Exists(path) || Directory.Exists(path + UnfinishedSuffix)) continue;
                 PlatformFiles.CreateDirectory(path + UnfinishedSuffix, PlatformFiles.PrivateDirectory);
-                Tidy(() => _spare.MoveInto(path + UnfinishedSuffix));
+                CleanUp(() => _spare.MoveInto(path + UnfinishedSuffix));
                 return new FileSnapshotSink(this, path, new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0));
             }
         }
@@ -83,21 +83,21 @@ public sealed class FileSnapshotStore : ISnapshotStore
     public Stream Open(SnapshotMeta snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        var path = Path.Combine(PathOf(snapshot.Id), StateFile);
+        var path = Path.Combine(GetPath(snapshot.Id), StateFile);
         try
         {
             return new BlockReader(path);
         }
-        catch (DirectoryNotFoundException gone)
+        catch (DirectoryNotFoundException ex)
         {
-            throw new FileNotFoundException($"snapshot {snapshot.Id} is gone", path, gone);
+            throw new FileNotFoundException($"snapshot {snapshot.Id} is gone", path, ex);
         }
     }
 
     public void Remove(SnapshotMeta snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        var path = PathOf(snapshot.Id);
+        var path = GetPath(snapshot.Id);
         lock (_gate)
         {
             if (!Directory.Exists(path)) return;
@@ -132,17 +132,17 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 throw;
             }
 
-            foreach (var old in List().Skip(_retained)) Tidy(() => Retire(PathOf(old.Id)));
+            foreach (var old in List().Skip(_retained)) CleanUp(() => Retire(GetPath(old.Id)));
         }
     }
 
-    private IEnumerable<(string Id, SnapshotMeta? Meta, string Fault)> ReadAll()
+    private IEnumerable<(string Id, SnapshotMeta? Meta, string Error)> ReadAll()
     {
         foreach (var path in Directory.EnumerateDirectories(_directory))
         {
             if (path.EndsWith(UnfinishedSuffix, StringComparison.Ordinal)) continue;
-            var (meta, fault) = ReadMeta(path);
-            yield return (Path.GetFileName(path), meta, fault);
+            var (meta, error) = ReadMeta(path);
+            yield return (Path.GetFileName(path), meta, error);
         }
     }
 
@@ -153,15 +153,15 @@ public sealed class FileSnapshotStore : ISnapshotStore
         return parts.Length == 3 && parts.All(p => ulong.TryParse(p, NumberStyles.None, CultureInfo.InvariantCulture, out _));
     }
 
-    private static (SnapshotMeta? Meta, string Fault) ReadMeta(string path)
+    private static (SnapshotMeta? Meta, string Error) ReadMeta(string path)
     {
         var file = Path.Combine(path, MetaFile);
         try
         {
             var meta = SnapshotMetaJson.Decode(File.ReadAllBytes(file));
             if (meta.Id != Path.GetFileName(path)) return (null, $"{file} describes snapshot {meta.Id}");
-            var fault = BlockStream.FindEndFault(Path.Combine(path, StateFile), meta.Size);
-            return fault is null ? (meta, "") : (null, fault);
+            var error = BlockStream.FindEndError(Path.Combine(path, StateFile), meta.Size);
+            return error is null ? (meta, "") : (null, error);
         }
         catch (InvalidDataException error)
         {
@@ -189,7 +189,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
     /// <summary>
     /// Cleans up an old snapshot, logging errors so they do not fail the new snapshot. Leftovers are removed at the next start.
     /// </summary>
-    private void Tidy(Action old)
+    private void CleanUp(Action old)
     {
         try
         {
@@ -201,5 +201,5 @@ public sealed class FileSnapshotStore : ISnapshotStore
         }
     }
 
-    private string PathOf(string id) => Path.Combine(_directory, id);
+    private string GetPath(string id) => Path.Combine(_directory, id);
 }

@@ -8,9 +8,9 @@ public sealed class MemorySnapshotStore(TimeProvider time) : ISnapshotStore
     private const int Retained = 2;
 
     /// <summary>Newest first; replaced as a whole.</summary>
-    private volatile Kept[] _kept = [];
+    private volatile StoredSnapshot[] _snapshots = [];
 
-    public IReadOnlyList<SnapshotMeta> List() => [.. _kept.Select(k => k.Meta)];
+    public IReadOnlyList<SnapshotMeta> List() => [.. _snapshots.Select(k => k.Meta)];
 
     public IReadOnlyList<string> FindDamage() => [];
 
@@ -25,14 +25,14 @@ public sealed class MemorySnapshotStore(TimeProvider time) : ISnapshotStore
     public Stream Open(SnapshotMeta snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
-        Kept kept = _kept.FirstOrDefault(k => k.Meta.Id == snapshot.Id) ??
+        StoredSnapshot stored = _snapshots.FirstOrDefault(k => k.Meta.Id == snapshot.Id) ??
             throw new FileNotFoundException($"snapshot {snapshot.Id} is gone");
-        return new MemoryStream(kept.State, writable: false);
+        return new MemoryStream(stored.State, writable: false);
     }
 
-    public void Remove(SnapshotMeta snapshot) => _kept = [.. _kept.Where(k => k.Meta.Id != snapshot.Id)];
+    public void Remove(SnapshotMeta snapshot) => _snapshots = [.. _snapshots.Where(k => k.Meta.Id != snapshot.Id)];
 
-    private sealed record Kept(SnapshotMeta Meta, byte[] State);
+    private sealed record StoredSnapshot(SnapshotMeta Meta, byte[] State);
 
     private sealed class Sink(MemorySnapshotStore store, SnapshotMeta meta) : ISnapshotSink
     {
@@ -43,8 +43,8 @@ public sealed class MemorySnapshotStore(TimeProvider time) : ISnapshotStore
         public ValueTask<SnapshotMeta> CommitAsync()
         {
             SnapshotMeta complete = meta with { Size = _state.Length };
-            Kept[] all = [new Kept(complete, _state.ToArray()), .. store._kept];
-            store._kept = [.. all.OrderByDescending(k => (k.Meta.Term, k.Meta.Index)).Take(Retained)];
+            StoredSnapshot[] all = [new StoredSnapshot(complete, _state.ToArray()), .. store._snapshots];
+            store._snapshots = [.. all.OrderByDescending(k => (k.Meta.Term, k.Meta.Index)).Take(Retained)];
             return ValueTask.FromResult(complete);
         }
 

@@ -24,7 +24,7 @@ public static class SavedState
 
     private static string FindSnapshot(string directory)
     {
-        string[] places =
+        string[] paths =
         [
             directory, Path.Combine(directory, FileSnapshotStore.DirectoryName),
             Path.Combine(directory, "raft", FileSnapshotStore.DirectoryName),
@@ -32,7 +32,7 @@ public static class SavedState
         if (File.Exists(Path.Combine(directory, FileSnapshotStore.MetaFile))) return directory;
         SnapshotMeta? newest = null;
         string found = "";
-        foreach (string path in places.Where(Directory.Exists).SelectMany(Directory.EnumerateDirectories))
+        foreach (string path in paths.Where(Directory.Exists).SelectMany(Directory.EnumerateDirectories))
         {
             if (!FileSnapshotStore.IsId(Path.GetFileName(path))) continue;
             SnapshotMeta meta = ReadMeta(path);

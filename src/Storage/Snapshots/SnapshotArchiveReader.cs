@@ -153,9 +153,9 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         {
             _meta = SnapshotMetaJson.Decode(json);
         }
-        catch (InvalidDataException fault)
+        catch (InvalidDataException ex)
         {
-            throw new InvalidDataException($"failed to read snapshot file: failed to decode snapshot metadata: {fault.Message}", fault);
+            throw new InvalidDataException($"failed to read snapshot file: failed to decode snapshot metadata: {ex.Message}", ex);
         }
         _hashes[SnapshotArchive.MetaName] = SHA256.HashData(json);
     }
@@ -179,9 +179,9 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
                 Options = FileOptions.DeleteOnClose,
             }.WithMode(PlatformFiles.PrivateFile));
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            throw new SnapshotFileException("failed to create temp snapshot file: " + FileErrorText.Of(fault), fault);
+            throw new SnapshotFileException("failed to create temp snapshot file: " + FileErrorText.Describe(ex), ex);
         }
     }
 
@@ -191,9 +191,9 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         {
             await to.WriteAsync(bytes, cancellation).ConfigureAwait(false);
         }
-        catch (IOException fault)
+        catch (IOException ex)
         {
-            throw new SnapshotFileException($"failed to read snapshot file: {failed}: {FileErrorText.Of(fault)}", fault);
+            throw new SnapshotFileException($"failed to read snapshot file: {failed}: {FileErrorText.Describe(ex)}", ex);
         }
     }
 

@@ -58,7 +58,7 @@ internal sealed class SnapshotMetaJson
         }
         catch (JsonException error)
         {
-            throw new InvalidDataException(SnapshotMetaFault.Describe(text, error), error);
+            throw new InvalidDataException(SnapshotMetaError.Describe(text, error), error);
         }
         if (json is null) throw new InvalidDataException("the object is missing");
         if (json.Version is < 0 or > NewestVersion) throw new InvalidDataException($"unsupported snapshot version {json.Version}");

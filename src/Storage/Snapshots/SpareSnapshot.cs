@@ -18,7 +18,7 @@ internal sealed class SpareSnapshot(GradualDeleter deleter)
     /// </summary>
     public void KeepOrDelete(string retired)
     {
-        if (_directory is null && IsWorthKeeping(retired))
+        if (_directory is null && ShouldRetain(retired))
         {
             // Make the rename durable, so a crash cannot restore the old name with overwritten contents.
             DiskSync.SyncParentDirectory(retired);
@@ -49,9 +49,9 @@ internal sealed class SpareSnapshot(GradualDeleter deleter)
         return file is not null && CurrentPlatform.Files.CountNames(file) == 1 && CurrentPlatform.Files.HasOtherUser(file) == false;
     }
 
-    private bool IsWorthKeeping(string retired) =>
+    private bool ShouldRetain(string retired) =>
         CurrentPlatform.Files.DetectsSharing
         && new DirectoryInfo(retired).LinkTarget is null
         && new FileInfo(StateIn(retired)) is { Exists: true, Length: > LargeFile.Small } state
-        && deleter.HasRoomToHold(retired, state.Length);
+        && deleter.HasSpaceToHold(retired, state.Length);
 }

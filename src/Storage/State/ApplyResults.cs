@@ -6,5 +6,5 @@ internal static class ApplyResults
     private static readonly object True = true;
     private static readonly object False = false;
 
-    public static object Of(bool verdict) => verdict ? True : False;
+    public static object From(bool verdict) => verdict ? True : False;
 }

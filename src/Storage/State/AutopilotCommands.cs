@@ -34,6 +34,6 @@ internal static class AutopilotCommands
         bool applies = !request.Cas || (stored is not null && stored.ModifyIndex == request.Configuration.ModifyIndex);
         if (applies)
             edit.Autopilot = request.Configuration with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index };
-        return request.Cas ? ApplyResults.Of(applies) : null;
+        return request.Cas ? ApplyResults.From(applies) : null;
     }
 }

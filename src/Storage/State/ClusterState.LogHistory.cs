@@ -22,7 +22,7 @@ public sealed partial class ClusterState
 
     /// <summary>Whether a restore or a recovery has ever discarded commits.</summary>
     public bool HasDiscardedCommits => LastRestoreIndex(watches: null) > 0 || SystemMetadata(LastRecoveryKey, watches: null) is not null
-        || (Row(SystemMetadataCommands.Table, RowKey.OfName(SystemMetadataEntry.ClusterId), watches: null) is { } id
+        || (Row(SystemMetadataCommands.Table, RowKey.FromName(SystemMetadataEntry.ClusterId), watches: null) is { } id
             && id.ModifyIndex != id.CreateIndex);
 
     /// <summary>Returns the history's ID in hexadecimal digits; empty until a leader has assigned the cluster ID.</summary>

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>System metadata queries.</summary>
 public sealed partial class ClusterState
 {
-    private static readonly byte[] s_levelKey = RowKey.OfName(SystemMetadataEntry.StateLevel);
+    private static readonly byte[] s_levelKey = RowKey.FromName(SystemMetadataEntry.StateLevel);
 
     /// <summary>The state level: every server of the cluster can apply content up to this level.</summary>
     public int Level => SystemMetadataCommands.ParseLevel(Row(SystemMetadataCommands.Table, s_levelKey, watches: null)?.Value);
@@ -17,9 +17,9 @@ public sealed partial class ClusterState
 
     /// <summary>Returns a system metadata value, or null if it is not set.</summary>
     /// <param name="key">One of the keys defined in <see cref="SystemMetadataEntry"/>.</param>
-    public string? SystemMetadata(string key, WatchSet? watches) => Row(SystemMetadataCommands.Table, RowKey.OfName(key), watches)?.Value;
+    public string? SystemMetadata(string key, WatchSet? watches) => Row(SystemMetadataCommands.Table, RowKey.FromName(key), watches)?.Value;
 
     /// <summary>Returns an index greater than every index from before the last snapshot restore, or 0 if no restore is recorded.</summary>
     public ulong LastRestoreIndex(WatchSet? watches) =>
-        Row(SystemMetadataCommands.Table, RowKey.OfName(SystemMetadataEntry.LastRestore), watches)?.ModifyIndex ?? 0;
+        Row(SystemMetadataCommands.Table, RowKey.FromName(SystemMetadataEntry.LastRestore), watches)?.ModifyIndex ?? 0;
 }

@@ -9,7 +9,7 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     public QueryResult<PreparedQuery?> PreparedQuery(string id, WatchSet? watches) =>
-        new(IndexOf(IndexNames.PreparedQueries), Row(QueryCommands.Table, RowKey.OfUuid(id), watches));
+        new(IndexOf(IndexNames.PreparedQueries), Row(QueryCommands.Table, RowKey.FromUuid(id), watches));
 
     /// <summary>Returns all prepared queries, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<PreparedQuery>> PreparedQueries(WatchSet? watches) =>
@@ -25,30 +25,30 @@ public sealed partial class ClusterState
     {
         error = idOrName.Length == 0 ? "Missing Query ID" : "";
         if (error.Length > 0) return null;
-        if (UuidText.CheckStrict(idOrName) is null && Row(QueryCommands.Table, RowKey.OfUuid(idOrName), null) is { } identified)
+        if (UuidText.CheckStrict(idOrName) is null && Row(QueryCommands.Table, RowKey.FromUuid(idOrName), null) is { } identified)
         {
             if (!identified.IsTemplate) return identified;
             error = "prepared query templates can only be resolved up by name, not by ID";
             return null;
         }
 
-        byte[] name = RowKey.OfName(idOrName);
+        byte[] name = RowKey.FromName(idOrName);
         PreparedQuery? found = Row(QueryCommands.ByName, name, null) ?? LongestTemplate(name);
         if (found is not { IsTemplate: true }) return found;
         try
         {
             return QueryTemplate.Fill(found, idOrName, segment);
         }
-        catch (HilException fault)
+        catch (HilException ex)
         {
-            error = fault.Message;
+            error = ex.Message;
             return null;
         }
     }
 
     private PreparedQuery? LongestTemplate(ReadOnlySpan<byte> name)
     {
-        ByteMap<PreparedQuery> templates = Tables.Rare.Of(QueryCommands.Templates);
+        ByteMap<PreparedQuery> templates = Tables.Generic.Get(QueryCommands.Templates);
         if (templates.Count == 0) return null;
         for (int length = name.Length; length >= 0; length--)
         {

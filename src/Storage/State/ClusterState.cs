@@ -13,7 +13,7 @@ public sealed partial class ClusterState
 {
     private readonly CatalogLists _lists;
     private readonly CatalogDump _dump;
-    private readonly ChainMemory _chains;
+    private readonly ChainCache _chains;
 
     /// <param name="lastIndex">The index of the last applied command; ignored without a previous state.</param>
     /// <param name="logs">The change logs of a new lineage; ignored with a previous state.</param>
@@ -27,7 +27,7 @@ public sealed partial class ClusterState
         _lists = previous is not null && ReferenceEquals(previous.Tables.ServicesByName, tables.ServicesByName)
             ? previous._lists
             : new CatalogLists(tables.ServicesByName);
-        _chains = previous is not null && HasEntriesOf(previous.Tables, tables) ? previous._chains : new ChainMemory();
+        _chains = previous is not null && HasEntriesOf(previous.Tables, tables) ? previous._chains : new ChainCache();
         _dump = previous?._dump ?? new CatalogDump();
     }
 
@@ -62,7 +62,7 @@ public sealed partial class ClusterState
     }
 
     private static bool HasEntriesOf(StateTables left, StateTables right) =>
-        ReferenceEquals(left.Rare.Of(ConfigEntryWriter.Table), right.Rare.Of(ConfigEntryWriter.Table));
+        ReferenceEquals(left.Generic.Get(ConfigEntryWriter.Table), right.Generic.Get(ConfigEntryWriter.Table));
 
     private IndexRow? Row(string prefix, string name)
     {

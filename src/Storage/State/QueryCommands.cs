@@ -41,7 +41,8 @@ internal static class QueryCommands
     public static void DeleteOfSession(StateEdit edit, ulong index, string session)
     {
         List<PreparedQuery>? ending = null;
-        foreach (ByteMapEntry<PreparedQuery> row in edit.Rows(BySession).WithPrefix(RowKey.OfUuid(session))) (ending ??= []).Add(row.Value);
+        foreach (ByteMapEntry<PreparedQuery> row in edit.Rows(BySession).WithPrefix(RowKey.FromUuid(session)))
+            (ending ??= []).Add(row.Value);
         if (ending is null) return;
         foreach (PreparedQuery query in ending) Remove(edit, index, query);
     }
@@ -64,13 +65,13 @@ internal static class QueryCommands
     {
         if (query.Id.Length == 0) return "Missing Query ID";
         if (UuidText.Check(query.Id) is { } malformed) return $"failed prepared query lookup: index error: {malformed}";
-        PreparedQuery? stored = edit.Get(Table, RowKey.OfUuid(query.Id));
-        if (query.Name.Length > 0 && IsAnother(edit.Get(ByName, RowKey.OfName(query.Name)), stored))
+        PreparedQuery? stored = edit.Get(Table, RowKey.FromUuid(query.Id));
+        if (query.Name.Length > 0 && IsAnother(edit.Get(ByName, RowKey.FromName(query.Name)), stored))
             return $"name '{query.Name}' aliases an existing query name";
         if (query.Name.Length == 0 && query.IsTemplate && IsAnother(edit.Get(Templates, []), stored))
             return "a query template with an empty name already exists";
         // Queries are looked up by ID or name, so a name must not equal an existing query's ID.
-        if (UuidText.CheckStrict(query.Name) is null && edit.Get(Table, RowKey.OfUuid(query.Name)) is not null)
+        if (UuidText.CheckStrict(query.Name) is null && edit.Get(Table, RowKey.FromUuid(query.Name)) is not null)
             return $"name '{query.Name}' aliases an existing query ID";
         if (query.Session.Length > 0)
         {
@@ -78,7 +79,7 @@ internal static class QueryCommands
             if (SessionWriter.Find(edit, query.Session) is null) return $"invalid session {GoText.Quote(query.Session)}";
         }
 
-        if (query.IsTemplate && QueryTemplate.Check(query) is { } fault) return $"failed compiling template: {fault}";
+        if (query.IsTemplate && QueryTemplate.Check(query) is { } error) return $"failed compiling template: {error}";
         Insert(edit, query with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index });
         edit.SetIndex(IndexNames.PreparedQueries, index);
         return null;
@@ -88,11 +89,11 @@ internal static class QueryCommands
 
     private static void Insert(StateEdit edit, PreparedQuery query)
     {
-        byte[] key = RowKey.OfUuid(query.Id);
+        byte[] key = RowKey.FromUuid(query.Id);
         if (edit.Get(Table, key) is { } replaced) RemoveOtherRows(edit, replaced);
         edit.Set(Table, key, query);
-        if (query.Name.Length > 0) edit.Set(ByName, RowKey.OfName(query.Name), query);
-        if (query.IsTemplate) edit.Set(Templates, RowKey.OfName(query.Name), query);
+        if (query.Name.Length > 0) edit.Set(ByName, RowKey.FromName(query.Name), query);
+        if (query.IsTemplate) edit.Set(Templates, RowKey.FromName(query.Name), query);
         if (query.Session.Length > 0) edit.Set(BySession, SessionKey(query), query);
     }
 
@@ -100,23 +101,23 @@ internal static class QueryCommands
     {
         if (UuidText.Check(id) is { } malformed)
             return $"failed prepared query delete: failed prepared query lookup: index error: {malformed}";
-        if (edit.Get(Table, RowKey.OfUuid(id)) is { } query) Remove(edit, index, query);
+        if (edit.Get(Table, RowKey.FromUuid(id)) is { } query) Remove(edit, index, query);
         return null;
     }
 
     private static void Remove(StateEdit edit, ulong index, PreparedQuery query)
     {
-        edit.Remove(Table, RowKey.OfUuid(query.Id));
+        edit.Remove(Table, RowKey.FromUuid(query.Id));
         RemoveOtherRows(edit, query);
         edit.SetIndex(IndexNames.PreparedQueries, index);
     }
 
     private static void RemoveOtherRows(StateEdit edit, PreparedQuery query)
     {
-        if (query.Name.Length > 0) edit.Remove(ByName, RowKey.OfName(query.Name));
-        if (query.IsTemplate) edit.Remove(Templates, RowKey.OfName(query.Name));
+        if (query.Name.Length > 0) edit.Remove(ByName, RowKey.FromName(query.Name));
+        if (query.IsTemplate) edit.Remove(Templates, RowKey.FromName(query.Name));
         if (query.Session.Length > 0) edit.Remove(BySession, SessionKey(query));
     }
 
-    private static byte[] SessionKey(PreparedQuery query) => [.. RowKey.OfUuid(query.Session), 0, .. RowKey.OfUuid(query.Id)];
+    private static byte[] SessionKey(PreparedQuery query) => [.. RowKey.FromUuid(query.Session), 0, .. RowKey.FromUuid(query.Id)];
 }

@@ -15,7 +15,7 @@ public static class RaftCommands
     internal static object? Apply(StateEdit edit, ulong index, ReadOnlySpan<byte> data)
     {
         if (data.IsEmpty) throw new FatalApplyException(index, default, "it has no type byte");
-        CommandType type = TypeOf(data);
+        CommandType type = GetType(data);
         if (s_byType.TryGetValue(type, out RaftCommand? command))
         {
             object? result = command.Apply(edit, index, data[1..]);
@@ -27,7 +27,7 @@ public static class RaftCommands
     }
 
     /// <summary>Returns the type of a non-empty command.</summary>
-    internal static CommandType TypeOf(ReadOnlySpan<byte> data) => (CommandType)(data[0] & ~CommandCodec.IgnoreUnknown);
+    internal static CommandType GetType(ReadOnlySpan<byte> data) => (CommandType)(data[0] & ~CommandCodec.IgnoreUnknown);
 
     private static class Cached<T>
         where T : class, ICommandRequest

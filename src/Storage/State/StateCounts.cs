@@ -9,7 +9,7 @@ public readonly record struct StateCounts(int Nodes, int Services, int Instances
 /// <summary>The number of checks in each status.</summary>
 public readonly record struct CheckCounts(int Passing, int Warning, int Critical)
 {
-    public static CheckCounts Of(IEnumerable<HealthCheck> checks) =>
+    public static CheckCounts Create(IEnumerable<HealthCheck> checks) =>
         checks.Aggregate(default(CheckCounts), static (counts, check) => counts.With(check));
 
     /// <summary>Adds a check to the counts. Any status other than passing or warning counts as critical.</summary>

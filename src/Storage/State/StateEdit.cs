@@ -89,7 +89,7 @@ internal sealed partial class StateEdit(StateTables tables)
         SessionsByCheck.Freeze(),
         Coordinates.Freeze(),
         FreezeIndex(),
-        Rare.Freeze(),
+        Generic.Freeze(),
         Autopilot);
 
     /// <summary>Replaces the current tables with <paramref name="version"/>.</summary>
@@ -112,7 +112,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Coordinates.Reset(version.Coordinates);
         Index.Reset(version.Index);
         KvIndex = null;
-        Rare.Reset(version.Rare);
+        Generic.Reset(version.Generic);
         Autopilot = version.Autopilot;
     }
 

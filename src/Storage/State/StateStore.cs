@@ -131,7 +131,7 @@ public sealed class StateStore(
         ReadOnlySpan<byte> command = CommandEnvelope.Open(data, out CommandOrigin? origin);
         _edit.Origin = origin;
         if (origin?.WriteId is null) return Execute(index, command);
-        if (WriteResults.TryAnswer(_edit, origin, out object? result)) return result;
+        if (WriteResults.TryGetResult(_edit, origin, out object? result)) return result;
         result = Execute(index, command);
         WriteResults.Add(_edit, origin, result ?? AclCommands.FindStored(_edit, command));
         return result;
@@ -151,8 +151,8 @@ public sealed class StateStore(
             return null;
         }
 
-        CommandType type = RaftCommands.TypeOf(command);
-        if (type == CommandType.SystemMetadata && AnnounceLevel(SystemMetadataCommands.LevelOf(_edit)) is { } error)
+        CommandType type = RaftCommands.GetType(command);
+        if (type == CommandType.SystemMetadata && AnnounceLevel(SystemMetadataCommands.GetLevel(_edit)) is { } error)
             throw new FatalApplyException(index, type, error);
         _timings.Record(type, _edit.Operation, start);
         return result;

@@ -20,7 +20,7 @@ namespace Consul.Fast.Storage.State;
 /// <param name="SessionsByCheck">Sessions that depend on a check, by node, check ID and session ID.</param>
 /// <param name="Coordinates">By node, segment.</param>
 /// <param name="Index">By row name.</param>
-/// <param name="Rare">All other, rarely written tables.</param>
+/// <param name="Generic">All other, rarely written tables.</param>
 /// <param name="Autopilot">The autopilot configuration, or null if there is none.</param>
 internal sealed record StateTables(
     ByteMap<DirEntry> Kv,
@@ -39,7 +39,7 @@ internal sealed record StateTables(
     [property: Derived] ByteMap<Session> SessionsByCheck,
     ByteMap<Coordinate> Coordinates,
     ByteMap<IndexRow> Index,
-    RareTables Rare,
+    GenericTables Generic,
     AutopilotConfiguration? Autopilot)
 {
     public static readonly StateTables Empty = new(
@@ -59,7 +59,7 @@ internal sealed record StateTables(
         ByteMap<Session>.Empty,
         ByteMap<Coordinate>.Empty,
         ByteMap<IndexRow>.Empty,
-        RareTables.Empty,
+        GenericTables.Empty,
         Autopilot: null);
 }
 

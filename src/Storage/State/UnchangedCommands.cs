@@ -26,19 +26,19 @@ public static class UnchangedCommands
     /// <summary>Applies a command to a scratch copy of the state.</summary>
     /// <param name="result">The result that the state machine would return.</param>
     /// <returns>False if the command changes the state or must go through the log for another reason.</returns>
-    public static bool TryAnswer(ClusterState state, ReadOnlySpan<byte> command, out object? result)
+    public static bool TryGetResult(ClusterState state, ReadOnlySpan<byte> command, out object? result)
     {
         ArgumentNullException.ThrowIfNull(state);
         result = null;
         command = CommandEnvelope.Open(command, out CommandOrigin? origin);
-        if (command.IsEmpty || !IsTaken(RaftCommands.TypeOf(command))) return false;
+        if (command.IsEmpty || !IsTaken(RaftCommands.GetType(command))) return false;
         // A key promises the first result to later requests, and a retry may have one already. Other writes can be repeated if no-ops.
         if (origin?.WriteId is { MayBeRetry: true }) return false;
         var edit = new StateEdit(state.Tables) { Origin = origin };
-        object? answer;
+        object? response;
         try
         {
-            answer = RaftCommands.Apply(edit, NoIndex, command);
+            response = RaftCommands.Apply(edit, NoIndex, command);
         }
         catch (FatalApplyException)
         {
@@ -47,8 +47,8 @@ public static class UnchangedCommands
         }
 
         if (edit.Changes.Count > 0 || edit.LockDelays.Count > 0 || edit.Freeze() != state.Tables) return false;
-        if (answer is TxnResponse { Errors: { } errors } && errors.Any(NamesIndex)) return false;
-        result = answer;
+        if (response is TxnResponse { Errors: { } errors } && errors.Any(NamesIndex)) return false;
+        result = response;
         return true;
     }
 
@@ -68,14 +68,14 @@ public static class UnchangedCommands
         if (state.FindNode(request.Node) is not { } node || node.Address != request.Address) return false;
         if (request.Service is { } service)
         {
-            NodeService? known = state.Tables.Services.Get(KeyOf(request.Node, service.Id));
+            NodeService? known = state.Tables.Services.Get(GetKey(request.Node, service.Id));
             if (known?.Service != service.Service || known.Port != service.Port || known.Address != service.Address) return false;
         }
 
         foreach (HealthCheck? check in (ReadOnlySpan<HealthCheck?>)[request.Check, .. request.Checks ?? []])
         {
             if (check is null) continue;
-            HealthCheck? known = state.Tables.Checks.Get(KeyOf(request.Node, check.CheckId));
+            HealthCheck? known = state.Tables.Checks.Get(GetKey(request.Node, check.CheckId));
             if (known is null || known.Status != check.Status || known.Output != check.Output) return false;
         }
 
@@ -129,7 +129,7 @@ public static class UnchangedCommands
     private static bool IsSame(DirEntry entry, DirEntry request) =>
         entry.Expiry is null && request.Expiry is null && entry.Flags == request.Flags && entry.Value.AsSpan().SequenceEqual(request.Value);
 
-    private static byte[] KeyOf(string node, string id)
+    private static byte[] GetKey(string node, string id)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(node);

@@ -32,7 +32,7 @@ internal sealed class ByteMap<TValue>(ByteMapNode? root, int count)
 
     internal static bool TryGet(ByteMapNode? node, ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out TValue value)
     {
-        while (node is ByteMapInner inner) node = inner.Items[inner.Keys.ChildOf(key)];
+        while (node is ByteMapInner inner) node = inner.Items[inner.Keys.GetChild(key)];
         if (node is not null)
         {
             int position = node.Keys.Search(key, out bool found);

@@ -148,7 +148,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         }
 
         ByteMapInner inner = shared.EditableBy(_owner);
-        int position = inner.Keys.ChildOf(key);
+        int position = inner.Keys.GetChild(key);
         ReplaceChild(inner, position, RemoveExisting(inner.Items[position], key));
         return inner.Count == 0 ? null : inner;
     }
@@ -157,16 +157,16 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     {
         if (node is not ByteMapInner shared) return RemovePrefixInLeaf((ByteMapNode<TValue>)node, prefix);
         ByteMapInner inner = shared.EditableBy(_owner);
-        int position = inner.Keys.ChildOf(prefix);
+        int position = inner.Keys.GetChild(prefix);
         ByteMapNode? first = RemovePrefix(inner.Items[position], prefix);
         if (first is null) inner.RemoveRun(position, 1);
         else inner.Items[position++] = first;
 
         // A child is entirely within the range if both its lower bound and its successor's are.
-        int last = inner.Keys.EndOf(prefix, position) - 1;
+        int last = inner.Keys.GetEnd(prefix, position) - 1;
         if (last >= position)
         {
-            for (int i = position; i < last; i++) _count -= CountOf(inner.Items[i]);
+            for (int i = position; i < last; i++) _count -= GetCount(inner.Items[i]);
             ByteMapNode? rest = RemovePrefix(inner.Items[last], prefix);
             if (rest is not null) inner.Items[last] = rest;
             inner.RemoveRun(position, last - position + (rest is null ? 1 : 0));
@@ -179,7 +179,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     private ByteMapNode<TValue>? RemovePrefixInLeaf(ByteMapNode<TValue> leaf, ReadOnlySpan<byte> prefix)
     {
         int position = leaf.Keys.LowerBound(prefix, out _);
-        int length = leaf.Keys.EndOf(prefix, position) - position;
+        int length = leaf.Keys.GetEnd(prefix, position) - position;
         if (length == 0) return leaf;
         _count -= length;
         if (length == leaf.Count) return null;
@@ -188,11 +188,11 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return editable;
     }
 
-    private static int CountOf(ByteMapNode node)
+    private static int GetCount(ByteMapNode node)
     {
         if (node is not ByteMapInner inner) return node.Count;
         int count = 0;
-        for (int i = 0; i < inner.Count; i++) count += CountOf(inner.Items[i]);
+        for (int i = 0; i < inner.Count; i++) count += GetCount(inner.Items[i]);
         return count;
     }
 

@@ -31,7 +31,7 @@ internal abstract class ByteMapNode(long owner, NodeKeys keys)
 /// <summary>A node and its items: values in a leaf, children in an inner node.</summary>
 internal sealed class ByteMapNode<TItem> : ByteMapNode
 {
-    private NodePlaces<TItem> _items;
+    private NodeSlots<TItem> _items;
 
     public ByteMapNode(long owner)
         : base(owner, new NodeKeys(owner))

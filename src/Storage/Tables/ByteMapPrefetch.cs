@@ -17,11 +17,11 @@ internal static class ByteMapPrefetch
 
     /// <param name="keys">At most <see cref="Width"/>.</param>
     /// <param name="near">Receives each key's value, or the value of a neighboring key.</param>
-    public static void Ways<TValue>(ByteMapNode root, ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<TValue> near)
+    public static void PrefetchPaths<TValue>(ByteMapNode root, ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<TValue> near)
         where TValue : class
     {
-        var places = default(Places);
-        Span<ByteMapNode> nodes = places[..keys.Length];
+        var positions = default(Positions);
+        Span<ByteMapNode> nodes = positions[..keys.Length];
         nodes.Fill(root);
         // All leaves are at the same depth.
         while (nodes is [ByteMapInner, ..])
@@ -29,7 +29,7 @@ internal static class ByteMapPrefetch
             for (int i = 0; i < nodes.Length; i++)
             {
                 var inner = (ByteMapInner)nodes[i];
-                nodes[i] = inner.Items[inner.Keys.ChildOf(keys[i].Span)];
+                nodes[i] = inner.Items[inner.Keys.GetChild(keys[i].Span)];
                 ProcessorCache.Prefetch(nodes[i], NodeLines);
             }
 
@@ -47,7 +47,7 @@ internal static class ByteMapPrefetch
     }
 
     [InlineArray(Width)]
-    private struct Places
+    private struct Positions
     {
         private ByteMapNode _first;
     }

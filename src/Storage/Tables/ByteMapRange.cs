@@ -36,14 +36,14 @@ internal ref struct ByteMapRange<TValue>
         ByteMapNode node = root;
         while (node is ByteMapInner inner)
         {
-            int child = inner.Keys.ChildOf(start);
+            int child = inner.Keys.GetChild(start);
             Push(inner, child);
             node = inner.Items[child];
         }
 
         _leaf = (ByteMapNode<TValue>)node;
         _position = node.Keys.LowerBound(start, out _) - 1;
-        _end = node.Keys.EndOf(prefix, _position + 1);
+        _end = node.Keys.GetEnd(prefix, _position + 1);
     }
 
     public readonly ByteMapEntry<TValue> Current => new(_leaf!.Keys[_position], _leaf.Items[_position]);
@@ -75,7 +75,7 @@ internal ref struct ByteMapRange<TValue>
 
             _leaf = (ByteMapNode<TValue>)node;
             _position = 0;
-            _end = node.Keys.EndOf(_prefix, 0);
+            _end = node.Keys.GetEnd(_prefix, 0);
             return _end > 0;
         }
 

@@ -22,8 +22,8 @@ internal sealed class NodeKeys(long owner)
     private Start _start;
 
     /// <summary>The head of each key. Unused slots hold the maximum value.</summary>
-    private NodePlaces<ulong> _heads;
-    private NodePlaces<byte[]> _keys;
+    private NodeSlots<ulong> _heads;
+    private NodeSlots<byte[]> _keys;
 
     public int Count { get; private set; }
 
@@ -50,7 +50,7 @@ internal sealed class NodeKeys(long owner)
     }
 
     /// <summary>Returns the position of the child that would contain <paramref name="key"/>.</summary>
-    public int ChildOf(ReadOnlySpan<byte> key)
+    public int GetChild(ReadOnlySpan<byte> key)
     {
         int position = LowerBound(key, out bool found);
         return found || position == 0 ? position : position - 1;
@@ -62,7 +62,7 @@ internal sealed class NodeKeys(long owner)
     public int Search(ReadOnlySpan<byte> key, out bool found)
     {
         ReadOnlySpan<ulong> heads = _heads[..Count];
-        ulong head = HeadOf(key, _shared);
+        ulong head = GetHead(key, _shared);
         int low = CountBelow(head);
         int high = low;
         while (high < heads.Length && heads[high] == head) high++;
@@ -85,10 +85,10 @@ internal sealed class NodeKeys(long owner)
     }
 
     /// <summary>Returns the position of the key that <see cref="Search"/> will most likely read, without reading any key.</summary>
-    public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(HeadOf(key, _shared)), Count - 1);
+    public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(GetHead(key, _shared)), Count - 1);
 
     /// <summary>Returns the end of the run of keys that begins at <paramref name="position"/> and has <paramref name="prefix"/>.</summary>
-    public int EndOf(ReadOnlySpan<byte> prefix, int position)
+    public int GetEnd(ReadOnlySpan<byte> prefix, int position)
     {
         if (position < Count && _keys[Count - 1].AsSpan().StartsWith(prefix)) return Count;
         while (position < Count && _keys[position].AsSpan().StartsWith(prefix)) position++;
@@ -99,7 +99,7 @@ internal sealed class NodeKeys(long owner)
     public void Set(int position, byte[] key)
     {
         _keys[position] = key;
-        if (Count > 1 && key.AsSpan().CommonPrefixLength(_keys[position == 0 ? 1 : 0]) >= _shared) _heads[position] = HeadOf(key, _shared);
+        if (Count > 1 && key.AsSpan().CommonPrefixLength(_keys[position == 0 ? 1 : 0]) >= _shared) _heads[position] = GetHead(key, _shared);
         else ReadHeads();
     }
 
@@ -142,12 +142,12 @@ internal sealed class NodeKeys(long owner)
     {
         _shared = _keys[0].AsSpan().CommonPrefixLength(_keys[Count - 1]);
         _keys[0].AsSpan(0, Math.Min(_shared, StartMax)).CopyTo(_start);
-        for (int i = 0; i < Count; i++) _heads[i] = HeadOf(_keys[i], _shared);
+        for (int i = 0; i < Count; i++) _heads[i] = GetHead(_keys[i], _shared);
         _heads[Count..].Fill(ulong.MaxValue);
     }
 
     /// <summary>Reads eight bytes as a big-endian integer, padded with zeros past the end of the key.</summary>
-    private static ulong HeadOf(ReadOnlySpan<byte> key, int start)
+    private static ulong GetHead(ReadOnlySpan<byte> key, int start)
     {
         int length = key.Length - start;
         if (length >= sizeof(ulong)) return BinaryPrimitives.ReadUInt64BigEndian(key[start..]);

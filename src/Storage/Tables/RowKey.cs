@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.Tables;
 internal static class RowKey
 {
     /// <summary>Returns the key for a case-insensitive name.</summary>
-    public static byte[] OfName(string name)
+    public static byte[] FromName(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddLower(name);
@@ -15,7 +15,7 @@ internal static class RowKey
     }
 
     /// <summary>Returns the key prefix of all rows under a name.</summary>
-    public static byte[] ScopeOf(string name)
+    public static byte[] GetScope(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(name);
@@ -23,7 +23,7 @@ internal static class RowKey
     }
 
     /// <summary>Returns the key for a UUID.</summary>
-    public static byte[] OfUuid(string id)
+    public static byte[] FromUuid(string id)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddUuid(id);
@@ -31,7 +31,7 @@ internal static class RowKey
     }
 
     /// <summary>Returns the key for a case-sensitive string.</summary>
-    public static byte[] OfText(string text) => Encoding.UTF8.GetBytes(text);
+    public static byte[] FromText(string text) => Encoding.UTF8.GetBytes(text);
 
     /// <summary>Appends <c>name\0</c>, the key prefix of all rows under a node or service.</summary>
     public static void AddScope(ref this KeyBuilder key, string name)

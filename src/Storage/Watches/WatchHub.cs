@@ -41,7 +41,7 @@ public sealed class WatchHub(TimerWheel timers)
         {
             if (_publishedVersion > seenVersion) return ValueTask.FromResult(WakeReason.Changed);
             foreach (WatchSet.Topic topic in watches.Topics)
-                _tables[(int)topic.Table].Subscribe(watches.KeyOf(topic), topic.IsPrefix, waiter);
+                _tables[(int)topic.Table].Subscribe(watches.GetKey(topic), topic.IsPrefix, waiter);
             _sleeping++;
         }
 

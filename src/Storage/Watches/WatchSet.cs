@@ -24,7 +24,7 @@ public sealed class WatchSet
         _keys.ResetWrittenCount();
     }
 
-    internal ReadOnlySpan<byte> KeyOf(Topic topic) => _keys.WrittenSpan[topic.Key];
+    internal ReadOnlySpan<byte> GetKey(Topic topic) => _keys.WrittenSpan[topic.Key];
 
     private void Add(WatchTable table, ReadOnlySpan<byte> key, bool isPrefix)
     {
@@ -63,6 +63,6 @@ public enum WatchTable : byte
     /// <summary>Rows of the index table, by lowercased name: the cheapest watch for a service (<c>service.web</c>).</summary>
     Index,
 
-    /// <summary>Rows of all other tables; by <see cref="Tables.GenericTable{TRow}.TopicOf"/>.</summary>
-    Rare,
+    /// <summary>Rows of all other tables; by <see cref="Tables.GenericTable{TRow}.GetTopic"/>.</summary>
+    Generic,
 }

@@ -17,11 +17,11 @@ internal static class FinalChecks
     {
         cluster.HealAll();
         await cluster.WaitForLeader(deadline: s_healing);
-        int before = load.Records.AnsweredWrites;
-        await Until.True(() => load.Records.AnsweredWrites > before + 100, "clients are served after all faults");
+        int before = load.Records.CompletedWrites;
+        await Until.True(() => load.Records.CompletedWrites > before + 100, "clients are served after all faults");
         await load.StopAsync();
         await Converged(cluster);
-        await EverythingIsThere([.. cluster.Servers.Select(static server => server.Http)], load, cluster.Diary);
+        await EverythingIsThere([.. cluster.Servers.Select(static server => server.Http)], load, cluster.TestJournal);
         LogsAreClean(cluster.Servers);
     }
 
@@ -35,13 +35,13 @@ internal static class FinalChecks
             await Until.True(
                 async () => (difference = await Difference(cluster)).Length == 0, "all servers are alike", s_healing);
         }
-        catch (TimeoutException fault)
+        catch (TimeoutException ex)
         {
             string states = string.Join('\n', (await States(cluster)).Select((state, index) => $"{cluster.Servers[index].Name}: {state}"));
-            throw new TimeoutException($"{fault.Message}\n{difference}\n{states}", fault);
+            throw new TimeoutException($"{ex.Message}\n{difference}\n{states}", ex);
         }
 
-        foreach (RaftState? state in await States(cluster)) cluster.Diary.Note($"at last: {state}");
+        foreach (RaftState? state in await States(cluster)) cluster.TestJournal.Note($"at last: {state}");
     }
 
     /// <summary>Asserts that no server logged a crash and that every server that should be running is running.</summary>
@@ -69,15 +69,15 @@ internal static class FinalChecks
     {
         RaftState?[] states = await States(cluster);
         if (states.Any(static state => state is null)) return "not all answer";
-        if (states.Count(static state => state!.Leads) != 1) return "not exactly one leads";
+        if (states.Count(static state => state!.IsLeader) != 1) return "not exactly one leads";
         if (states.Select(static state => state!.Term).Distinct().Count() != 1) return "terms differ";
         if (!states.All(static state => state!.IsSettled)) return "not all is applied";
         if (states.Select(static state => state!.Applied).Distinct().Count() != 1) return "indexes differ";
         foreach (string path in (string[])["/v1/kv/?recurse&stale", "/v1/catalog/nodes?stale", "/v1/session/list?stale"])
         {
             Reply[] replies = await Task.WhenAll(cluster.Servers.Select(server => server.Http.Get(path)));
-            if (replies.Any(static reply => reply.Answer is not { Status: 200 or 404 })) return $"{path}: not all answer: {replies.First(r => !r.Is(200))}";
-            int different = Array.FindIndex(replies, reply => reply.Answer!.Text != replies[0].Answer!.Text);
+            if (replies.Any(static reply => reply.Response is not { Status: 200 or 404 })) return $"{path}: not all answer: {replies.First(r => !r.Is(200))}";
+            int different = Array.FindIndex(replies, reply => reply.Response!.Text != replies[0].Response!.Text);
             if (different > 0) return $"{path}: {cluster.Servers[different].Name} differs from {cluster.Servers[0].Name}";
         }
 
@@ -86,12 +86,12 @@ internal static class FinalChecks
 
     /// <summary>Verifies the final state against the clients' records, and checks that their history is linearizable.</summary>
     /// <param name="servers">HTTP clients for the datacenter that the load ran against.</param>
-    public static async Task EverythingIsThere(IReadOnlyList<LabHttp> servers, ClientLoad load, Diary diary)
+    public static async Task EverythingIsThere(IReadOnlyList<LabHttp> servers, ClientLoad load, TestJournal testJournal)
     {
         LoadRecords records = load.Records;
         Dictionary<string, string> journal = KvListing.Read(await servers[0].Get($"/v1/kv/{Journal.Folder}?recurse"));
-        NoFaults("journal", records.Journal.Faults(journal));
-        NoFaults("loose reads", records.Loose.Faults());
+        AssertNoErrors("journal", records.Journal.FindErrors(journal));
+        AssertNoErrors("loose reads", records.Loose.FindErrors());
 
         var reader = new RegisterClient(FinalReader, 0, servers, records, () => 0);
         for (int era = 0; era < load.Eras(); era++)
@@ -104,15 +104,15 @@ internal static class FinalChecks
 
         IReadOnlyList<Operation> operations = records.History.Operations;
         HistoryCheck check = Linearizability.Check(operations);
-        diary.Note(
+        testJournal.Note(
             $"{operations.Count} operations on registers, {operations.Count(static each => each.IsUnknown)} of unknown outcome; "
             + $"{records.Journal.Acknowledged} keys in the journal; {check}");
         Assert.True(check.Verdict == Verdict.Linearizable, check.ToString());
     }
 
-    private static void NoFaults(string what, IEnumerable<string> faults)
+    private static void AssertNoErrors(string what, IEnumerable<string> errors)
     {
-        string[] found = [.. faults];
+        string[] found = [.. errors];
         Assert.True(found.Length == 0, $"{what}: {found.Length} faults\n{string.Join('\n', found.Take(20))}");
     }
 }

@@ -11,14 +11,14 @@ internal sealed class LabCluster : IDisposable
     private readonly List<LabServer> _servers = [];
     private bool _disposed;
 
-    private LabCluster(int servers, Diary diary)
+    private LabCluster(int servers, TestJournal journal)
     {
-        Diary = diary;
-        _network = LabNetwork.Create(diary.Lab, servers);
+        TestJournal = journal;
+        _network = LabNetwork.Create(journal.Lab, servers);
         _silent = new SilentService(_network.Home);
     }
 
-    public Diary Diary { get; }
+    public TestJournal TestJournal { get; }
 
     public LabNetwork Network => _network;
 
@@ -29,11 +29,11 @@ internal sealed class LabCluster : IDisposable
 
     /// <summary>Starts a new cluster and waits until it has a leader and all servers are voters.</summary>
     /// <param name="config">Additional JSON configuration keys, without the enclosing braces.</param>
-    public static async Task<LabCluster> StartAsync(int servers, Diary diary, string config = "", int raftMultiplier = 1)
+    public static async Task<LabCluster> StartAsync(int servers, TestJournal journal, string config = "", int raftMultiplier = 1)
     {
         LabMachine.Require();
         Sweep.DeadRuns();
-        var cluster = new LabCluster(servers, diary);
+        var cluster = new LabCluster(servers, journal);
         AppDomain.CurrentDomain.ProcessExit += (_, _) => cluster.Dispose();
         try
         {
@@ -41,7 +41,7 @@ internal sealed class LabCluster : IDisposable
             for (int index = 0; index < servers; index++)
             {
                 cluster._servers.Add(new LabServer(index, cluster.Network, text, DiskMegabytes));
-                diary.Keep(cluster._servers[index].LogFile);
+                journal.Keep(cluster._servers[index].LogFile);
             }
 
             foreach (LabServer server in cluster.Servers) server.Start();
@@ -51,7 +51,7 @@ internal sealed class LabCluster : IDisposable
         }
         catch
         {
-            diary.Save();
+            journal.Save();
             cluster.Dispose();
             throw;
         }
@@ -62,7 +62,7 @@ internal sealed class LabCluster : IDisposable
     {
         among ??= Servers;
         RaftState?[] states = await Task.WhenAll(among.Select(server => server.RaftAsync()));
-        return among.Zip(states).Where(static each => each.Second is { Leads: true }).OrderByDescending(static each => each.Second!.Term)
+        return among.Zip(states).Where(static each => each.Second is { IsLeader: true }).OrderByDescending(static each => each.Second!.Term)
             .Select(static each => each.First).FirstOrDefault();
     }
 
@@ -98,7 +98,7 @@ internal sealed class LabCluster : IDisposable
         Network.HealAll();
         foreach (LabServer server in Servers)
         {
-            server.Disk.GoOn();
+            server.Disk.Resume();
             server.Disk.Free();
             server.SyncFaults.Heal();
             server.GiveFiles();

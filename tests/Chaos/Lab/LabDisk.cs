@@ -61,7 +61,7 @@ internal sealed class LabDisk : IDisposable
         _stalled = true;
     }
 
-    public void GoOn()
+    public void Resume()
     {
         if (!_stalled) return;
         Tool.Run("fsfreeze", "--unfreeze", Path);

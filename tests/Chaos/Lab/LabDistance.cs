@@ -25,32 +25,32 @@ internal sealed partial class LabDistance : IDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private readonly SafeFileHandle[] _ends;
-    private readonly Channel<(long Due, byte[] Packet)>[,] _ways;
+    private readonly Channel<(long Due, byte[] Packet)>[,] _datacenters;
     private readonly IPAddress[] _addresses;
 
     /// <param name="servers">The number of servers.</param>
-    /// <param name="delayOf">The one-way delay from one server to another; zero leaves the pair's route unchanged.</param>
-    public LabDistance(LabNetwork network, int servers, Func<int, int, TimeSpan> delayOf)
+    /// <param name="getDelay">The one-way delay from one server to another; zero leaves the pair's route unchanged.</param>
+    public LabDistance(LabNetwork network, int servers, Func<int, int, TimeSpan> getDelay)
     {
         _addresses = [.. Enumerable.Range(0, servers).Select(server => IPAddress.Parse(network.Address(server)))];
         _ends = [.. Enumerable.Range(0, servers).Select(server => Open(network, server))];
-        _ways = new Channel<(long, byte[])>[servers, servers];
+        _datacenters = new Channel<(long, byte[])>[servers, servers];
         for (int from = 0; from < servers; from++)
         {
-            string device = NameOf(network, from);
+            string device = GetName(network, from);
             for (int to = 0; to < servers; to++)
             {
-                TimeSpan delay = delayOf(from, to);
+                TimeSpan delay = getDelay(from, to);
                 if (from == to || delay == TimeSpan.Zero) continue;
                 Tool.Run("ip", "-n", network.Namespace(from), "route", "add", network.Address(to), "dev", device, "src", network.Address(from));
                 var way = Channel.CreateBounded<(long, byte[])>(new BoundedChannelOptions(QueuedMax) { FullMode = BoundedChannelFullMode.DropWrite });
-                _ways[from, to] = way;
+                _datacenters[from, to] = way;
                 int end = to;
                 _ = Task.Run(() => DeliverAsync(way.Reader, end));
             }
 
             int begin = from;
-            var reader = new Thread(() => Read(begin, delayOf)) { IsBackground = true, Name = device };
+            var reader = new Thread(() => Read(begin, getDelay)) { IsBackground = true, Name = device };
             reader.Start();
         }
     }
@@ -63,22 +63,22 @@ internal sealed partial class LabDistance : IDisposable
         _stop.Dispose();
     }
 
-    private static string NameOf(LabNetwork network, int server) => $"{network.Namespace(server)}t";
+    private static string GetName(LabNetwork network, int server) => $"{network.Namespace(server)}t";
 
     private static SafeFileHandle Open(LabNetwork network, int server)
     {
         SafeFileHandle handle = File.OpenHandle(Device, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         byte[] request = new byte[RequestBytes];
-        Encoding.ASCII.GetBytes(NameOf(network, server), request);
+        Encoding.ASCII.GetBytes(GetName(network, server), request);
         BitConverter.TryWriteBytes(request.AsSpan(NameBytes), PacketsOnly);
         if (Control(handle, AttachDevice, request) != 0)
             throw new InvalidOperationException($"{Device}: error {Marshal.GetLastPInvokeError().ToString(CultureInfo.InvariantCulture)}");
-        Tool.Run("ip", "link", "set", NameOf(network, server), "netns", network.Namespace(server));
-        Tool.Run("ip", "-n", network.Namespace(server), "link", "set", NameOf(network, server), "up");
+        Tool.Run("ip", "link", "set", GetName(network, server), "netns", network.Namespace(server));
+        Tool.Run("ip", "-n", network.Namespace(server), "link", "set", GetName(network, server), "up");
         return handle;
     }
 
-    private void Read(int from, Func<int, int, TimeSpan> delayOf)
+    private void Read(int from, Func<int, int, TimeSpan> getDelay)
     {
         byte[] packet = new byte[PacketBytesMax];
         try
@@ -89,8 +89,8 @@ internal sealed partial class LabDistance : IDisposable
                 if (length < 0) return;
                 if (length < DestinationOffset + 4) continue;
                 int to = Array.IndexOf(_addresses, new IPAddress(packet.AsSpan(DestinationOffset, 4)));
-                if (to < 0 || _ways[from, to] is not { } way) continue;
-                long due = Stopwatch.GetTimestamp() + (long)(delayOf(from, to).TotalSeconds * Stopwatch.Frequency);
+                if (to < 0 || _datacenters[from, to] is not { } way) continue;
+                long due = Stopwatch.GetTimestamp() + (long)(getDelay(from, to).TotalSeconds * Stopwatch.Frequency);
                 way.Writer.TryWrite((due, packet[..length]));
             }
         }

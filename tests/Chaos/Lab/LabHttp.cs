@@ -45,16 +45,16 @@ internal sealed class LabHttp : IDisposable
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request);
-            return new Reply(ReplyKind.Answered, await Answer.Read(response), "");
+            return new Reply(ReplyKind.Responded, await AgentResponse.Read(response), "");
         }
-        catch (HttpRequestException fault)
+        catch (HttpRequestException ex)
         {
-            bool refused = fault.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            return new Reply(refused ? ReplyKind.NotSent : ReplyKind.Lost, null, fault.Message);
+            bool rejected = ex.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+            return new Reply(rejected ? ReplyKind.NotSent : ReplyKind.Lost, null, ex.Message);
         }
-        catch (Exception fault) when (fault is OperationCanceledException or IOException)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException)
         {
-            return new Reply(ReplyKind.Lost, null, fault.Message);
+            return new Reply(ReplyKind.Lost, null, ex.Message);
         }
     }
 }

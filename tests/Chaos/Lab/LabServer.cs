@@ -110,16 +110,16 @@ internal sealed class LabServer : IDisposable
 
     /// <summary>Returns the server's Raft state, or null if it does not respond.</summary>
     public async Task<RaftState?> RaftAsync() =>
-        (await Http.Get("/v1/agent/self")).Answer is { Status: 200 } answer ? RaftState.Of(answer.Json) : null;
+        (await Http.Get("/v1/agent/self")).Response is { Status: 200 } response ? RaftState.From(response.Json) : null;
 
     /// <summary>Returns the node names of the voters as this server sees them, or null if it does not respond.</summary>
     public async Task<IReadOnlyList<string>?> VotersAsync()
     {
         Reply reply = await Http.Get("/v1/operator/raft/configuration?stale");
-        if (reply.Answer is not { Status: 200 } answer) return null;
+        if (reply.Response is not { Status: 200 } response) return null;
         return
         [
-            .. answer.Json.GetProperty("Servers").EnumerateArray().Where(static each => each.GetProperty("Voter").GetBoolean())
+            .. response.Json.GetProperty("Servers").EnumerateArray().Where(static each => each.GetProperty("Voter").GetBoolean())
                 .Select(static each => each.GetProperty("Node").GetString()!).Order(StringComparer.Ordinal),
         ];
     }
@@ -128,7 +128,7 @@ internal sealed class LabServer : IDisposable
 
     public void Dispose()
     {
-        Disk.GoOn();
+        Disk.Resume();
         if (!HasEnded) _process!.Kill();
         _process?.WaitForExit(TimeSpan.FromSeconds(10));
         _process?.Dispose();

@@ -12,21 +12,23 @@ internal sealed class LabWan : IDisposable
     private readonly List<LabServer> _agents = [];
     private bool _disposed;
 
-    private LabWan(int[] sizes, int clients, Diary diary)
+    private LabWan(int[] sizes, int clients, TestJournal journal)
     {
-        Diary = diary;
+        TestJournal = journal;
         Datacenters = [.. sizes.Select(static (_, index) => string.Create(CultureInfo.InvariantCulture, $"dc{index + 1}"))];
         int[] servers = [.. sizes.SelectMany(static (size, datacenter) => Enumerable.Repeat(datacenter, size))];
-        int[] places = [.. servers, .. Enumerable.Range(0, sizes.Length).SelectMany(datacenter => Enumerable.Repeat(datacenter, clients))];
-        Network = LabNetwork.Create(diary.Lab, places.Length);
+        int[] positions =
+            [.. servers, .. Enumerable.Range(0, sizes.Length).SelectMany(datacenter => Enumerable.Repeat(datacenter, clients))];
+        Network = LabNetwork.Create(journal.Lab, positions.Length);
         try
         {
             // 10 ms to an adjacent datacenter, 20 ms to the next one.
-            _distance = new LabDistance(Network, places.Length, (from, to) => TimeSpan.FromMilliseconds(10 * Math.Abs(places[from] - places[to])));
-            for (int index = 0; index < places.Length; index++)
+            _distance = new LabDistance(Network, positions.Length, (from, to) => TimeSpan.FromMilliseconds(10 * Math.Abs(positions[from] - positions[to])));
+            for (int index = 0; index < positions.Length; index++)
             {
-                _agents.Add(new LabServer(index, Network, Config(servers, places[index], isServer: index < servers.Length), DiskMegabytes));
-                diary.Keep(_agents[index].LogFile);
+                _agents.Add(
+                    new LabServer(index, Network, Config(servers, positions[index], isServer: index < servers.Length), DiskMegabytes));
+                journal.Keep(_agents[index].LogFile);
             }
         }
         catch
@@ -35,10 +37,10 @@ internal sealed class LabWan : IDisposable
             throw;
         }
 
-        Places = places;
+        Locations = positions;
     }
 
-    public Diary Diary { get; }
+    public TestJournal TestJournal { get; }
 
     public LabNetwork Network { get; }
 
@@ -48,15 +50,15 @@ internal sealed class LabWan : IDisposable
     public IReadOnlyList<string> Datacenters { get; }
 
     /// <summary>The zero-based datacenter index of each agent.</summary>
-    public IReadOnlyList<int> Places { get; }
+    public IReadOnlyList<int> Locations { get; }
 
     /// <param name="sizes">How many servers each datacenter has.</param>
     /// <param name="clients">How many client agents each datacenter has.</param>
-    public static async Task<LabWan> StartAsync(int[] sizes, Diary diary, int clients = 1)
+    public static async Task<LabWan> StartAsync(int[] sizes, TestJournal journal, int clients = 1)
     {
         LabMachine.Require();
         Sweep.DeadRuns();
-        var wan = new LabWan(sizes, clients, diary);
+        var wan = new LabWan(sizes, clients, journal);
         AppDomain.CurrentDomain.ProcessExit += (_, _) => wan.Dispose();
         try
         {
@@ -66,7 +68,7 @@ internal sealed class LabWan : IDisposable
         }
         catch
         {
-            diary.Save();
+            journal.Save();
             wan.Dispose();
             throw;
         }
@@ -77,20 +79,20 @@ internal sealed class LabWan : IDisposable
     {
         foreach (LabServer server in Agents)
         {
-            using var patient = new LabHttp(server.Address, TimeSpan.FromSeconds(10));
+            using var longTimeout = new LabHttp(server.Address, TimeSpan.FromSeconds(10));
             foreach (string datacenter in Datacenters)
             {
                 string last = "";
                 await Until.True(
                     async () =>
                     {
-                        Reply reply = await patient.Get($"/v1/kv/none?consistent&dc={datacenter}");
+                        Reply reply = await longTimeout.Get($"/v1/kv/none?consistent&dc={datacenter}");
                         last = reply.ToString();
                         return reply.Is(404);
                     },
                     $"{server.Name} answers for {datacenter}",
                     deadline);
-                Diary.Note($"{server.Name} answers for {datacenter}: {last.Trim()}");
+                TestJournal.Note($"{server.Name} answers for {datacenter}: {last.Trim()}");
             }
         }
     }
@@ -102,7 +104,7 @@ internal sealed class LabWan : IDisposable
         {
             foreach (LabServer to in Agents)
             {
-                (int, int) pair = (Places[from.Index], Places[to.Index]);
+                (int, int) pair = (Locations[from.Index], Locations[to.Index]);
                 if (pair == (one, other) || pair == (other, one)) Network.Drop(from.Index, to.Index);
             }
         }
@@ -118,14 +120,14 @@ internal sealed class LabWan : IDisposable
     }
 
     /// <param name="servers">The datacenter of each server.</param>
-    private string Config(int[] servers, int place, bool isServer)
+    private string Config(int[] servers, int index, bool isServer)
     {
         string Addresses(Func<int, bool> chosen) => string.Join(
             ',', Enumerable.Range(0, servers.Length).Where(chosen).Select(server => $"\"{Network.Address(server)}\""));
-        string ofServer = $"\"server\":true,\"bootstrap_expect\":{servers.Count(each => each == place)},"
-            + $"\"retry_join_wan\":[{Addresses(server => servers[server] != place)}],\"retry_interval_wan\":\"1s\",";
-        return $"{{\"datacenter\":\"{Datacenters[place]}\",{(isServer ? ofServer : "")}"
-            + $"\"retry_join\":[{Addresses(server => servers[server] == place)}],\"retry_interval\":\"1s\","
+        string ofServer = $"\"server\":true,\"bootstrap_expect\":{servers.Count(each => each == index)},"
+            + $"\"retry_join_wan\":[{Addresses(server => servers[server] != index)}],\"retry_interval_wan\":\"1s\",";
+        return $"{{\"datacenter\":\"{Datacenters[index]}\",{(isServer ? ofServer : "")}"
+            + $"\"retry_join\":[{Addresses(server => servers[server] == index)}],\"retry_interval\":\"1s\","
             + "\"performance\":{\"raft_multiplier\":2},\"autopilot\":{\"cleanup_dead_servers\":false},"
             + "\"disable_update_check\":true,\"log_level\":\"debug\"}";
     }

@@ -41,18 +41,18 @@ internal sealed class OversizedRequests(string address) : IDisposable
         {
             try
             {
-                await RefusedAsync(http, "/v1/kv/oversized", new StreamContent(new MemoryStream(body)), chunked: true, stop);
-                await RefusedAsync(http, "/v1/catalog/register", new ByteArrayContent(body, 0, RegistrationBytes), chunked: false, stop);
+                await RejectedAsync(http, "/v1/kv/oversized", new StreamContent(new MemoryStream(body)), chunked: true, stop);
+                await RejectedAsync(http, "/v1/catalog/register", new ByteArrayContent(body, 0, RegistrationBytes), chunked: false, stop);
                 await Task.Delay(s_pace, stop);
             }
-            catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException)
+            catch (Exception ex) when (ex is HttpRequestException or OperationCanceledException)
             {
                 // The server is down or closed the connection during the upload, or the fault has ended.
             }
         }
     }
 
-    private static async Task RefusedAsync(HttpClient http, string path, HttpContent content, bool chunked, CancellationToken stop)
+    private static async Task RejectedAsync(HttpClient http, string path, HttpContent content, bool chunked, CancellationToken stop)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = content };
         request.Headers.TransferEncodingChunked = chunked;

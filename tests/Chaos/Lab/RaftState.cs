@@ -6,13 +6,13 @@ namespace Consul.Fast.Chaos.Tests.Lab;
 /// <summary>A server's Raft state, as the server reports it.</summary>
 internal sealed record RaftState(string State, long Term, long Applied, long Committed, long LastLog)
 {
-    public bool Leads => State == "Leader";
+    public bool IsLeader => State == "Leader";
 
     /// <summary>True when the server's whole log is committed and applied.</summary>
     public bool IsSettled => Applied == Committed && Committed == LastLog;
 
     /// <param name="self">The response of <c>/v1/agent/self</c>.</param>
-    public static RaftState Of(JsonElement self)
+    public static RaftState From(JsonElement self)
     {
         JsonElement raft = self.GetProperty("Stats").GetProperty("raft");
         return new RaftState(

@@ -5,7 +5,7 @@ namespace Consul.Fast.Chaos.Tests.Lab;
 internal enum ReplyKind
 {
     /// <summary>An HTTP response was received, with any status.</summary>
-    Answered,
+    Responded,
 
     /// <summary>No connection could be made: the server never saw the request.</summary>
     NotSent,
@@ -14,11 +14,11 @@ internal enum ReplyKind
     Lost,
 }
 
-/// <param name="Answer">The response, if one was received.</param>
+/// <param name="Response">The response, if one was received.</param>
 /// <param name="Error">Empty if a response was received.</param>
-internal readonly record struct Reply(ReplyKind Kind, Answer? Answer, string Error)
+internal readonly record struct Reply(ReplyKind Kind, AgentResponse? Response, string Error)
 {
-    public bool Is(int status) => Answer?.Status == status;
+    public bool Is(int status) => Response?.Status == status;
 
-    public override string ToString() => Answer is { } answer ? $"{answer.Status} {answer.Text}" : $"{Kind}: {Error}";
+    public override string ToString() => Response is { } response ? $"{response.Status} {response.Text}" : $"{Kind}: {Error}";
 }

@@ -9,30 +9,30 @@ internal sealed class ClientLoad : IDisposable
     private const int JournalClients = 2;
     private static readonly TimeSpan s_registerPace = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_journalPace = TimeSpan.FromMilliseconds(30);
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan s_era = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<LabHttp> _connections = [];
     private readonly List<Task> _loops = [];
-    private readonly Diary _diary;
+    private readonly TestJournal _testJournal;
 
     /// <param name="targets">The servers that the clients send requests to.</param>
     /// <param name="datacenter">The target datacenter of all requests; empty for the servers' own.</param>
     /// <param name="registerClients">The number of register clients; the other clients write the journal.</param>
     public ClientLoad(
-        IReadOnlyList<LabServer> targets, Diary diary, int seed, string datacenter = "", int registerClients = RegisterClients)
+        IReadOnlyList<LabServer> targets, TestJournal journal, int seed, string datacenter = "", int registerClients = RegisterClients)
     {
-        _diary = diary;
-        Records = new LoadRecords(diary.NewFile($"requests{datacenter}.log"));
-        TimeSpan begin = diary.Now;
+        _testJournal = journal;
+        Records = new LoadRecords(journal.NewFile($"requests{datacenter}.log"));
+        TimeSpan begin = journal.Now;
         for (int number = 0; number < registerClients + JournalClients; number++)
         {
-            LabHttp[] servers = [.. targets.Select(server => new LabHttp(server.Address, s_patience, datacenter))];
+            LabHttp[] servers = [.. targets.Select(server => new LabHttp(server.Address, s_timeout, datacenter))];
             _connections.AddRange(servers);
             if (number < registerClients)
             {
-                var client = new RegisterClient(number, seed + number, servers, Records, () => (int)((diary.Now - begin) / s_era));
+                var client = new RegisterClient(number, seed + number, servers, Records, () => (int)((journal.Now - begin) / s_era));
                 _loops.Add(Loop(client.Next, s_registerPace));
             }
             else
@@ -42,7 +42,7 @@ internal sealed class ClientLoad : IDisposable
             }
         }
 
-        Eras = () => (int)((diary.Now - begin) / s_era) + 1;
+        Eras = () => (int)((journal.Now - begin) / s_era) + 1;
     }
 
     public LoadRecords Records { get; }
@@ -55,8 +55,8 @@ internal sealed class ClientLoad : IDisposable
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_loops);
-        _diary.Note($"clients stopped: {Records.AnsweredWrites} writes answered, {Records.FailedWrites} failed, {Records.Loose.Count} loose reads");
-        foreach (string failure in Records.Failures) _diary.Note($"  {failure}");
+        _testJournal.Note($"clients stopped: {Records.CompletedWrites} writes answered, {Records.FailedWrites} failed, {Records.Loose.Count} loose reads");
+        foreach (string failure in Records.Failures) _testJournal.Note($"  {failure}");
     }
 
     public void Dispose()

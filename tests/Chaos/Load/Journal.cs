@@ -7,17 +7,17 @@ internal sealed class Journal
 {
     public const string Folder = "journal/";
     private readonly ConcurrentDictionary<string, string> _acknowledged = [];
-    private readonly ConcurrentDictionary<string, string> _refused = [];
+    private readonly ConcurrentDictionary<string, string> _rejected = [];
 
     public int Acknowledged => _acknowledged.Count;
 
     public void Acknowledge(string key, string value) => _acknowledged[key] = value;
 
-    public void Refuse(string key, string value) => _refused[key] = value;
+    public void Reject(string key, string value) => _rejected[key] = value;
 
     /// <summary>Returns the discrepancies between the recorded writes and a server's content.</summary>
     /// <param name="present">Values of all keys below <see cref="Folder"/>.</param>
-    public IEnumerable<string> Faults(IReadOnlyDictionary<string, string> present)
+    public IEnumerable<string> FindErrors(IReadOnlyDictionary<string, string> present)
     {
         foreach ((string key, string value) in _acknowledged)
         {
@@ -25,6 +25,6 @@ internal sealed class Journal
             else if (found != value) yield return $"{key}: acknowledged as '{value}', is '{found}'";
         }
 
-        foreach (string key in _refused.Keys.Where(present.ContainsKey)) yield return $"{key}: refused, yet written";
+        foreach (string key in _rejected.Keys.Where(present.ContainsKey)) yield return $"{key}: refused, yet written";
     }
 }

@@ -30,7 +30,7 @@ internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
                 continue;
             }
 
-            ulong found = ulong.Parse(reply.Answer!.Headers["X-Consul-Index"], CultureInfo.InvariantCulture);
+            ulong found = ulong.Parse(reply.Response!.Headers["X-Consul-Index"], CultureInfo.InvariantCulture);
             if (found == index) continue;
             // A lower index means that the history changed, so reset the index and rescan.
             index = found < index || !await CopyAsync(reply, found) ? 0 : found;
@@ -41,18 +41,18 @@ internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
     {
         Reply state = await agent.Get($"/v1/kv/{StateKey}?raw");
         if (!state.Is(200) && !state.Is(404)) return false;
-        ulong done = state.Is(200) ? ulong.Parse(state.Answer!.Text, CultureInfo.InvariantCulture) : 0;
-        JsonElement[] pairs = reply.Is(404) ? [] : [.. reply.Answer!.Json.EnumerateArray()];
+        ulong done = state.Is(200) ? ulong.Parse(state.Response!.Text, CultureInfo.InvariantCulture) : 0;
+        JsonElement[] pairs = reply.Is(404) ? [] : [.. reply.Response!.Json.EnumerateArray()];
         foreach (JsonElement pair in pairs.Where(pair => pair.GetProperty("ModifyIndex").GetUInt64() > done))
         {
-            Reply written = await agent.Put($"/v1/kv/{KeyOf(pair)}?flags={pair.GetProperty("Flags").GetRawText()}", KvListing.Text(pair));
+            Reply written = await agent.Put($"/v1/kv/{GetKey(pair)}?flags={pair.GetProperty("Flags").GetRawText()}", KvListing.Text(pair));
             if (!written.Is(200)) return false;
         }
 
         Reply present = await agent.Get($"/v1/kv/{prefix}?keys=");
         if (!present.Is(200) && !present.Is(404)) return false;
-        HashSet<string> wanted = [.. pairs.Select(KeyOf)];
-        IEnumerable<string> keys = present.Is(404) ? [] : present.Answer!.Json.EnumerateArray().Select(static key => key.GetString()!);
+        HashSet<string> wanted = [.. pairs.Select(GetKey)];
+        IEnumerable<string> keys = present.Is(404) ? [] : present.Response!.Json.EnumerateArray().Select(static key => key.GetString()!);
         foreach (string key in keys.Where(key => !wanted.Contains(key)))
         {
             if (!(await agent.Delete($"/v1/kv/{key}")).Is(200)) return false;
@@ -61,5 +61,5 @@ internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
         return (await agent.Put($"/v1/kv/{StateKey}", index.ToString(CultureInfo.InvariantCulture))).Is(200);
     }
 
-    private static string KeyOf(JsonElement pair) => pair.GetProperty("Key").GetString()!;
+    private static string GetKey(JsonElement pair) => pair.GetProperty("Key").GetString()!;
 }

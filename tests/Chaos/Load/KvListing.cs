@@ -18,6 +18,6 @@ internal static class KvListing
     {
         if (reply.Is(404)) return [];
         if (!reply.Is(200)) throw new InvalidOperationException($"The keys cannot be listed: {reply}");
-        return reply.Answer!.Json.EnumerateArray().ToDictionary(static entry => entry.GetProperty("Key").GetString()!, Text);
+        return reply.Response!.Json.EnumerateArray().ToDictionary(static entry => entry.GetProperty("Key").GetString()!, Text);
     }
 }

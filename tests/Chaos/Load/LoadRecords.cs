@@ -8,7 +8,7 @@ namespace Consul.Fast.Chaos.Tests.Load;
 internal sealed class LoadRecords(string requestFile) : IDisposable
 {
     private readonly ConcurrentDictionary<string, int> _failures = [];
-    private int _answered;
+    private int _responseCount;
 
     public Recorder History { get; } = new();
 
@@ -19,13 +19,13 @@ internal sealed class LoadRecords(string requestFile) : IDisposable
     public RequestLog Requests { get; } = new(requestFile);
 
     /// <summary>The number of writes that returned a result; used to measure progress.</summary>
-    public int AnsweredWrites => Volatile.Read(ref _answered);
+    public int CompletedWrites => Volatile.Read(ref _responseCount);
 
     public int FailedWrites => _failures.Values.Sum();
 
     public void Dispose() => Requests.Dispose();
 
-    public void Answered() => Interlocked.Increment(ref _answered);
+    public void RecordResponse() => Interlocked.Increment(ref _responseCount);
 
     public void Failed(Reply reply)
     {

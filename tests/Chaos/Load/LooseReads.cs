@@ -9,7 +9,7 @@ namespace Consul.Fast.Chaos.Tests.Load;
 internal sealed class LooseReads
 {
     private readonly ConcurrentDictionary<(string Key, string Value), bool> _meant = [];
-    private readonly ConcurrentDictionary<(string Key, string Value), bool> _refused = [];
+    private readonly ConcurrentDictionary<(string Key, string Value), bool> _rejected = [];
     private readonly ConcurrentDictionary<(string Key, string Value), bool> _seen = [];
     private int _count;
 
@@ -19,7 +19,7 @@ internal sealed class LooseReads
     public void Mean(string key, string value) => _meant[(key, value)] = true;
 
     /// <summary>Records that a write definitely had no effect.</summary>
-    public void Refuse(string key, string value) => _refused[(key, value)] = true;
+    public void Reject(string key, string value) => _rejected[(key, value)] = true;
 
     public void See(string key, string? value)
     {
@@ -27,12 +27,12 @@ internal sealed class LooseReads
         if (value is not null) _seen[(key, value)] = true;
     }
 
-    public IEnumerable<string> Faults()
+    public IEnumerable<string> FindErrors()
     {
         foreach ((string key, string value) in _seen.Keys)
         {
             if (!_meant.ContainsKey((key, value))) yield return $"{key}: '{value}' was read and never written";
-            else if (_refused.ContainsKey((key, value))) yield return $"{key}: '{value}' was read though its write was refused";
+            else if (_rejected.ContainsKey((key, value))) yield return $"{key}: '{value}' was read though its write was refused";
         }
     }
 }

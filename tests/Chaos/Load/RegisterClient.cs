@@ -39,7 +39,7 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
     public async Task Read(LabHttp server, string key)
     {
         Recorder.OpenOperation read = records.History.BeginRead(number, key);
-        Reply reply = await records.Requests.Of(number, server, $"read {key}", server.Get($"/v1/kv/{key}?consistent"));
+        Reply reply = await records.Requests.Create(number, server, $"read {key}", server.Get($"/v1/kv/{key}?consistent"));
         if (reply.Is(404))
         {
             read.Returned(null);
@@ -55,7 +55,7 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
 
     private async Task LooseRead(LabHttp server, string path, string key)
     {
-        Reply reply = await records.Requests.Of(number, server, $"loose read {path}", server.Get(path));
+        Reply reply = await records.Requests.Create(number, server, $"loose read {path}", server.Get(path));
         if (reply.Is(200)) records.Loose.See(key, Entry(reply).Value);
         else if (reply.Is(404)) records.Loose.See(key, null);
     }
@@ -64,14 +64,14 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
     {
         string value = NewValue(key);
         Recorder.OpenOperation write = records.History.BeginWrite(number, key, value);
-        Reply reply = await records.Requests.Of(number, server, $"set {key} {value}", server.Put($"/v1/kv/{key}", value));
+        Reply reply = await records.Requests.Create(number, server, $"set {key} {value}", server.Put($"/v1/kv/{key}", value));
         End(write, reply, key, value);
     }
 
     private async Task Delete(LabHttp server, string key)
     {
         Recorder.OpenOperation write = records.History.BeginWrite(number, key, null);
-        Reply reply = await records.Requests.Of(number, server, $"delete {key}", server.Delete($"/v1/kv/{key}"));
+        Reply reply = await records.Requests.Create(number, server, $"delete {key}", server.Delete($"/v1/kv/{key}"));
         End(write, reply, key, null);
     }
 
@@ -80,13 +80,13 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
         (string? expected, string index) = _known.GetValueOrDefault(key, (null, "0"));
         string value = NewValue(key);
         Recorder.OpenOperation change = records.History.BeginCompareAndSet(number, key, expected, value);
-        Reply reply = await records.Requests.Of(
+        Reply reply = await records.Requests.Create(
             number, server, $"cas {key} {index} {value}", server.Put($"/v1/kv/{key}?cas={index}", value));
-        if (reply.Is(200) && reply.Answer!.Text.Trim() == "false")
+        if (reply.Is(200) && reply.Response!.Text.Trim() == "false")
         {
             change.Mismatched();
-            records.Loose.Refuse(key, value);
-            records.Answered();
+            records.Loose.Reject(key, value);
+            records.RecordResponse();
             return;
         }
 
@@ -97,14 +97,14 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
     {
         if (reply.Is(200))
         {
-            if (reply.Answer!.Text.Trim() != "true") throw new InvalidOperationException($"{key}: odd answer to a write: {reply}");
+            if (reply.Response!.Text.Trim() != "true") throw new InvalidOperationException($"{key}: odd answer to a write: {reply}");
             write.Done();
-            records.Answered();
+            records.RecordResponse();
         }
         else if (Verdicts.HadNoEffect(reply))
         {
             write.HadNoEffect();
-            if (value is not null) records.Loose.Refuse(key, value);
+            if (value is not null) records.Loose.Reject(key, value);
             records.Failed(reply);
         }
         else
@@ -122,7 +122,7 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
 
     private static (string Value, string Index) Entry(Reply reply)
     {
-        JsonElement entry = reply.Answer!.Json[0];
+        JsonElement entry = reply.Response!.Json[0];
         return (KvListing.Text(entry), entry.GetProperty("ModifyIndex").GetRawText());
     }
 }

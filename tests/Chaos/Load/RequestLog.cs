@@ -6,7 +6,7 @@ namespace Consul.Fast.Chaos.Tests.Load;
 /// <summary>Logs every request of a run with its timing, server and response, for debugging. Thread safe.</summary>
 internal sealed class RequestLog : IDisposable
 {
-    private const int LongestAnswer = 120;
+    private const int LongestResponse = 120;
     private readonly Lock _gate = new();
     private readonly StreamWriter _file;
 
@@ -14,12 +14,12 @@ internal sealed class RequestLog : IDisposable
 
     /// <param name="number">The client number.</param>
     /// <param name="request">Method, path and value.</param>
-    public async Task<Reply> Of(int number, LabHttp server, string request, Task<Reply> reply)
+    public async Task<Reply> Create(int number, LabHttp server, string request, Task<Reply> reply)
     {
         DateTime begin = DateTime.UtcNow;
-        Reply answer = await reply;
-        string text = answer.ToString().Trim().ReplaceLineEndings(" ");
-        if (text.Length > LongestAnswer) text = text[..LongestAnswer];
+        Reply response = await reply;
+        string text = response.ToString().Trim().ReplaceLineEndings(" ");
+        if (text.Length > LongestResponse) text = text[..LongestResponse];
         lock (_gate)
         {
             _file.WriteLine(string.Create(
@@ -27,7 +27,7 @@ internal sealed class RequestLog : IDisposable
                 $"{begin:HH:mm:ss.ffffff} {DateTime.UtcNow:HH:mm:ss.ffffff} client {number} at {server.Address}: {request} -> {text}"));
         }
 
-        return answer;
+        return response;
     }
 
     public void Dispose()

@@ -9,9 +9,10 @@ internal static class Verdicts
     /// Errors that are returned before anything is appended to the log. All other errors, notably "leadership lost while committing log",
     /// leave the outcome unknown.
     /// </summary>
-    private static readonly string[] s_refusals = ["No cluster leader", "node is not the leader", "failed to get conn: dial"];
+    private static readonly string[] s_rejections = ["No cluster leader", "node is not the leader", "failed to get conn: dial"];
 
     /// <summary>Returns true if the write will definitely never take effect.</summary>
     public static bool HadNoEffect(Reply reply) => reply.Kind == ReplyKind.NotSent
-        || (reply.Answer is { Status: >= 500 } answer && s_refusals.Any(each => answer.Text.Contains(each, StringComparison.Ordinal)));
+        || (reply.Response is { Status: >= 500 } response
+        && s_rejections.Any(each => response.Text.Contains(each, StringComparison.Ordinal)));
 }

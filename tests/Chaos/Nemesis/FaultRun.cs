@@ -18,16 +18,17 @@ internal sealed class FaultRun(LabCluster cluster, LoadRecords records)
     /// <exception cref="InvalidOperationException">A server exited unexpectedly.</exception>
     public async Task RunAsync(IEnumerable<Step> schedule, TimeSpan duration)
     {
-        TimeSpan end = cluster.Diary.Now + duration;
+        TimeSpan end = cluster.TestJournal.Now + duration;
         int steps = 0;
         foreach (Step step in schedule)
         {
-            if (cluster.Diary.Now >= end) break;
+            if (cluster.TestJournal.Now >= end) break;
             steps++;
             await RunAsync(step);
         }
 
-        cluster.Diary.Note(string.Create(CultureInfo.InvariantCulture, $"{steps} steps, slowest recovery {_slowest.TotalSeconds:F1} s"));
+        cluster.TestJournal.Note(
+            string.Create(CultureInfo.InvariantCulture, $"{steps} steps, slowest recovery {_slowest.TotalSeconds:F1} s"));
     }
 
     private async Task RunAsync(Step step)
@@ -35,12 +36,12 @@ internal sealed class FaultRun(LabCluster cluster, LoadRecords records)
         LabServer[] order = await Order(step);
         var begun = new List<(Fault Fault, LabServer[] Victims)>();
         int next = 0;
-        int before = records.AnsweredWrites;
+        int before = records.CompletedWrites;
         foreach ((Fault fault, int count) in step.Faults)
         {
             LabServer[] victims = order[next..(next + count)];
             next += count;
-            cluster.Diary.Note($"{fault.Name} {Names(victims)}");
+            cluster.TestJournal.Note($"{fault.Name} {Names(victims)}");
             begun.Add((fault, victims));
             await fault.Begin(cluster, victims);
         }
@@ -48,7 +49,7 @@ internal sealed class FaultRun(LabCluster cluster, LoadRecords records)
         await Task.Delay(step.Hold);
         foreach ((Fault fault, LabServer[] victims) in begun)
         {
-            cluster.Diary.Note($"end of: {fault.Name} {Names(victims)}; {records.AnsweredWrites - before} writes meanwhile");
+            cluster.TestJournal.Note($"end of: {fault.Name} {Names(victims)}; {records.CompletedWrites - before} writes meanwhile");
             await fault.End(cluster, victims);
         }
 
@@ -60,8 +61,8 @@ internal sealed class FaultRun(LabCluster cluster, LoadRecords records)
     private async Task Recover()
     {
         var watch = Stopwatch.StartNew();
-        int before = records.AnsweredWrites;
-        await Until.True(() => records.AnsweredWrites >= before + 10, "ten writes after a fault", s_recoveryMax);
+        int before = records.CompletedWrites;
+        await Until.True(() => records.CompletedWrites >= before + 10, "ten writes after a fault", s_recoveryMax);
         if (watch.Elapsed > _slowest) _slowest = watch.Elapsed;
     }
 

@@ -10,7 +10,7 @@ internal static class Schedule
     private static readonly string[] s_combined = ["kill", "pause", "cut off", "stall the disk of", "silence"];
 
     /// <summary>Returns an endless schedule whose first steps cover every kind of fault, in an order determined by the seed.</summary>
-    public static IEnumerable<Step> Of(int seed, int servers)
+    public static IEnumerable<Step> Create(int seed, int servers)
     {
         var random = new Random(seed);
         while (true)

@@ -50,7 +50,7 @@ internal sealed class Deployment
 
     private void Configure()
     {
-        using var ca = new TestAuthority();
+        using var ca = new TestCa();
         string caFile = WriteFile("ca.pem", ca.Pem), gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
         foreach (ClusterAgent agent in Agents)
         {

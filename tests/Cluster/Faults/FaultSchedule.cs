@@ -34,9 +34,9 @@ internal static class FaultSchedule
         return rounds;
     }
 
-    private static List<Fault> Shuffle(Random random, params Fault[] faults)
+    private static List<Fault> Shuffle(Random random, params Fault[] errors)
     {
-        random.Shuffle(faults);
-        return [.. faults];
+        random.Shuffle(errors);
+        return [.. errors];
     }
 }

@@ -61,7 +61,7 @@ public sealed class HealthRulesTests
     public void Server_status_follows_the_configuration_and_the_leader()
     {
         AutopilotState state = Next(AutopilotState.None, "b+ a! d~ c-", "a b c d", Fresh("a! b+ c- d~"));
-        Assert.Equal(["leader", "voter", "non-voter", "staging"], state.Servers.Select(static s => s.Standing));
+        Assert.Equal(["leader", "voter", "non-voter", "staging"], state.Servers.Select(static s => s.Role));
         Assert.Equal([true, true, false, false], state.Servers.Select(static s => s.HasVote));
         Assert.Equal(["a", "b"], state.Voters);
     }
@@ -83,7 +83,7 @@ public sealed class HealthRulesTests
         Assert.Equal(Cluster.Start.AddSeconds(4), state.Find("b")!.StableSince);
         state = At(state, 8, "a b");
         Assert.Equal(Cluster.Start.AddSeconds(8), state.Find("b")!.StableSince);
-        Assert.Equal(TimeSpan.Zero, state.FirstLook);
+        Assert.Equal(TimeSpan.Zero, state.FirstUpdateAt);
 
         static AutopilotState At(AutopilotState previous, int seconds, string known) => HealthRules.Next(
             previous, Inputs("a! b+", known, Fresh("a! b+")) with
@@ -115,11 +115,11 @@ public sealed class HealthRulesTests
     {
         AutopilotState state = Next(AutopilotState.None, "a! b+", "a b", Fresh("a! b+"));
         state = Next(state, "a! b+", "a", Fresh("a! b+"));
-        Assert.Equal(("node-b", NodeStatus.Left, false), Told(state.Find("b")!));
+        Assert.Equal(("node-b", NodeStatus.Left, false), Summarize(state.Find("b")!));
         state = Next(AutopilotState.None, "a! b+", "a", Fresh("a! b+"));
-        Assert.Equal(("", NodeStatus.Left, false), Told(state.Find("b")!));
+        Assert.Equal(("", NodeStatus.Left, false), Summarize(state.Find("b")!));
 
-        static (string Name, string Status, bool Healthy) Told(ServerState server) => (server.Server.Name, server.Server.Status, server.Healthy);
+        static (string Name, string Status, bool Healthy) Summarize(ServerState server) => (server.Server.Name, server.Server.Status, server.Healthy);
     }
 
     [Fact]
@@ -141,10 +141,10 @@ public sealed class HealthRulesTests
     {
         const string servers = "a+ b+ c+ d+ e+ f+ z!";
         AutopilotState state = AutopilotState.None;
-        string[] looks = ["b c d", "b c", "a b", "a b"];
-        for (int i = 0; i < looks.Length; i++)
+        string[] polls = ["b c d", "b c", "a b", "a b"];
+        for (int i = 0; i < polls.Length; i++)
         {
-            AutopilotInputs inputs = Inputs(servers, KnownText(servers, looks[i]), Fresh(servers)) with { Clock = TimeSpan.FromSeconds(i) };
+            AutopilotInputs inputs = Inputs(servers, KnownText(servers, polls[i]), Fresh(servers)) with { Clock = TimeSpan.FromSeconds(i) };
             state = HealthRules.Next(state, inputs with { LeaderId = "z" });
         }
 

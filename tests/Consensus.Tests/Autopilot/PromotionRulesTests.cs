@@ -18,15 +18,15 @@ public sealed class PromotionRulesTests
     [InlineData(60, 10, true)]
     public void Healthy_server_is_promoted_once_stable(int runningSeconds, int stableSeconds, bool promoted)
     {
-        AutopilotState state = State(runningSeconds, new Candidate("b", ServerStanding.NonVoter, Healthy: true, stableSeconds));
+        AutopilotState state = State(runningSeconds, new Candidate("b", AutopilotRole.NonVoter, Healthy: true, stableSeconds));
         Assert.Equal(promoted ? ["b"] : [], Promoted(state));
     }
 
     [Theory]
-    [InlineData(ServerStanding.Leader)]
-    [InlineData(ServerStanding.Voter)]
-    [InlineData(ServerStanding.Staging)]
-    [InlineData(ServerStanding.None)]
+    [InlineData(AutopilotRole.Leader)]
+    [InlineData(AutopilotRole.Voter)]
+    [InlineData(AutopilotRole.Staging)]
+    [InlineData(AutopilotRole.None)]
     public void Only_non_voters_are_promoted(string standing) =>
         Assert.Empty(Promoted(State(60, new Candidate("b", standing, Healthy: true, 30))));
 
@@ -34,16 +34,16 @@ public sealed class PromotionRulesTests
     [InlineData(0)]
     [InlineData(60)]
     public void Unhealthy_server_is_never_promoted(int runningSeconds) =>
-        Assert.Empty(Promoted(State(runningSeconds, new Candidate("b", ServerStanding.NonVoter, Healthy: false, 30))));
+        Assert.Empty(Promoted(State(runningSeconds, new Candidate("b", AutopilotRole.NonVoter, Healthy: false, 30))));
 
     [Fact]
     public void All_eligible_servers_are_promoted_together()
     {
         AutopilotState state = State(
             60,
-            new Candidate("b", ServerStanding.NonVoter, Healthy: true, 30),
-            new Candidate("c", ServerStanding.NonVoter, Healthy: true, 5),
-            new Candidate("d", ServerStanding.NonVoter, Healthy: true, 10));
+            new Candidate("b", AutopilotRole.NonVoter, Healthy: true, 30),
+            new Candidate("c", AutopilotRole.NonVoter, Healthy: true, 5),
+            new Candidate("d", AutopilotRole.NonVoter, Healthy: true, 10));
         Assert.Equal(["b", "d"], Promoted(state));
     }
 
@@ -57,7 +57,7 @@ public sealed class PromotionRulesTests
     /// <param name="runningSeconds">The time since autopilot's first state update.</param>
     private static AutopilotState State(int runningSeconds, params Candidate[] servers) => new()
     {
-        FirstLook = s_now - TimeSpan.FromSeconds(runningSeconds),
+        FirstUpdateAt = s_now - TimeSpan.FromSeconds(runningSeconds),
         Servers =
         [
             .. servers.Select(static s => new ServerState(

@@ -37,14 +37,14 @@ public sealed class ReadReplicaTests
     [Fact]
     public void A_replica_with_a_vote_grants_it_but_never_campaigns()
     {
-        CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), 1), isReadReplica: true);
-        bed.Elapse(TimeSpan.FromSeconds(20));
-        bed.Step((core, now) => core.OnTimeoutNow(now, new TimeoutNowRequest(0), bed));
-        bed.Step(static (core, now) => Assert.NotNull(core.GoOnAlone(now)));
-        bed.CompleteWrites();
-        Assert.Equal(RaftRole.Follower, bed.Core.Role);
-        Assert.Empty(bed.Sent);
-        Assert.True(bed.Ask(new VoteRequest(2, "b:8300", 1, 1, LeadershipTransfer: false)).Granted);
+        CoreFixture fixture = new(CoreFixture.Holding(CoreFixture.Cluster("a", "b", "c"), 1), isReadReplica: true);
+        fixture.Elapse(TimeSpan.FromSeconds(20));
+        fixture.Step((core, now) => core.OnTimeoutNow(now, new TimeoutNowRequest(0), fixture));
+        fixture.Step(static (core, now) => Assert.NotNull(core.ForceNewCluster(now)));
+        fixture.CompleteWrites();
+        Assert.Equal(RaftRole.Follower, fixture.Core.Role);
+        Assert.Empty(fixture.Sent);
+        Assert.True(fixture.RequestVote(new VoteRequest(2, "b:8300", 1, 1, LeadershipTransfer: false)).Granted);
     }
 
     private static AutopilotState State(string servers, string failed = "")

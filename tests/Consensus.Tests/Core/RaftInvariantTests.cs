@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit.Sdk;
-using static Consul.Fast.Consensus.Tests.Fakes.CoreBed;
+using static Consul.Fast.Consensus.Tests.Fakes.CoreFixture;
 
 namespace Consul.Fast.Consensus.Tests.Core;
 
@@ -30,7 +30,7 @@ public sealed class RaftInvariantTests
     [Fact]
     public Task Compacting_past_the_snapshot_aborts() => AssertAbortsAsync("up to entry 2, but the snapshot ends at 1", static () =>
     {
-        CreateLog().Compact(snapshotIndex: 1, snapshotTerm: 1, firstKept: 3);
+        CreateLog().Compact(snapshotIndex: 1, snapshotTerm: 1, firstRetained: 3);
         return Task.CompletedTask;
     });
 
@@ -39,7 +39,7 @@ public sealed class RaftInvariantTests
         AssertAbortsAsync("raft entry 3 applied after entry 1", static () =>
         {
             var apply = new ApplyLoop(
-                new FakeMachine(), new FakeLogStore(), new StatusBoard(0, 1), new RaftMetrics(NoMetrics.Instance), NullLogger.Instance,
+                new FakeMachine(), new FakeLogStore(), new StatusPublisher(0, 1), new RaftMetrics(NoMetrics.Instance), NullLogger.Instance,
                 static _ => { });
             apply.Enqueue([Committed(1), Committed(3)]);
             return apply.RunAsync(static _ => true);
@@ -48,7 +48,7 @@ public sealed class RaftInvariantTests
     [Fact]
     public void Request_that_conflicts_with_committed_entries_is_rejected()
     {
-        CoreBed follower = new(Holding(Cluster("a", "b", "c"), 1, 2, 2));
+        CoreFixture follower = new(Holding(Cluster("a", "b", "c"), 1, 2, 2));
         Assert.True(follower.Append(Entries(term: 2, prev: 3, prevTerm: 2, commit: 3)).Success);
         Assert.False(follower.Append(Entries(term: 3, prev: 1, prevTerm: 1, commit: 3, 3)).Success);
         Assert.Equal((3UL, 3UL), (follower.Core.CommitIndex, follower.Core.LastIndex));
@@ -57,7 +57,7 @@ public sealed class RaftInvariantTests
     [Fact]
     public void Lower_term_and_commit_index_from_a_peer_are_ignored()
     {
-        CoreBed follower = new(Holding(Cluster("a", "b", "c"), 1, 2, 2));
+        CoreFixture follower = new(Holding(Cluster("a", "b", "c"), 1, 2, 2));
         Assert.True(follower.Append(Entries(term: 2, prev: 3, prevTerm: 2, commit: 3)).Success);
         Assert.True(follower.Append(Entries(term: 2, prev: 3, prevTerm: 2, commit: 1)).Success);
         Assert.False(follower.Append(Heartbeat(term: 1)).Success);
@@ -67,7 +67,7 @@ public sealed class RaftInvariantTests
     [Fact]
     public void Election_after_the_highest_term_does_not_abort()
     {
-        CoreBed follower = new(Holding(Cluster("a", "b", "c"), 1));
+        CoreFixture follower = new(Holding(Cluster("a", "b", "c"), 1));
         Assert.True(follower.Append(Heartbeat(ulong.MaxValue)).Success);
         follower.Step(static (core, now) => core.OnTimeoutNow(now, new TimeoutNowRequest(ulong.MaxValue), new object()));
         Assert.Equal(RaftRole.Candidate, follower.Core.Role);

@@ -11,8 +11,8 @@ public class ReplicationTests
     [Fact]
     public void Peers_at_the_same_index_share_one_request()
     {
-        CoreBed bed = CoreBed.Leader();
-        AppendRequest[] first = [.. bed.Sent.Select(s => s.Request).OfType<AppendRequest>().Where(r => r.Count == 1)];
+        CoreFixture fixture = CoreFixture.Leader();
+        AppendRequest[] first = [.. fixture.Sent.Select(s => s.Request).OfType<AppendRequest>().Where(r => r.Count == 1)];
         Assert.Equal(2, first.Length);
         Assert.Same(first[0], first[1]);
     }
@@ -20,81 +20,81 @@ public class ReplicationTests
     [Fact]
     public void A_request_carries_a_megabyte_and_at_least_one_entry()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        bed.Step((core, now) =>
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) =>
         {
             core.Propose(now, EntryType.Command, new byte[Megabyte / 2]);
             core.Propose(now, EntryType.Command, new byte[Megabyte / 4]);
             core.Propose(now, EntryType.Command, new byte[3 * Megabyte]);
             core.Propose(now, EntryType.Command, new byte[1]);
         });
-        Assert.Equal([2, 1, 1], Requests(bed, "b").Select(r => r.Entries!.Count));
+        Assert.Equal([2, 1, 1], Requests(fixture, "b").Select(r => r.Entries!.Count));
     }
 
     [Fact]
     public void Entries_are_batched_while_three_partial_requests_are_in_flight()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        for (int i = 0; i < 6; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
-        Assert.Equal([1, 1, 1], Requests(bed, "b").Select(r => r.Count));
-        AppendRequest oldest = Requests(bed, "b")[0];
-        bed.Answer("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
-        Assert.Equal([1, 1, 3], Requests(bed, "b").Select(r => r.Count));
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        for (int i = 0; i < 6; i++) fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        Assert.Equal([1, 1, 1], Requests(fixture, "b").Select(r => r.Count));
+        AppendRequest oldest = Requests(fixture, "b")[0];
+        fixture.Respond("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
+        Assert.Equal([1, 1, 3], Requests(fixture, "b").Select(r => r.Count));
         // A full batch (four entries here) is sent immediately.
-        for (int i = 0; i < 4; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
-        Assert.Equal([1, 1, 3, 4], Requests(bed, "b").Select(r => r.Count));
+        for (int i = 0; i < 4; i++) fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        Assert.Equal([1, 1, 3, 4], Requests(fixture, "b").Select(r => r.Count));
     }
 
     [Fact]
     public void The_bytes_in_flight_to_a_peer_are_bounded()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        for (int i = 0; i < 20; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[Megabyte]));
-        Assert.Equal(8, Requests(bed, "b").Count);
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        for (int i = 0; i < 20; i++) fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[Megabyte]));
+        Assert.Equal(8, Requests(fixture, "b").Count);
         // Each response makes room for one more request.
-        AppendRequest oldest = Requests(bed, "b")[0];
-        bed.Answer("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
-        Assert.Equal(8, Requests(bed, "b").Count);
-        for (int i = 0; i < 20; i++) bed.Accept("b");
-        bed.CompleteWrites();
-        Assert.Equal(22ul, bed.Core.CommitIndex);
+        AppendRequest oldest = Requests(fixture, "b")[0];
+        fixture.Respond("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
+        Assert.Equal(8, Requests(fixture, "b").Count);
+        for (int i = 0; i < 20; i++) fixture.Accept("b");
+        fixture.CompleteWrites();
+        Assert.Equal(22ul, fixture.Core.CommitIndex);
     }
 
     [Fact]
     public void An_applied_entry_stays_in_memory_until_the_last_peer_has_it()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[7]));
-        bed.Accept("b");
-        bed.CompleteWrites();
-        Assert.Equal(3ul, bed.Core.CommitIndex);
-        bed.Accept("c");
-        Assert.Equal(7, Assert.Single(Assert.Single(Requests(bed, "c")).Entries!).Data.Length);
-        bed.Accept("c");
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[7]));
+        fixture.Accept("b");
+        fixture.CompleteWrites();
+        Assert.Equal(3ul, fixture.Core.CommitIndex);
+        fixture.Accept("c");
+        Assert.Equal(7, Assert.Single(Assert.Single(Requests(fixture, "c")).Entries!).Data.Length);
+        fixture.Accept("c");
 
         // A peer that has since lost the entry is served from disk.
-        bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
-        bed.Answer("c", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 2, Success: false, NoRetryBackoff: true));
-        AppendRequest again = Assert.Single(Requests(bed, "c"));
+        fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        fixture.Respond("c", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 2, Success: false, NoRetryBackoff: true));
+        AppendRequest again = Assert.Single(Requests(fixture, "c"));
         Assert.Equal((2ul, 2, null), (again.PrevIndex, again.Count, again.Entries));
     }
 
     [Fact]
     public void Few_requests_are_in_flight_when_entries_are_read_from_disk()
     {
-        CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 100)]));
-        bed.Stand();
-        bed.CompleteWrites();
-        bed.Vote("b");
-        bed.Answer("b", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 1, Success: false, NoRetryBackoff: true));
-        Assert.Null(Assert.Single(Requests(bed, "b")).Entries);
-        bed.Accept("b");
-        Assert.Equal(4, Requests(bed, "b").Count);
-        Assert.All(Requests(bed, "b"), r => Assert.Equal((4, null), (r.Count, r.Entries)));
+        CoreFixture fixture = new(CoreFixture.Holding(CoreFixture.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 100)]));
+        fixture.Stand();
+        fixture.CompleteWrites();
+        fixture.Vote("b");
+        fixture.Respond("b", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 1, Success: false, NoRetryBackoff: true));
+        Assert.Null(Assert.Single(Requests(fixture, "b")).Entries);
+        fixture.Accept("b");
+        Assert.Equal(4, Requests(fixture, "b").Count);
+        Assert.All(Requests(fixture, "b"), r => Assert.Equal((4, null), (r.Count, r.Entries)));
     }
 
     [Theory]
@@ -106,22 +106,22 @@ public class ReplicationTests
         // The leader's log is the configuration followed by one span of term 2. The peer's log matches up to `common`, then has term 3.
         int length = common + stray;
         List<ulong> terms = [1, .. Enumerable.Repeat(common == 1 ? 5ul : 2ul, length - 1)];
-        CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. terms]));
-        bed.Stand();
-        bed.CompleteWrites();
-        bed.Vote("c");
+        CoreFixture fixture = new(CoreFixture.Holding(CoreFixture.Cluster("a", "b", "c"), [.. terms]));
+        fixture.Stand();
+        fixture.CompleteWrites();
+        fixture.Vote("c");
         int rounds = 0;
-        for (AppendRequest request = Take(bed); request.PrevIndex > (ulong)common; request = Take(bed))
+        for (AppendRequest request = Take(fixture); request.PrevIndex > (ulong)common; request = Take(fixture))
         {
             Assert.True(++rounds <= maxRounds, $"still at {request.PrevIndex} after {rounds} rounds");
-            AppendResponse refusal = new(request.Term, (ulong)length, Success: false, NoRetryBackoff: true);
-            bed.Step((core, now) => core.OnAppendResponse(now, "b", request, refusal));
+            AppendResponse rejection = new(request.Term, (ulong)length, Success: false, NoRetryBackoff: true);
+            fixture.Step((core, now) => core.OnAppendResponse(now, "b", request, rejection));
         }
 
-        static AppendRequest Take(CoreBed bed)
+        static AppendRequest Take(CoreFixture testFixture)
         {
-            AppendRequest request = Requests(bed, "b").Single();
-            bed.Sent.RemoveAll(s => ReferenceEquals(s.Request, request));
+            AppendRequest request = Requests(testFixture, "b").Single();
+            testFixture.Sent.RemoveAll(s => ReferenceEquals(s.Request, request));
             return request;
         }
     }
@@ -129,28 +129,28 @@ public class ReplicationTests
     [Fact]
     public void The_oldest_entry_is_tried_before_a_snapshot_is_sent()
     {
-        RecoveredState state = CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 200)]) with
+        RecoveredState state = CoreFixture.Holding(CoreFixture.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 200)]) with
         {
             SnapshotIndex = 150,
             SnapshotTerm = 1,
             FirstIndex = 101,
-            SnapshotConfiguration = new(CoreBed.Cluster("a", "b", "c"), 1),
+            SnapshotConfiguration = new(CoreFixture.Cluster("a", "b", "c"), 1),
         };
-        CoreBed bed = new(state);
-        bed.Stand();
-        bed.CompleteWrites();
-        bed.Vote("c");
+        CoreFixture fixture = new(state);
+        fixture.Stand();
+        fixture.CompleteWrites();
+        fixture.Vote("c");
         List<ulong> tried = [];
-        while (!bed.Sent.Any(s => s.Peer == "b" && s.Request is InstallSnapshotRequest))
+        while (!fixture.Sent.Any(s => s.Peer == "b" && s.Request is InstallSnapshotRequest))
         {
-            AppendRequest request = Requests(bed, "b").Single();
+            AppendRequest request = Requests(fixture, "b").Single();
             tried.Add(request.PrevIndex);
-            bed.Answer("b", r => r == request ? new AppendResponse(r.Term, 500, Success: false, NoRetryBackoff: true) : null);
+            fixture.Respond("b", r => r == request ? new AppendResponse(r.Term, 500, Success: false, NoRetryBackoff: true) : null);
         }
 
         Assert.Equal(101ul, tried[^1]);
     }
 
-    private static List<AppendRequest> Requests(CoreBed bed, string peer) =>
-        [.. bed.Sent.Where(s => s.Peer == peer).Select(s => s.Request).OfType<AppendRequest>().Where(r => !r.Heartbeat)];
+    private static List<AppendRequest> Requests(CoreFixture fixture, string peer) =>
+        [.. fixture.Sent.Where(s => s.Peer == peer).Select(s => s.Request).OfType<AppendRequest>().Where(r => !r.Heartbeat)];
 }

@@ -10,10 +10,10 @@ internal sealed class FakeLogStore : ILogStore
     private HardState _durableHardState = new(0, 0, "");
 
     /// <summary>The number of leading entries that match <see cref="_durable"/>.</summary>
-    private int _kept;
+    private int _retained;
 
     /// <summary>While set, syncs throw an exception with this message.</summary>
-    public string? SyncFault { get; set; }
+    public string? SyncError { get; set; }
 
     public int Syncs { get; private set; }
 
@@ -39,7 +39,7 @@ internal sealed class FakeLogStore : ILogStore
         {
             log._entries.AddRange(_durable);
             log._durable.AddRange(_durable);
-            log._kept = _durable.Count;
+            log._retained = _durable.Count;
         }
 
         return log;
@@ -57,7 +57,7 @@ internal sealed class FakeLogStore : ILogStore
                     if (entry.Index > last + 1) throw new InvalidOperationException($"gap before {entry.Index}, last {last}");
                     int keep = entry.Index <= _entries[0].Index ? 0 : (int)(entry.Index - _entries[0].Index);
                     _entries.RemoveRange(keep, _entries.Count - keep);
-                    _kept = Math.Min(_kept, keep);
+                    _retained = Math.Min(_retained, keep);
                 }
 
                 _entries.Add(entry);
@@ -73,18 +73,18 @@ internal sealed class FakeLogStore : ILogStore
         _open.Wait();
         lock (_lock)
         {
-            if (SyncFault is { } fault)
+            if (SyncError is { } error)
             {
-                _entries.RemoveRange(_kept, _entries.Count - _kept);
-                _entries.AddRange(_durable[_kept..]);
-                _kept = _durable.Count;
+                _entries.RemoveRange(_retained, _entries.Count - _retained);
+                _entries.AddRange(_durable[_retained..]);
+                _retained = _durable.Count;
                 HardState = _durableHardState;
-                throw new IOException(fault);
+                throw new IOException(error);
             }
 
-            _durable.RemoveRange(_kept, _durable.Count - _kept);
-            for (int i = _kept; i < _entries.Count; i++) _durable.Add(_entries[i]);
-            _kept = _durable.Count;
+            _durable.RemoveRange(_retained, _durable.Count - _retained);
+            for (int i = _retained; i < _entries.Count; i++) _durable.Add(_entries[i]);
+            _retained = _durable.Count;
             _durableHardState = HardState;
             Syncs++;
         }
@@ -105,7 +105,7 @@ internal sealed class FakeLogStore : ILogStore
     {
         lock (_lock)
         {
-            _kept -= Math.Min(_kept, _entries.TakeWhile(e => e.Index <= index).Count());
+            _retained -= Math.Min(_retained, _entries.TakeWhile(e => e.Index <= index).Count());
             _entries.RemoveAll(e => e.Index <= index);
             _durable.RemoveAll(e => e.Index <= index);
         }
@@ -116,7 +116,7 @@ internal sealed class FakeLogStore : ILogStore
         lock (_lock)
         {
             _entries.Clear();
-            _kept = 0;
+            _retained = 0;
         }
     }
 

@@ -11,13 +11,13 @@ internal sealed class FakeMachine : IStateMachine
 
     public int Batches { get; private set; }
 
-    public Exception? ApplyFault { get; set; }
+    public Exception? ApplyException { get; set; }
 
     public IReadOnlyList<string> Applied { get { lock (_lock) return [.. _applied]; } }
 
     public void Apply(ReadOnlySpan<LogEntry> entries, Span<object?> results)
     {
-        if (ApplyFault is { } fault) throw fault;
+        if (ApplyException is { } ex) throw ex;
         lock (_lock)
         {
             Batches++;

@@ -4,18 +4,18 @@ namespace Consul.Fast.Consensus.Tests.Fakes;
 internal sealed class FakeSnapshotStore : ISnapshotStore
 {
     private readonly Lock _lock = new();
-    private readonly List<(SnapshotMeta Meta, byte[] State)> _kept = [];
+    private readonly List<(SnapshotMeta Meta, byte[] State)> _snapshots = [];
 
     public HashSet<string> Damaged { get; } = [];
 
-    public string? CommitFault { get; set; }
+    public string? CommitError { get; set; }
 
     /// <summary>Runs before a snapshot becomes visible.</summary>
     public Action? BeforeCommit { get; set; }
 
     public IReadOnlyList<SnapshotMeta> List()
     {
-        lock (_lock) return [.. _kept.OrderByDescending(k => (k.Meta.Term, k.Meta.Index)).Select(k => k.Meta)];
+        lock (_lock) return [.. _snapshots.OrderByDescending(k => (k.Meta.Term, k.Meta.Index)).Select(k => k.Meta)];
     }
 
     /// <summary>Damage reports for snapshots that cannot even be listed.</summary>
@@ -31,12 +31,12 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
     public Stream Open(SnapshotMeta snapshot)
     {
         if (Damaged.Contains(snapshot.Id)) throw new InvalidDataException($"{snapshot.Id}: bad block at 0");
-        lock (_lock) return new MemoryStream(_kept.Last(k => k.Meta.Id == snapshot.Id).State, writable: false);
+        lock (_lock) return new MemoryStream(_snapshots.Last(k => k.Meta.Id == snapshot.Id).State, writable: false);
     }
 
     public void Remove(SnapshotMeta snapshot)
     {
-        lock (_lock) _kept.RemoveAll(k => k.Meta.Id == snapshot.Id);
+        lock (_lock) _snapshots.RemoveAll(k => k.Meta.Id == snapshot.Id);
     }
 
     private sealed class Sink(FakeSnapshotStore store, SnapshotMeta meta) : ISnapshotSink
@@ -48,9 +48,9 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
         public ValueTask<SnapshotMeta> CommitAsync()
         {
             store.BeforeCommit?.Invoke();
-            if (store.CommitFault is { } fault) throw new IOException(fault);
+            if (store.CommitError is { } error) throw new IOException(error);
             SnapshotMeta complete = meta with { Size = _state.Length };
-            lock (store._lock) store._kept.Add((complete, _state.ToArray()));
+            lock (store._lock) store._snapshots.Add((complete, _state.ToArray()));
             return ValueTask.FromResult(complete);
         }
 

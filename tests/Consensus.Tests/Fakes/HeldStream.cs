@@ -1,7 +1,7 @@
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
 /// <summary>A snapshot stream that can block partway through, and optionally fail there.</summary>
-internal sealed class HeldStream(Stream source, int openBytes, Task release, Exception? fault = null) : Stream
+internal sealed class HeldStream(Stream source, int openBytes, Task release, Exception? ex = null) : Stream
 {
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _left = openBytes;
@@ -29,7 +29,7 @@ internal sealed class HeldStream(Stream source, int openBytes, Task release, Exc
         {
             _reached.TrySetResult();
             await release.WaitAsync(cancellationToken);
-            if (fault is not null) throw fault;
+            if (ex is not null) throw ex;
             return await source.ReadAsync(buffer, cancellationToken);
         }
 

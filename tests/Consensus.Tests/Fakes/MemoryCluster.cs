@@ -47,7 +47,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
         RaftOptions options = new()
         {
             ServerId = id,
-            ServerAddress = CoreBed.Address(id),
+            ServerAddress = CoreFixture.Address(id),
             Timings = Timings,
             Snapshots = Snapshots,
             StopTimeout = TimeSpan.FromMilliseconds(200),
@@ -57,7 +57,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
             Configure?.Invoke(options) ?? options, server.Log, server.Snapshots, server.Machine, _timers, TimeProvider.System, NullLogger.Instance,
             Network.Connect(id, server.Log, server.Snapshots));
         _servers[id] = server;
-        await server.Node.StartAsync(bootstrap ? First ?? CoreBed.Cluster([.. ids]) : null);
+        await server.Node.StartAsync(bootstrap ? First ?? CoreFixture.Cluster([.. ids]) : null);
     }
 
     public async Task StopAsync(string id)

@@ -8,7 +8,7 @@ namespace Consul.Fast.Consensus.Tests.Fakes;
 /// <summary>A single-node Raft cluster, backed by fakes.</summary>
 internal sealed class SingleServer : IAsyncDisposable
 {
-    public static readonly ClusterConfiguration Alone = new([new RaftServer(Suffrage.Voter, "a", "127.0.0.1:8300")]);
+    public static readonly ClusterConfiguration SingleVoter = new([new RaftServer(Suffrage.Voter, "a", "127.0.0.1:8300")]);
 
     private readonly TimerWheel _timers = new();
 
@@ -50,7 +50,7 @@ internal sealed class SingleServer : IAsyncDisposable
         ILogStore? store = null)
     {
         SingleServer server = new(log, snapshots, configure, machine, store);
-        await server.Node.StartAsync(Alone);
+        await server.Node.StartAsync(SingleVoter);
         await Until.True(() => server.Node.Status is { Role: RaftRole.Leader } status && status.AppliedIndex == status.LastLogIndex);
         return server;
     }

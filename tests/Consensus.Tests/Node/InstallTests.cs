@@ -31,14 +31,14 @@ public class InstallTests
     [Theory]
     [InlineData("short read")]
     [InlineData("connection reset by peer")]
-    public async Task A_broken_stream_leaves_nothing_behind_and_the_next_attempt_works(string fault)
+    public async Task A_broken_stream_leaves_nothing_behind_and_the_next_attempt_works(string error)
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         (_, string behind) = await LeaveBehindAsync(cluster);
         List<string> before = [.. cluster[behind].Machine.Applied];
         int attempts = 0;
         TaskCompletionSource open = new();
-        Exception exception = fault == "short read" ? new EndOfStreamException() : new IOException(fault);
+        Exception exception = error == "short read" ? new EndOfStreamException() : new IOException(error);
         cluster.Network.WrapSnapshot = state =>
         {
             if (Interlocked.Increment(ref attempts) == 1) return new HeldStream(state, 20, Task.CompletedTask, exception);
@@ -48,7 +48,7 @@ public class InstallTests
         };
         cluster.Network.Rejoin(behind);
         await Until.True(() => Volatile.Read(ref attempts) == 2);
-        Assert.Contains(fault, cluster.Network.Errors);
+        Assert.Contains(error, cluster.Network.Errors);
         open.SetResult();
         await cluster.ConvergeAsync(200);
         await Until.True(() => cluster[behind].Snapshots.List().Count == 1);
@@ -61,16 +61,16 @@ public class InstallTests
         (_, string behind) = await LeaveBehindAsync(cluster);
         List<string> before = [.. cluster[behind].Machine.Applied];
         ulong applied = cluster[behind].Status.AppliedIndex;
-        cluster[behind].Snapshots.CommitFault = "no space left on device";
+        cluster[behind].Snapshots.CommitError = "no space left on device";
         // Each fault lasts until the follower has reported it, because an attempt can also fail for another reason, such as an election.
         cluster.Network.WrapSnapshot = state =>
         {
             if (!cluster.Network.Errors.Contains("!damaged")) return new MemoryStream(Encoding.ASCII.GetBytes("!damaged"));
-            if (cluster[behind].Snapshots.CommitFault is not { } fault || !cluster.Network.Errors.Contains(fault)) return state;
+            if (cluster[behind].Snapshots.CommitError is not { } error || !cluster.Network.Errors.Contains(error)) return state;
             Assert.Equal(before, cluster[behind].Machine.Applied);
             Assert.Equal(applied, cluster[behind].Status.AppliedIndex);
             Assert.Empty(cluster[behind].Snapshots.List());
-            cluster[behind].Snapshots.CommitFault = null;
+            cluster[behind].Snapshots.CommitError = null;
             return state;
         };
         cluster.Network.Rejoin(behind);
@@ -85,8 +85,8 @@ public class InstallTests
     public async Task Heartbeats_are_acknowledged_and_no_election_starts_during_an_install()
     {
         // Long timeouts: the leader must last for seconds, even on a machine that stalls for longer than the usual lease.
-        TimeSpan patience = TimeSpan.FromSeconds(2);
-        await using MemoryCluster cluster = new("a", "b", "c") { Timings = new(patience, patience, patience, TimeSpan.FromMilliseconds(50)) };
+        TimeSpan timeout = TimeSpan.FromSeconds(2);
+        await using MemoryCluster cluster = new("a", "b", "c") { Timings = new(timeout, timeout, timeout, TimeSpan.FromMilliseconds(50)) };
         await cluster.StartAllAsync();
         (string leader, string behind) = await LeaveBehindAsync(cluster);
         ulong term = cluster[leader].Status.Term;
@@ -95,7 +95,7 @@ public class InstallTests
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, open.Task);
         cluster.Network.Rejoin(behind);
         await Until.True(() => held is { Reached.IsCompleted: true });
-        long later = TimeProvider.System.GetTimestamp() + (long)(3 * patience.TotalSeconds * TimeProvider.System.TimestampFrequency);
+        long later = TimeProvider.System.GetTimestamp() + (long)(3 * timeout.TotalSeconds * TimeProvider.System.TimestampFrequency);
         // Wait for three heartbeat timeouts.
         await Until.True(() => cluster[behind].Status.LastContact > later);
         await cluster.ProposeAsync(leader, 10, "meanwhile");

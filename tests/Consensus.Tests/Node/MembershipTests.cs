@@ -11,7 +11,7 @@ public class MembershipTests
     [Fact]
     public async Task A_server_joins_as_non_voter_is_promoted_moves_and_leaves()
     {
-        await using MemoryCluster cluster = new("a", "b", "c") { First = CoreBed.Cluster("a", "b") };
+        await using MemoryCluster cluster = new("a", "b", "c") { First = CoreFixture.Cluster("a", "b") };
         await cluster.StartAsync("a");
         await cluster.StartAsync("b");
         string leader = await cluster.LeaderAsync("a", "b");
@@ -87,20 +87,20 @@ public class MembershipTests
         string leader = await cluster.LeaderAsync();
         await cluster.ProposeAsync(leader, 30);
         await cluster.ConvergeAsync(30);
-        string[] kept = [leader, cluster.Ids.First(id => id != leader)];
-        string lost = cluster.Ids.Single(id => !kept.Contains(id));
+        string[] retained = [leader, cluster.Ids.First(id => id != leader)];
+        string lost = cluster.Ids.Single(id => !retained.Contains(id));
         cluster.Network.CutOff(lost);
         await cluster.ProposeAsync(leader, 5, "without");
-        await cluster.ConvergeAsync(35, kept);
+        await cluster.ConvergeAsync(35, retained);
         foreach (string id in cluster.Ids) await cluster.StopAsync(id);
-        string servers = string.Join(',', kept.Select(id => $$"""{"id": "{{id}}", "address": "{{id}}:8300"}"""));
-        foreach (string id in kept) await File.WriteAllTextAsync(Path.Combine(root, id, "peers.json"), $"[{servers}]");
-        foreach (string id in kept) await cluster.StartAsync(id);
-        string second = await cluster.LeaderAsync(kept);
-        Assert.Equal(kept.Order(), cluster[second].Node.Configuration.Configuration.Servers.Select(s => s.Id).Order());
+        string servers = string.Join(',', retained.Select(id => $$"""{"id": "{{id}}", "address": "{{id}}:8300"}"""));
+        foreach (string id in retained) await File.WriteAllTextAsync(Path.Combine(root, id, "peers.json"), $"[{servers}]");
+        foreach (string id in retained) await cluster.StartAsync(id);
+        string second = await cluster.LeaderAsync(retained);
+        Assert.Equal(retained.Order(), cluster[second].Node.Configuration.Configuration.Servers.Select(s => s.Id).Order());
         await cluster.ProposeAsync(second, 5, "recovered");
-        await cluster.ConvergeAsync(40, kept);
-        Assert.All(kept, id => Assert.False(File.Exists(Path.Combine(root, id, "peers.json"))));
+        await cluster.ConvergeAsync(40, retained);
+        Assert.All(retained, id => Assert.False(File.Exists(Path.Combine(root, id, "peers.json"))));
 
         cluster.Network.Rejoin(lost);
         await cluster.StartAsync(lost);

@@ -62,7 +62,7 @@ public class ProposalTests
         await server.ProposeAsync("kept");
         int started = server.Log.SyncsStarted;
         server.Log.HoldSyncs();
-        server.Log.SyncFault = "No space left on device";
+        server.Log.SyncError = "No space left on device";
         Task<ProposalResult> lost = server.ProposeAsync("lost");
         await Until.True(() => server.Log.SyncsStarted == started + 1);
         // Queued behind the failing sync, so its entry follows the one that fails.
@@ -72,7 +72,7 @@ public class ProposalTests
         Assert.Equal("failed to commit log: No space left on device", (await alsoLost).Error);
         Assert.Equal(RaftRole.Leader, server.Node.Status.Role);
 
-        server.Log.SyncFault = null;
+        server.Log.SyncError = null;
         ProposalResult after = await server.ProposeAsync("after");
         Assert.Equal(new ProposalResult(4, "AFTER", null), after);
         Assert.Equal(["kept", "after"], server.Machine.Applied);
@@ -83,8 +83,8 @@ public class ProposalTests
     [Fact]
     public async Task Bootstrapping_on_a_full_disk_fails()
     {
-        await using SingleServer server = new(new FakeLogStore { SyncFault = "No space left on device" });
-        IOException e = await Assert.ThrowsAsync<IOException>(() => server.Node.StartAsync(SingleServer.Alone));
+        await using SingleServer server = new(new FakeLogStore { SyncError = "No space left on device" });
+        IOException e = await Assert.ThrowsAsync<IOException>(() => server.Node.StartAsync(SingleServer.SingleVoter));
         Assert.Equal("failed to bootstrap: No space left on device", e.Message);
         Assert.Equal(RaftErrors.NotLeader, (await server.ProposeAsync("early")).Error);
     }
@@ -96,13 +96,13 @@ public class ProposalTests
         await first.ProposeAsync("one");
         await first.DisposeAsync();
         FakeLogStore log = first.Log.Crash();
-        log.SyncFault = "No space left on device";
+        log.SyncError = "No space left on device";
         await using SingleServer server = new(log);
-        await server.Node.StartAsync(SingleServer.Alone);
+        await server.Node.StartAsync(SingleServer.SingleVoter);
         await Until.True(() => log.SyncsStarted > 0);
         Assert.Equal(RaftErrors.NotLeader, (await server.ProposeAsync("early")).Error);
         Assert.NotEqual(RaftRole.Leader, server.Node.Status.Role);
-        log.SyncFault = null;
+        log.SyncError = null;
         await Until.True(() => server.Node.Status.Role == RaftRole.Leader);
         Assert.Equal("TWO", (await server.ProposeAsync("two")).Value);
         Assert.Equal(["one", "two"], server.Machine.Applied);
@@ -113,8 +113,8 @@ public class ProposalTests
     {
         await using SingleServer server = await SingleServer.StartAsync();
         ulong last = server.Log.LastIndex;
-        ProposalResult refused = await server.Node.ProposeAsync(new byte[Chunking.EntryMax + 1]);
-        Assert.Equal((0UL, Chunking.FindFault(Chunking.EntryMax + 1, isSplit: false)), (refused.Index, refused.Error));
+        ProposalResult rejected = await server.Node.ProposeAsync(new byte[Chunking.EntryMax + 1]);
+        Assert.Equal((0UL, Chunking.FindError(Chunking.EntryMax + 1, isSplit: false)), (rejected.Index, rejected.Error));
         Assert.Equal(last, server.Log.LastIndex);
         Assert.Equal(last + 1, (await server.ProposeAsync("next")).Index);
     }
@@ -209,24 +209,24 @@ public class ProposalTests
     [Fact]
     public async Task Leadership_changes_are_reported_in_order()
     {
-        List<bool> told = [];
+        List<bool> reported = [];
         SingleServer server = new();
-        server.Node.LeadershipChanged += leads =>
+        server.Node.LeadershipChanged += isLeader =>
         {
-            Assert.Equal(leads, server.Node.Status.Role == RaftRole.Leader);
-            told.Add(leads);
+            Assert.Equal(isLeader, server.Node.Status.Role == RaftRole.Leader);
+            reported.Add(isLeader);
         };
-        await server.Node.StartAsync(SingleServer.Alone);
-        await Until.True(() => told.Count == 1);
+        await server.Node.StartAsync(SingleServer.SingleVoter);
+        await Until.True(() => reported.Count == 1);
         await server.DisposeAsync();
-        Assert.Equal([true, false], told);
+        Assert.Equal([true, false], reported);
     }
 
     [Fact]
     public async Task A_state_machine_that_throws_stops_the_node()
     {
         await using SingleServer server = await SingleServer.StartAsync();
-        server.Machine.ApplyFault = new InvalidOperationException("broken");
+        server.Machine.ApplyException = new InvalidOperationException("broken");
         Assert.Equal(RaftErrors.Shutdown, (await server.ProposeAsync("one")).Error);
         await Until.True(() => server.Node.Status.Role == RaftRole.Shutdown);
     }

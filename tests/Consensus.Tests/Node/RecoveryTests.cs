@@ -81,7 +81,7 @@ public class RecoveryTests
         first.Snapshots.Damaged.Add((await first.Node.SnapshotAsync()).Snapshot!.Id);
         await first.DisposeAsync();
         await using SingleServer second = new(first.Log.Crash(), first.Snapshots);
-        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => second.Node.StartAsync(SingleServer.Alone));
+        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => second.Node.StartAsync(SingleServer.SingleVoter));
         Assert.Equal("failed to load any existing snapshots: snapshot 2-3-0: 2-3-0: bad block at 0", e.Message);
     }
 
@@ -93,7 +93,7 @@ public class RecoveryTests
         await first.DisposeAsync();
         first.Snapshots.Unlisted.Add("meta.json: nonsense");
         await using SingleServer second = new(first.Log.Crash(), first.Snapshots);
-        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => second.Node.StartAsync(SingleServer.Alone));
+        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => second.Node.StartAsync(SingleServer.SingleVoter));
         Assert.Equal("failed to load any existing snapshots: meta.json: nonsense", e.Message);
     }
 
@@ -113,7 +113,7 @@ public class RecoveryTests
     public async Task Only_new_voters_can_bootstrap()
     {
         await using SingleServer server = await SingleServer.StartAsync();
-        Assert.Equal("bootstrap only works on new clusters", await server.Node.BootstrapAsync(SingleServer.Alone));
+        Assert.Equal("bootstrap only works on new clusters", await server.Node.BootstrapAsync(SingleServer.SingleVoter));
         ClusterConfiguration others = new([new RaftServer(Suffrage.Voter, "b", "127.0.0.2:8300")]);
         Assert.Equal(RaftErrors.NotVoter, await server.Node.BootstrapAsync(others));
     }
@@ -125,7 +125,7 @@ public class RecoveryTests
         await server.Node.StartAsync();
         Assert.Equal(RaftErrors.NotLeader, (await server.ProposeAsync("one")).Error);
         Assert.Equal(RaftErrors.NotLeader, await server.Node.VerifyLeaderAsync());
-        Assert.Null(await server.Node.BootstrapAsync(SingleServer.Alone));
+        Assert.Null(await server.Node.BootstrapAsync(SingleServer.SingleVoter));
         await Until.True(() => server.Node.Status.Role == RaftRole.Leader);
         Assert.Equal("ONE", (await server.ProposeAsync("one")).Value);
     }
@@ -150,7 +150,7 @@ public class RecoveryTests
             Path.Combine(directory, "peers.json"), """[{"ID": "a", "Address": "127.0.0.1:8300", "Non_Voter": null}]""", System.Text.Encoding.Unicode);
         await using SingleServer second = await SingleServer.StartAsync(log, first.Snapshots, WithPeers);
         Assert.Equal(["one"], second.Machine.Applied);
-        Assert.Equal(SingleServer.Alone.Servers, second.Node.Configuration.Configuration.Servers);
+        Assert.Equal(SingleServer.SingleVoter.Servers, second.Node.Configuration.Configuration.Servers);
         Assert.Equal(1ul, second.Node.Configuration.Index);
         Assert.Equal(4ul, second.Node.Status.LastSnapshotIndex);
         Assert.False(File.Exists(Path.Combine(directory, "peers.json")));
@@ -179,7 +179,7 @@ public class RecoveryTests
         await File.WriteAllTextAsync(Path.Combine(directory, "peers.info"), "");
         await File.WriteAllTextAsync(Path.Combine(directory, "peers.json"), content);
         await using SingleServer server = new(configure: o => o with { PeersDirectory = directory });
-        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => server.Node.StartAsync(SingleServer.Alone));
+        InvalidDataException e = await Assert.ThrowsAsync<InvalidDataException>(() => server.Node.StartAsync(SingleServer.SingleVoter));
         Assert.StartsWith("recovery failed to parse peers.json", e.Message, StringComparison.Ordinal);
         Assert.EndsWith($"(file {Path.Combine(directory, "peers.json")})", e.Message, StringComparison.Ordinal);
         Directory.Delete(directory, recursive: true);

@@ -42,6 +42,6 @@ public sealed class SerialLoopTests
             if (Processed.Count == 4) Done.TrySetResult();
         }
 
-        protected override void OnFault(Exception exception) => Done.TrySetException(exception);
+        protected override void OnException(Exception exception) => Done.TrySetException(exception);
     }
 }

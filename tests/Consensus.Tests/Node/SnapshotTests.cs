@@ -14,7 +14,7 @@ public class SnapshotTests
         (SnapshotMeta? snapshot, string? error) = await server.Node.SnapshotAsync();
         Assert.Null(error);
         Assert.Equal((3ul, 2ul, 1ul), (snapshot!.Index, snapshot.Term, snapshot.ConfigurationIndex));
-        Assert.Equal(SingleServer.Alone.Servers, snapshot.Configuration.Servers);
+        Assert.Equal(SingleServer.SingleVoter.Servers, snapshot.Configuration.Servers);
         await Until.True(() => server.Node.Status.LastSnapshotIndex == 3);
         Assert.Equal("one", await ReadAsync(server.Snapshots.Open(snapshot)));
     }
@@ -61,10 +61,10 @@ public class SnapshotTests
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("one");
-        server.Snapshots.CommitFault = "No space left on device";
+        server.Snapshots.CommitError = "No space left on device";
         Assert.Equal("failed to take snapshot: No space left on device", (await server.Node.SnapshotAsync()).Error);
         Assert.Equal(0ul, server.Node.Status.LastSnapshotIndex);
-        server.Snapshots.CommitFault = null;
+        server.Snapshots.CommitError = null;
         Assert.NotNull((await server.Node.SnapshotAsync()).Snapshot);
     }
 
@@ -82,7 +82,7 @@ public class SnapshotTests
         Assert.Equal(12ul, server.Log.FirstIndex);
         Assert.Equal((11ul, 2ul), (server.Node.Status.LastSnapshotIndex, server.Node.Status.LastSnapshotTerm));
         Assert.Equal(RaftRole.Leader, server.Node.Status.Role);
-        Assert.Equal(SingleServer.Alone.Servers, server.Node.Configuration.Configuration.Servers);
+        Assert.Equal(SingleServer.SingleVoter.Servers, server.Node.Configuration.Configuration.Servers);
         Assert.Equal("LATER", (await server.ProposeAsync("later")).Value);
 
         SingleServer next = await SingleServer.StartAsync(server.Log.Crash(), server.Snapshots);
@@ -121,7 +121,7 @@ public class SnapshotTests
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("old");
-        server.Snapshots.CommitFault = "No space left on device";
+        server.Snapshots.CommitError = "No space left on device";
         Assert.Equal("failed to restore snapshot: No space left on device", await RestoreAsync(server, 10, "new"));
         Assert.Equal(new ProposalResult(4, "MORE", null), await server.ProposeAsync("more"));
         Assert.Equal(["old", "more"], server.Machine.Applied);

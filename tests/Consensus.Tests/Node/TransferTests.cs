@@ -82,8 +82,8 @@ public class TransferTests
         cluster.Network.CutOff(away);
         await Until.True(() => cluster[away].Status.LeaderAddress.Length == 0);
         await cluster.ProposeAsync(leader, 5);
-        int asked = cluster.Network.Sent.Count;
-        await Until.True(() => cluster.Network.Sent.Skip(asked).Count(s => s.From == away) >= 6);
+        int requestCount = cluster.Network.Sent.Count;
+        await Until.True(() => cluster.Network.Sent.Skip(requestCount).Count(s => s.From == away) >= 6);
         cluster.Network.Rejoin(away);
         await cluster.ConvergeAsync(5);
         await cluster.StopAsync(away);
@@ -93,7 +93,7 @@ public class TransferTests
         await Until.True(() => cluster[away].Status.LeaderId == leader);
         Assert.Equal(term, cluster[leader].Status.Term);
         Assert.Equal(RaftRole.Leader, cluster[leader].Status.Role);
-        Assert.DoesNotContain(cluster.Network.Sent.Skip(asked), s => s.Request is VoteRequest);
+        Assert.DoesNotContain(cluster.Network.Sent.Skip(requestCount), s => s.Request is VoteRequest);
     }
 
     [Fact]

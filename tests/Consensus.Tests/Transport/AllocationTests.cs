@@ -18,7 +18,7 @@ public sealed class AllocationTests
     public Task Exchange_of_an_entry_allocates_little() => OwnProcess.RunAsync(static async () =>
     {
         using TimerWheel timers = new();
-        CollectingInbox receiver = new() { Answer = static request => new AppendResponse(request.Term, 0, Success: true) };
+        CollectingInbox receiver = new() { Handler = static request => new AppendResponse(request.Term, 0, Success: true) };
         CountingInbox sender = new();
         await using RaftTransport receiving = Transports.New(timers);
         await using RaftTransport sending = Transports.New(timers);
@@ -32,9 +32,9 @@ public sealed class AllocationTests
         for (int i = -200; i < Exchanges; i++)
         {
             if (i == 0) before = GC.GetTotalAllocatedBytes(precise: true);
-            Task answered = sender.NextAsync();
+            Task responded = sender.NextAsync();
             ((IRaftTransport)sending).Send(request);
-            await answered.WaitAsync(Until.Deadline);
+            await responded.WaitAsync(Until.Deadline);
         }
 
         long each = (GC.GetTotalAllocatedBytes(precise: true) - before) / Exchanges;
@@ -43,20 +43,20 @@ public sealed class AllocationTests
 
     private sealed class CountingInbox : IRaftInbox
     {
-        private TaskCompletionSource _answered = new();
+        private TaskCompletionSource _responded = new();
 
         public Task NextAsync()
         {
-            _answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _answered.Task;
+            _responded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _responded.Task;
         }
 
         public void OnRequest(RaftRequest request, IRaftReply reply) => throw new NotSupportedException();
 
         public void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply) => throw new NotSupportedException();
 
-        public void OnResponse(string peerId, RaftRequest request, RaftResponse response) => _answered.SetResult();
+        public void OnResponse(string peerId, RaftRequest request, RaftResponse response) => _responded.SetResult();
 
-        public void OnFailed(string peerId, RaftRequest request) => _answered.SetException(new IOException("failed"));
+        public void OnFailed(string peerId, RaftRequest request) => _responded.SetException(new IOException("failed"));
     }
 }

@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Node;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Records what a transport delivers. A request gets a response only if <see cref="Answer"/> returns one.</summary>
+/// <summary>Records what a transport delivers. A request gets a response only if <see cref="Handler"/> returns one.</summary>
 internal sealed class CollectingInbox : IRaftInbox
 {
     public ConcurrentQueue<(string Peer, RaftRequest Request, RaftResponse Response)> Responses { get; } = new();
@@ -13,7 +13,7 @@ internal sealed class CollectingInbox : IRaftInbox
 
     public ConcurrentQueue<(RaftRequest Request, IRaftReply Reply)> Requests { get; } = new();
 
-    public Func<RaftRequest, RaftResponse?> Answer { get; set; } = static _ => null;
+    public Func<RaftRequest, RaftResponse?> Handler { get; set; } = static _ => null;
 
     /// <summary>Consumes the state stream that follows a snapshot request.</summary>
     public Func<InstallSnapshotRequest, Stream, Task<RaftResponse>>? Receive { get; set; }
@@ -21,7 +21,7 @@ internal sealed class CollectingInbox : IRaftInbox
     public void OnRequest(RaftRequest request, IRaftReply reply)
     {
         Requests.Enqueue((request, reply));
-        if (Answer(request) is { } response) reply.Reply(response);
+        if (Handler(request) is { } response) reply.Reply(response);
     }
 
     public void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply)

@@ -51,21 +51,21 @@ public sealed class GreetingTests : IDisposable
     public async Task Open_connection_carries_no_entries_after_the_level_is_raised_above_its_peer()
     {
         var sender = new TestPeerPolicy("a") { Level = 1 };
-        CollectingInbox asking = new(), answering = new() { Answer = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
+        CollectingInbox requester = new(), responding = new() { Handler = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
         await using RaftPort port = new(_timers);
         await using RaftTransport receiving = Transports.New(_timers, peers: new TestPeerPolicy("a"));
         await using RaftTransport sending = Transports.New(_timers, peers: sender);
-        ((IRaftTransport)receiving).Start(answering);
+        ((IRaftTransport)receiving).Start(responding);
         port.Serve = receiving.ServeAsync;
-        ((IRaftTransport)sending).Start(asking);
+        ((IRaftTransport)sending).Start(requester);
         var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
         ((IRaftTransport)sending).Send(append);
-        await Until.True(() => asking.Responses.Count == 1, "the first reply");
+        await Until.True(() => requester.Responses.Count == 1, "the first reply");
 
         sender.RequiredLevel = 1;
         ((IRaftTransport)sending).Send(append);
-        await Until.True(() => asking.Failures.Count == 1, "the second request fails");
-        Assert.Single(answering.Requests);
+        await Until.True(() => requester.Failures.Count == 1, "the second request fails");
+        Assert.Single(responding.Requests);
     }
 
     [Theory]
@@ -79,21 +79,21 @@ public sealed class GreetingTests : IDisposable
     public async Task Open_connection_carries_no_entries_after_its_peer_turns_out_to_be_incompatible()
     {
         var receiver = new TestPeerPolicy("");
-        CollectingInbox asking = new(), answering = new() { Answer = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
+        CollectingInbox requester = new(), responding = new() { Handler = static _ => new AppendResponse(3, 1, Success: true, NoRetryBackoff: false) };
         await using RaftPort port = new(_timers);
         await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
         await using RaftTransport sending = Transports.New(_timers, peers: new TestPeerPolicy(""));
-        ((IRaftTransport)receiving).Start(answering);
+        ((IRaftTransport)receiving).Start(responding);
         port.Serve = receiving.ServeAsync;
-        ((IRaftTransport)sending).Start(asking);
+        ((IRaftTransport)sending).Start(requester);
         var append = new PeerRequest(new(Suffrage.Voter, "p", port.Address), new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false));
         ((IRaftTransport)sending).Send(append);
-        await Until.True(() => asking.Responses.Count == 1, "the first reply");
+        await Until.True(() => requester.Responses.Count == 1, "the first reply");
 
         receiver.VersionError = "too new";
         ((IRaftTransport)sending).Send(append);
-        await Until.True(() => asking.Failures.Count == 1, "the second request fails");
-        Assert.Single(answering.Requests);
+        await Until.True(() => requester.Failures.Count == 1, "the second request fails");
+        Assert.Single(responding.Requests);
     }
 
     [Fact]
@@ -106,13 +106,13 @@ public sealed class GreetingTests : IDisposable
 
     private async Task SendAsync(TestPeerPolicy sender, TestPeerPolicy receiver, bool passes)
     {
-        CollectingInbox asking = new(), answering = new() { Answer = static _ => new VoteResponse(3, Granted: true) };
+        CollectingInbox requester = new(), responding = new() { Handler = static _ => new VoteResponse(3, Granted: true) };
         await using RaftPort port = new(_timers);
         await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
         await using RaftTransport sending = Transports.New(_timers, peers: sender);
-        ((IRaftTransport)receiving).Start(answering);
+        ((IRaftTransport)receiving).Start(responding);
         port.Serve = receiving.ServeAsync;
-        ((IRaftTransport)sending).Start(asking);
+        ((IRaftTransport)sending).Start(requester);
         RaftServer peer = new(Suffrage.Voter, "p", port.Address);
         RaftRequest[] requests =
         [
@@ -123,9 +123,9 @@ public sealed class GreetingTests : IDisposable
         if (passes) requests = requests[..1];
         foreach (RaftRequest request in requests) ((IRaftTransport)sending).Send(new PeerRequest(peer, request));
         await Until.True(
-            () => asking.Responses.Count + asking.Failures.Count == requests.Length,
+            () => requester.Responses.Count + requester.Failures.Count == requests.Length,
             string.Create(CultureInfo.InvariantCulture, $"{requests.Length} outcomes"));
-        Assert.Equal(passes ? 1 : 0, answering.Requests.Count);
-        Assert.Equal(passes ? 0 : requests.Length, asking.Failures.Count);
+        Assert.Equal(passes ? 1 : 0, responding.Requests.Count);
+        Assert.Equal(passes ? 0 : requests.Length, requester.Failures.Count);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public ICollection<LiveServer> Servers => _servers.Values;
 
-    public LiveServer Leader => _servers.Values.Single(static server => server.Leads);
+    public LiveServer Leader => _servers.Values.Single(static server => server.IsLeader);
 
     public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(2, ids);
 
@@ -27,7 +27,7 @@ internal sealed class LiveCluster : IAsyncDisposable
         foreach (string id in ids)
         {
             cluster._servers[id] = new LiveServer(
-                id, cluster.Timers, cluster.AddressOf, timings: cluster._timings, ip: Loopback.PrivateAddress());
+                id, cluster.Timers, cluster.GetAddress, timings: cluster._timings, ip: Loopback.PrivateAddress());
         }
 
         ClusterConfiguration configuration = new([.. cluster._servers.Values.Select(static server => server.Server)]);
@@ -44,7 +44,7 @@ internal sealed class LiveCluster : IAsyncDisposable
     public async Task<LiveServer> LeaderAsync()
     {
         await Until.True(
-            () => _servers.Values.Count(static server => server.Leads && server.Node.Status.CommitIndex >= 2) == 1, "a leader");
+            () => _servers.Values.Count(static server => server.IsLeader && server.Node.Status.CommitIndex >= 2) == 1, "a leader");
         return Leader;
     }
 
@@ -75,7 +75,7 @@ internal sealed class LiveCluster : IAsyncDisposable
     public async Task<LiveServer> RestartAsync(LiveServer stopped, bool wiped = false, bool elsewhere = false)
     {
         LiveServer server = new(
-            stopped.Id, Timers, AddressOf, wiped ? null : stopped.Log, wiped ? null : stopped.Snapshots, elsewhere ? 0 : stopped.Port.Port,
+            stopped.Id, Timers, GetAddress, wiped ? null : stopped.Log, wiped ? null : stopped.Snapshots, elsewhere ? 0 : stopped.Port.Port,
             timings: _timings, ip: elsewhere ? Loopback.PrivateAddress() : stopped.Port.Ip);
         _servers[server.Id] = server;
         await server.Node.StartAsync();
@@ -91,5 +91,5 @@ internal sealed class LiveCluster : IAsyncDisposable
     private string Describe() =>
         string.Join(", ", _servers.Values.Select(static server => $"{server.Machine.Applied.Count} {server.Node.Status}"));
 
-    private string? AddressOf(string id) => _servers.TryGetValue(id, out LiveServer? server) ? server.Port.Address : null;
+    private string? GetAddress(string id) => _servers.TryGetValue(id, out LiveServer? server) ? server.Port.Address : null;
 }

@@ -26,7 +26,7 @@ public sealed class LiveClusterTests
             Task writing = cluster.WriteAsync(round * 200, 200);
             foreach (LiveServer other in cluster.Others(leader)) other.Port.Cut();
             await writing;
-            Assert.True(leader.Leads);
+            Assert.True(leader.IsLeader);
         }
 
         await cluster.ConvergeAsync(2000);
@@ -91,6 +91,6 @@ public sealed class LiveClusterTests
         Assert.Null(await leader.Node.VerifyLeaderAsync());
         goOn.SetResult();
         await cluster.ConvergeAsync(1000);
-        Assert.True(leader.Leads);
+        Assert.True(leader.IsLeader);
     }
 }

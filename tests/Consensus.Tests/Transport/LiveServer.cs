@@ -20,7 +20,7 @@ internal sealed class LiveServer : IAsyncDisposable
 
     /// <param name="port">The port of a previous server, or 0 for any free port.</param>
     public LiveServer(
-        string id, TimerWheel timers, Func<string, string?>? addressOf = null,
+        string id, TimerWheel timers, Func<string, string?>? getAddress = null,
         MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null,
         RaftTimings? timings = null, IPAddress? ip = null)
     {
@@ -37,7 +37,7 @@ internal sealed class LiveServer : IAsyncDisposable
             Snapshots = Snapshots,
             Dialer = new TcpDialer(),
             Datacenter = "dc1",
-            AddressOf = addressOf ?? (static _ => null),
+            GetAddress = getAddress ?? (static _ => null),
             Timers = timers,
             Logger = _logger,
             Timeout = TimeSpan.FromSeconds(2),
@@ -62,7 +62,7 @@ internal sealed class LiveServer : IAsyncDisposable
 
     public RaftServer Server => new(Suffrage.Voter, Id, _port.Address);
 
-    public bool Leads => Node.Status.Role == RaftRole.Leader;
+    public bool IsLeader => Node.Status.Role == RaftRole.Leader;
 
     private RaftOptions Options => new()
     {

@@ -17,7 +17,7 @@ public sealed class PreVoteTests : AsyncDisposableTest
     private readonly CollectingInbox _inbox = new();
     private readonly RaftPort _port;
     private readonly RaftTransport _transport;
-    private volatile int _asked;
+    private volatile int _requestCount;
 
     public PreVoteTests()
     {
@@ -29,35 +29,35 @@ public sealed class PreVoteTests : AsyncDisposableTest
     [Fact]
     public async Task Peer_without_pre_votes_grants_and_is_not_asked_again()
     {
-        for (int i = 1; i <= 3; i++) Assert.Equal(new PreVoteResponse(0, Granted: true), await AskAsync(i));
-        Assert.Equal(1, _asked);
+        for (int i = 1; i <= 3; i++) Assert.Equal(new PreVoteResponse(0, Granted: true), await QueryAsync(i));
+        Assert.Equal(1, _requestCount);
     }
 
     [Fact]
     public async Task Peer_that_cannot_be_reached_grants_nothing()
     {
-        await AskAsync(1);
+        await QueryAsync(1);
         _port.Serve = static _ => Task.CompletedTask;
         _port.Cut();
         await FailAsync(1);
         // A connection that closes immediately does not count as a grant either.
         await FailAsync(2);
         _port.Serve = ServeAsKnownPeersDo;
-        await AskAsync(2);
+        await QueryAsync(2);
     }
 
     [Fact]
     public async Task Upgraded_peer_is_sent_pre_votes_after_its_restart()
     {
-        await AskAsync(1);
+        await QueryAsync(1);
         await using RaftTransport newer = Transports.New(_timers);
-        ((IRaftTransport)newer).Start(new CollectingInbox { Answer = static _ => new PreVoteResponse(8, Granted: false) });
+        ((IRaftTransport)newer).Start(new CollectingInbox { Handler = static _ => new PreVoteResponse(8, Granted: false) });
         _port.Serve = static _ => Task.CompletedTask;
         _port.Cut();
         await FailAsync(1);
         _port.Serve = newer.ServeAsync;
-        Assert.Equal(new PreVoteResponse(8, Granted: false), await AskAsync(2));
-        Assert.Equal(new PreVoteResponse(8, Granted: false), await AskAsync(3));
+        Assert.Equal(new PreVoteResponse(8, Granted: false), await QueryAsync(2));
+        Assert.Equal(new PreVoteResponse(8, Granted: false), await QueryAsync(3));
     }
 
     public override async ValueTask DisposeAsync()
@@ -70,10 +70,10 @@ public sealed class PreVoteTests : AsyncDisposableTest
     private void Send() =>
         ((IRaftTransport)_transport).Send(new PeerRequest(new RaftServer(Suffrage.Voter, "p", _port.Address), s_question));
 
-    private async Task<RaftResponse> AskAsync(int answers)
+    private async Task<RaftResponse> QueryAsync(int responses)
     {
         Send();
-        await Until.True(() => _inbox.Responses.Count == answers, "an answer");
+        await Until.True(() => _inbox.Responses.Count == responses, "an answer");
         return _inbox.Responses.Last().Response;
     }
 
@@ -90,7 +90,7 @@ public sealed class PreVoteTests : AsyncDisposableTest
         {
             if (type == (byte)RaftRpc.PreVote)
             {
-                Interlocked.Increment(ref _asked);
+                Interlocked.Increment(ref _requestCount);
                 break;
             }
 

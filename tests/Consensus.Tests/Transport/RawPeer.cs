@@ -28,11 +28,11 @@ internal sealed class RawPeer : IDisposable
     }
 
     /// <summary>Returns the next response (error string and body), or null if the connection closes first.</summary>
-    public async Task<byte[]?> AnswerAsync()
+    public async Task<byte[]?> RespondAsync()
     {
         while (true)
         {
-            if (TryTake() is { } answer) return answer;
+            if (TryTake() is { } response) return response;
             if (!await ReceiveAsync()) return null;
         }
     }

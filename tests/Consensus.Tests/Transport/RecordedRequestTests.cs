@@ -26,22 +26,22 @@ public sealed class RecordedRequestTests : IDisposable
         Recorded recorded = Recorded.Errors.Single(error => error.Name == name);
         await using LiveServer server = new("a", _timers);
         await server.Node.StartAsync(new ClusterConfiguration([server.Server]));
-        await Until.True(() => server.Leads, "leadership");
+        await Until.True(() => server.IsLeader, "leadership");
         while (server.Node.Status.LastLogIndex < 8) await server.Node.BarrierAsync();
         Assert.Equal((2UL, 8UL), (server.Node.Status.Term, server.Node.Status.LastLogIndex));
 
         using RawPeer peer = await RawPeer.DialAsync(server.Port.Port);
         await peer.SendAsync(recorded.Request);
-        if (recorded.Answer.Length == 0)
+        if (recorded.Response.Length == 0)
         {
             Assert.True(await peer.IsClosedAsync());
             return;
         }
 
-        Assert.Equal(Convert.ToHexString(recorded.Answer), Convert.ToHexString((await peer.AnswerAsync())!));
+        Assert.Equal(Convert.ToHexString(recorded.Response), Convert.ToHexString((await peer.RespondAsync())!));
         // The whole request was consumed, so the connection is still usable.
         await peer.SendAsync(Recorded.Errors[0].Request);
-        Assert.Equal(Recorded.Errors[0].Answer, await peer.AnswerAsync());
+        Assert.Equal(Recorded.Errors[0].Response, await peer.RespondAsync());
     }
 
     /// <summary>The responses are scripted; only the transport's encoding and framing are tested.</summary>
@@ -61,7 +61,7 @@ public sealed class RecordedRequestTests : IDisposable
         byte[] state = new byte[inbox.Size];
         new Random(1).NextBytes(state);
         await peer.SendAsync(state);
-        Assert.Equal(Convert.ToHexString(recorded.Answer), Convert.ToHexString((await peer.AnswerAsync())!));
+        Assert.Equal(Convert.ToHexString(recorded.Response), Convert.ToHexString((await peer.RespondAsync())!));
         Assert.Equal(state, inbox.State);
     }
 
@@ -72,10 +72,10 @@ public sealed class RecordedRequestTests : IDisposable
 
         public ScriptedInbox(Recorded recorded)
         {
-            MsgPackReader reader = new(recorded.Answer);
+            MsgPackReader reader = new(recorded.Response);
             Assert.Equal("", reader.ReadString());
             Assert.True(Consensus.Wire.ResponseCodec.TryRead(
-                (Consensus.Wire.RaftRpc)recorded.Request[0], recorded.Answer.AsSpan(reader.Consumed), out _response));
+                (Consensus.Wire.RaftRpc)recorded.Request[0], recorded.Response.AsSpan(reader.Consumed), out _response));
             Size = recorded.Name == "install-snapshot" ? 21135 : 0;
         }
 

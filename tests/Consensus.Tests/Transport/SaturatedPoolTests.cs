@@ -22,7 +22,7 @@ public sealed class SaturatedPoolTests
             SaturatedPool.WaitUntil(() => cluster.Others(leader).All(server => server.Node.Status.LastContact > later), "later heartbeats");
             _ = leader.Node.ProposeAsync(SingleServer.Command("saturated")).AsTask();
             SaturatedPool.WaitUntil(() => leader.Node.Status.CommitIndex > before.CommitIndex, "a commit");
-            Assert.True(leader.Leads);
+            Assert.True(leader.IsLeader);
             Assert.All(cluster.Servers, server => Assert.Equal(before.Term, server.Node.Status.Term));
         });
         await cluster.ConvergeAsync(2);
@@ -36,7 +36,7 @@ public sealed class SaturatedPoolTests
         await SaturatedPool.RunAsync(() =>
         {
             Assert.True(leader.Transport.DisposeAsync().AsTask().IsCompleted);
-            SaturatedPool.WaitUntil(() => !leader.Leads && cluster.Others(leader).Any(static server => server.Leads), "a new leader");
+            SaturatedPool.WaitUntil(() => !leader.IsLeader && cluster.Others(leader).Any(static server => server.IsLeader), "a new leader");
         });
     });
 

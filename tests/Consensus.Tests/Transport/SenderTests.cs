@@ -31,7 +31,7 @@ public sealed class SenderTests : AsyncDisposableTest
         ((IRaftTransport)_receiving).Start(_receiver);
         _port.Serve = _receiving.ServeAsync;
         _sending = NewSender(TimeSpan.FromSeconds(20));
-        _receiver.Answer = static request => request switch
+        _receiver.Handler = static request => request switch
         {
             AppendRequest append => new AppendResponse(append.Term, append.PrevIndex, Success: true),
             VoteRequest vote => new VoteResponse(vote.Term, Granted: true),
@@ -49,9 +49,9 @@ public sealed class SenderTests : AsyncDisposableTest
         PreVoteRequest question = new(3, "10.0.0.1:8300", 7, 2);
         foreach (RaftRequest request in new RaftRequest[] { question, vote, Heartbeat(3), new TimeoutNowRequest(3), question })
         {
-            int answered = _sender.Responses.Count;
+            int responded = _sender.Responses.Count;
             Send(request);
-            await AnswersAsync(answered + 1);
+            await RespondAsync(responded + 1);
         }
 
         Assert.Equal(
@@ -67,7 +67,7 @@ public sealed class SenderTests : AsyncDisposableTest
     [Fact]
     public async Task Appends_are_pipelined_and_responses_arrive_in_order()
     {
-        _receiver.Answer = static _ => null;
+        _receiver.Handler = static _ => null;
         for (ulong i = 0; i < 50; i++) Send(Entries(i, 4));
         await Until.True(() => _receiver.Requests.Count == 50, "all requests to arrive before the first answer");
         // Even if the replies are produced out of order, they are sent in request order.
@@ -76,7 +76,7 @@ public sealed class SenderTests : AsyncDisposableTest
             reply.Reply(new AppendResponse(1, ((AppendRequest)request).PrevIndex, Success: true));
         }
 
-        await AnswersAsync(50);
+        await RespondAsync(50);
         IEnumerable<ulong> order = _sender.Responses.Select(static r => ((AppendResponse)r.Response).LastLog);
         Assert.Equal(Enumerable.Range(0, 50).Select(static i => (ulong)i * 4), order);
         Assert.All(_sender.Responses, static r => Assert.Equal(((AppendRequest)r.Request).PrevIndex, ((AppendResponse)r.Response).LastLog));
@@ -91,7 +91,7 @@ public sealed class SenderTests : AsyncDisposableTest
         _log.SetHardState(new HardState(1, 0, ""));
         _log.Append(Entries(0, 8).Entries!.ToArray());
         Send(Entries(0, 8) with { Entries = null });
-        await AnswersAsync(1);
+        await RespondAsync(1);
         Assert.Equal(8, ((AppendRequest)_receiver.Requests.Single().Request).Entries!.Count);
         // Reading fails beyond the end of the log, and after a newer leader has started writing.
         Send(Entries(4, 8) with { Entries = null });
@@ -109,15 +109,15 @@ public sealed class SenderTests : AsyncDisposableTest
         const int Size = 30 << 20;
         _log.SetHardState(new HardState(1, 0, ""));
         _log.Append([.. Enumerable.Range(1, 8).Select(i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[Size]))]);
-        _receiver.Answer = static request => new AppendResponse(1, 0, Success: ((AppendRequest)request).PrevIndex == 0);
+        _receiver.Handler = static request => new AppendResponse(1, 0, Success: ((AppendRequest)request).PrevIndex == 0);
         Send(new AppendRequest(1, "a", 0, 0, null, 4, 0));
         // Sent before Raft learns that the first batch was shortened. A request that follows a gap is sent without entries.
         Send(new AppendRequest(1, "a", 4, 1, null, 4, 0));
-        await AnswersAsync(2);
+        await RespondAsync(2);
         Assert.Equal([2, 0], _receiver.Requests.Select(static r => ((AppendRequest)r.Request).Entries!.Count));
         Assert.Equal([2UL, 4], _sender.Responses.Select(static r => ((AppendRequest)r.Request).LastIndex));
         Send(new AppendRequest(1, "a", 2, 1, null, 2, 0));
-        await AnswersAsync(3);
+        await RespondAsync(3);
         Assert.Equal(2, ((AppendRequest)_receiver.Requests.Last().Request).Entries!.Count);
     }
 
@@ -128,7 +128,7 @@ public sealed class SenderTests : AsyncDisposableTest
         byte[] data = new byte[(256 << 20) + 1];
         data[^1] = 7;
         Send(new AppendRequest(1, "a", 0, 0, [new LogEntry(1, 1, EntryType.Command, data)], 1, 0));
-        await AnswersAsync(1);
+        await RespondAsync(1);
         LogEntry arrived = ((AppendRequest)_receiver.Requests.Single().Request).Entries![0];
         Assert.Equal((data.Length, 7), (arrived.Data.Length, arrived.Data.Span[^1]));
     }
@@ -140,25 +140,25 @@ public sealed class SenderTests : AsyncDisposableTest
         FakeTimeProvider time = new();
         using TimerWheel timers = new(time);
         await RestartAsync(Short, timers: timers);
-        _receiver.Answer = static request => request is AppendRequest { Heartbeat: true } ? new AppendResponse(1, 0, Success: true) : null;
+        _receiver.Handler = static request => request is AppendRequest { Heartbeat: true } ? new AppendResponse(1, 0, Success: true) : null;
         AppendRequest[] sent = [.. Enumerable.Range(0, 200).Select(i => Entries((ulong)i, 1))];
         foreach (AppendRequest request in sent) Send(request);
         Send(Heartbeat(1));
-        await AnswersAsync(1);
+        await RespondAsync(1);
         await Until.True(() => _receiver.Requests.Count > CorePeer.MaxInflight, "a full pipeline and the heartbeat");
         await time.AdvanceUntil(Short, () => _sender.Failures.Count == sent.Length, "all to fail");
         Assert.Equal(sent, _sender.Failures.Select(static f => f.Request));
         Assert.Equal(CorePeer.MaxInflight, _receiver.Requests.Count(static r => r.Request is AppendRequest { Heartbeat: false }));
         // The next request uses a new connection.
-        _receiver.Answer = static _ => new AppendResponse(1, 0, Success: true);
+        _receiver.Handler = static _ => new AppendResponse(1, 0, Success: true);
         Send(Entries(0, 1));
-        await AnswersAsync(2);
+        await RespondAsync(2);
     }
 
     [Fact]
     public async Task Cut_connection_fails_only_in_flight_requests()
     {
-        _receiver.Answer = static _ => null;
+        _receiver.Handler = static _ => null;
         for (ulong i = 0; i < 20; i++) Send(Entries(i, 1));
         Send(new VoteRequest(1, "a", 0, 0));
         await Until.True(() => _receiver.Requests.Count == 21, "the requests");
@@ -182,7 +182,7 @@ public sealed class SenderTests : AsyncDisposableTest
         for (int i = 1; i <= 5; i++)
         {
             Send(Heartbeat(1));
-            await AnswersAsync(i);
+            await RespondAsync(i);
         }
 
         release.SetResult();
@@ -194,11 +194,11 @@ public sealed class SenderTests : AsyncDisposableTest
         await RestartAsync(TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(100));
         Send(Heartbeat(1));
         Send(Entries(0, 1));
-        await AnswersAsync(2);
+        await RespondAsync(2);
         await Until.True(() => _port.Connections.All(static c => c.CloseReason is not null), "unused connections to close");
         Send(Entries(1, 1));
         Send(Heartbeat(1));
-        await AnswersAsync(4);
+        await RespondAsync(4);
         Assert.Empty(_sender.Failures);
     }
 
@@ -211,23 +211,23 @@ public sealed class SenderTests : AsyncDisposableTest
         full.Listen(0);
         using Socket first = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await first.ConnectAsync(full.LocalEndPoint!);
-        RaftServer gone = new(Suffrage.Voter, "p", full.LocalEndPoint!.ToString()!);
-        ((IRaftTransport)_sending).Send(new PeerRequest(gone, Heartbeat(1)));
-        ((IRaftTransport)_sending).Send(new PeerRequest(gone, Entries(0, 1)));
+        RaftServer removed = new(Suffrage.Voter, "p", full.LocalEndPoint!.ToString()!);
+        ((IRaftTransport)_sending).Send(new PeerRequest(removed, Heartbeat(1)));
+        ((IRaftTransport)_sending).Send(new PeerRequest(removed, Entries(0, 1)));
         Send(Heartbeat(1));
         await Until.True(() => _sender.Failures.Count == 2 && _sender.Responses.Count == 1, "both dials to end");
         Send(Entries(0, 1));
-        await AnswersAsync(2);
+        await RespondAsync(2);
     }
 
     [Fact]
     public async Task Dead_connection_is_replaced_without_a_failure()
     {
         Send(new VoteRequest(1, "a", 0, 0));
-        await AnswersAsync(1);
+        await RespondAsync(1);
         _port.Cut();
         Send(new VoteRequest(2, "a", 0, 0));
-        await AnswersAsync(2);
+        await RespondAsync(2);
         Assert.Empty(_sender.Failures);
     }
 
@@ -253,7 +253,7 @@ public sealed class SenderTests : AsyncDisposableTest
 
     private void Send(RaftRequest request) => ((IRaftTransport)_sending).Send(new PeerRequest(Peer, request));
 
-    private Task AnswersAsync(int count) => Until.True(
+    private Task RespondAsync(int count) => Until.True(
         () => _sender.Responses.Count == count, () => $"{count} answers: {_sender.Responses.Count} and {_sender.Failures.Count} failures");
 
     private RaftTransport NewSender(TimeSpan timeout, TimeSpan? idle = null, TimerWheel? timers = null)

@@ -72,23 +72,23 @@ public sealed class ServeTests : AsyncDisposableTest
     [Fact]
     public async Task Responses_to_requests_before_garbage_are_sent()
     {
-        _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
+        _inbox.Handler = static _ => new VoteResponse(2, Granted: false);
         Recorded vote = Recorded.Exchange("request-vote");
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
         await peer.SendAsync((byte[])[.. vote.Request, .. vote.Request, 9, 0x80]);
-        Assert.NotNull(await peer.AnswerAsync());
-        Assert.NotNull(await peer.AnswerAsync());
+        Assert.NotNull(await peer.RespondAsync());
+        Assert.NotNull(await peer.RespondAsync());
         Assert.True(await peer.IsClosedAsync());
     }
 
     [Fact]
     public async Task Request_sent_byte_by_byte_is_decoded()
     {
-        _inbox.Answer = static _ => new AppendResponse(2, 27, Success: true);
+        _inbox.Handler = static _ => new AppendResponse(2, 27, Success: true);
         Recorded recorded = Recorded.Exchange("append-kv-set");
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
         foreach (byte each in recorded.Request) await peer.SendAsync(new[] { each });
-        Assert.Equal(recorded.Answer, await peer.AnswerAsync());
+        Assert.Equal(recorded.Response, await peer.RespondAsync());
     }
 
     [Fact]
@@ -99,9 +99,9 @@ public sealed class ServeTests : AsyncDisposableTest
         byte[] many = [.. Enumerable.Range(0, 1000).SelectMany(_ => vote.Request)];
         await peer.SendAsync(many);
         await Until.True(() => _inbox.Requests.Count == 128, "as many as a pipeline holds");
-        _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
+        _inbox.Handler = static _ => new VoteResponse(2, Granted: false);
         foreach ((RaftRequest _, IRaftReply reply) in _inbox.Requests.ToArray()) reply.Reply(new VoteResponse(2, Granted: false));
-        for (int i = 0; i < 1000; i++) Assert.NotNull(await peer.AnswerAsync());
+        for (int i = 0; i < 1000; i++) Assert.NotNull(await peer.RespondAsync());
         Assert.Equal(1000, _inbox.Requests.Count);
     }
 
@@ -109,13 +109,13 @@ public sealed class ServeTests : AsyncDisposableTest
     public async Task Rest_of_a_rejected_snapshot_is_skipped()
     {
         _inbox.Receive = static (_, _) => Task.FromResult<RaftResponse>(new InstallSnapshotResponse(7, Success: false));
-        _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
+        _inbox.Handler = static _ => new VoteResponse(2, Granted: false);
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
         await peer.SendAsync(Recorded.Exchange("install-snapshot").Request);
         await peer.SendAsync(new byte[21135]);
         await peer.SendAsync(Recorded.Exchange("request-vote").Request);
-        Assert.Equal(Bytes(new InstallSnapshotResponse(7, Success: false)), await peer.AnswerAsync());
-        Assert.Equal(Bytes(new VoteResponse(2, Granted: false)), await peer.AnswerAsync());
+        Assert.Equal(Bytes(new InstallSnapshotResponse(7, Success: false)), await peer.RespondAsync());
+        Assert.Equal(Bytes(new VoteResponse(2, Granted: false)), await peer.RespondAsync());
     }
 
     [Fact]

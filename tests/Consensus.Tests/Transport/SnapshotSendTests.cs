@@ -32,7 +32,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
         _port.Serve = _receiving.ServeAsync;
         _sending = Transports.New(_timers, snapshots: _store, timeout: TimeSpan.FromSeconds(20));
         ((IRaftTransport)_sending).Start(_sender);
-        _receiver.Answer = static request => new AppendResponse(request.Term, 0, Success: true);
+        _receiver.Handler = static request => new AppendResponse(request.Term, 0, Success: true);
     }
 
     [Fact]

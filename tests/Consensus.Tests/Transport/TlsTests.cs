@@ -12,22 +12,22 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 public sealed class TlsTests : IDisposable
 {
     private readonly TimerWheel _timers = new();
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
 
     [Theory]
     [InlineData("server.dc1.consul", true)]
     [InlineData("client.dc1.consul", false)]
-    public async Task Only_a_server_certificate_is_accepted(string name, bool answered)
+    public async Task Only_a_server_certificate_is_accepted(string name, bool responded)
     {
-        using X509Certificate2 server = _authority.Server();
-        using X509Certificate2 caller = _authority.Issue("caller", [name]);
-        using TlsFiles serverFiles = TlsFiles.With(_authority, server);
-        using TlsFiles callerFiles = TlsFiles.With(_authority, caller);
+        using X509Certificate2 server = _ca.Server();
+        using X509Certificate2 caller = _ca.Issue("caller", [name]);
+        using TlsFiles serverFiles = TlsFiles.With(_ca, server);
+        using TlsFiles callerFiles = TlsFiles.With(_ca, caller);
         CollectingInbox inbox = new();
         await using RaftTransport receiving = Transports.New(_timers);
         ((IRaftTransport)receiving).Start(new CollectingInbox
         {
-            Answer = static request => request is VoteRequest
+            Handler = static request => request is VoteRequest
                 ? new VoteResponse(request.Term, Granted: true)
                 : new AppendResponse(request.Term, 0, Success: true),
         });
@@ -39,13 +39,13 @@ public sealed class TlsTests : IDisposable
         ((IRaftTransport)sending).Send(new PeerRequest(peer, new VoteRequest(1, "a", 0, 0)));
         ((IRaftTransport)sending).Send(new PeerRequest(peer, new AppendRequest(1, "a", 0, 0, [entry], 1, 0)));
         await Until.True(() => inbox.Responses.Count + inbox.Failures.Count == 2, "both to end");
-        Assert.Equal(answered ? 2 : 0, inbox.Responses.Count);
+        Assert.Equal(responded ? 2 : 0, inbox.Responses.Count);
         Assert.All(port.Connections, static connection => Assert.True(connection.Tls!.PeerVerified));
     }
 
     public void Dispose()
     {
-        _authority.Dispose();
+        _ca.Dispose();
         _timers.Dispose();
     }
 

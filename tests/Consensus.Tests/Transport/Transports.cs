@@ -13,13 +13,13 @@ internal static class Transports
     /// <summary>Creates a transport with in-memory stores.</summary>
     public static RaftTransport New(
         TimerWheel timers, ILogStore? log = null, ISnapshotStore? snapshots = null, TimeSpan? timeout = null, TimeSpan? idle = null,
-        Func<string, string?>? addressOf = null, TlsContext? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings
+        Func<string, string?>? getAddress = null, TlsContext? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings
         {
             Log = log ?? new MemoryRaftLog(),
             Snapshots = snapshots ?? new FakeSnapshotStore(),
             Dialer = new TcpDialer(tls) { Timeout = TimeSpan.FromMinutes(1) },
             Datacenter = "dc1",
-            AddressOf = addressOf ?? (static _ => null),
+            GetAddress = getAddress ?? (static _ => null),
             Peers = peers ?? new TestPeerPolicy(""),
             Timers = timers,
             Logger = NullLogger.Instance,

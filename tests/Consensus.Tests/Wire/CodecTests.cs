@@ -32,10 +32,10 @@ public sealed class CodecTests
     public void Response_has_the_recorded_bytes(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
-        (string error, RaftResponse response) = Decode((RaftRpc)exchange.Request[0], exchange.Answer);
+        (string error, RaftResponse response) = Decode((RaftRpc)exchange.Request[0], exchange.Response);
         ArrayBufferWriter<byte> output = new();
         ResponseCodec.Write(output, response, error);
-        Assert.Equal(Convert.ToHexString(exchange.Answer), Convert.ToHexString(output.WrittenSpan));
+        Assert.Equal(Convert.ToHexString(exchange.Response), Convert.ToHexString(output.WrittenSpan));
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class CodecTests
         Assert.Equal((21135L, 1L, 65UL, 2UL), (install.Size, install.SnapshotVersion, snapshot.LastLogIndex, snapshot.LastLogTerm));
         Assert.Equal((1UL, 3), (snapshot.Configuration.Index, snapshot.Configuration.Configuration.Servers.Count));
         Assert.True(Assert.IsType<VoteRequest>(Decode("request-vote-transfer").Request).LeadershipTransfer);
-        Assert.Equal(new AppendResponse(2, 0, Success: false, NoRetryBackoff: true), Answer("append-rejected-follower-wiped"));
-        Assert.Equal(new InstallSnapshotResponse(2, Success: true), Answer("install-snapshot"));
+        Assert.Equal(new AppendResponse(2, 0, Success: false, NoRetryBackoff: true), CreateResponse("append-rejected-follower-wiped"));
+        Assert.Equal(new InstallSnapshotResponse(2, Success: true), CreateResponse("install-snapshot"));
     }
 
     [Fact]
@@ -95,18 +95,18 @@ public sealed class CodecTests
         return wire;
     }
 
-    private static RaftResponse Answer(string name)
+    private static RaftResponse CreateResponse(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
-        return Decode((RaftRpc)exchange.Request[0], exchange.Answer).Response;
+        return Decode((RaftRpc)exchange.Request[0], exchange.Response).Response;
     }
 
-    private static (string Error, RaftResponse Response) Decode(RaftRpc rpc, byte[] answer)
+    private static (string Error, RaftResponse Response) Decode(RaftRpc rpc, byte[] reply)
     {
-        MsgPackReader reader = new(answer);
+        MsgPackReader reader = new(reply);
         reader.Skip();
-        Assert.True(ResponseCodec.TryReadError(answer.AsSpan(0, reader.Consumed), out string error));
-        Assert.True(ResponseCodec.TryRead(rpc, answer.AsSpan(reader.Consumed), out RaftResponse response));
+        Assert.True(ResponseCodec.TryReadError(reply.AsSpan(0, reader.Consumed), out string error));
+        Assert.True(ResponseCodec.TryRead(rpc, reply.AsSpan(reader.Consumed), out RaftResponse response));
         return (error, response);
     }
 

@@ -31,9 +31,9 @@ public sealed class HostileBytesTests
     public void Truncated_response_is_rejected(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
-        for (int length = 0; length < exchange.Answer.Length - 1; length++)
+        for (int length = 0; length < exchange.Response.Length - 1; length++)
         {
-            Assert.False(ResponseCodec.TryRead((RaftRpc)exchange.Request[0], exchange.Answer.AsSpan(1, length), out _));
+            Assert.False(ResponseCodec.TryRead((RaftRpc)exchange.Request[0], exchange.Response.AsSpan(1, length), out _));
         }
     }
 
@@ -62,7 +62,7 @@ public sealed class HostileBytesTests
         Random random = new(name.Length);
         for (int i = 0; i < Mutations; i++)
         {
-            byte[] mutant = Mutate(random, exchange.Answer);
+            byte[] mutant = Mutate(random, exchange.Response);
             ResponseCodec.TryReadError(mutant, out _);
             ResponseCodec.TryRead((RaftRpc)exchange.Request[0], mutant, out _);
         }

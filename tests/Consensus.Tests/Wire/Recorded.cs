@@ -3,8 +3,8 @@ namespace Consul.Fast.Consensus.Tests.Wire;
 /// <summary>A request and its response, recorded from real Consul servers.</summary>
 /// <param name="Name">The name of the scenario.</param>
 /// <param name="Request">The RPC type byte, the request and, if recorded, the snapshot state.</param>
-/// <param name="Answer">The error string and response body; empty if the receiver closed the connection instead.</param>
-internal sealed record Recorded(string Name, byte[] Request, byte[] Answer)
+/// <param name="Response">The error string and response body; empty if the receiver closed the connection instead.</param>
+internal sealed record Recorded(string Name, byte[] Request, byte[] Response)
 {
     /// <summary>Traffic of a healthy cluster.</summary>
     public static IReadOnlyList<Recorded> Exchanges { get; } = Read("exchanges.txt");
@@ -22,15 +22,15 @@ internal sealed record Recorded(string Name, byte[] Request, byte[] Answer)
     {
         List<Recorded> recorded = [];
         List<string> request = [];
-        List<string> answer = [];
+        List<string> response = [];
         List<string>? target = null;
         string? name = null;
         foreach (string line in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors", file)).Append("## "))
         {
             if (line.StartsWith("## ", StringComparison.Ordinal))
             {
-                if (name is not null) recorded.Add(new Recorded(name, Bytes(request), Bytes(answer)));
-                (name, request, answer, target) = (line[3..], [], [], null);
+                if (name is not null) recorded.Add(new Recorded(name, Bytes(request), Bytes(response)));
+                (name, request, response, target) = (line[3..], [], [], null);
             }
             else if (line.StartsWith("REQ", StringComparison.Ordinal))
             {
@@ -38,7 +38,7 @@ internal sealed record Recorded(string Name, byte[] Request, byte[] Answer)
             }
             else if (line.StartsWith("RSP", StringComparison.Ordinal))
             {
-                target = answer;
+                target = response;
             }
             else if (!line.StartsWith('#') && !line.StartsWith('('))
             {

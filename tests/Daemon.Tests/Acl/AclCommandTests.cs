@@ -119,7 +119,7 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
         return run.Out;
     }
 
-    private Task<CliRun> RunAsync(string[] arguments) => CliRun.Of(["acl", .. arguments], new()
+    private Task<CliRun> RunAsync(string[] arguments) => CliRun.Create(["acl", .. arguments], new()
     {
         ["CONSUL_HTTP_ADDR"] = acl.Server.Http.Client.BaseAddress!.Authority,
         ["CONSUL_HTTP_TOKEN"] = AclFixture.Master,

@@ -27,9 +27,9 @@ public sealed class AclFixture : IAsyncLifetime
             new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } },
             time: new FakeTimeProvider(new DateTimeOffset(2026, 12, 18, 15, 0, 0, TimeSpan.Zero)),
             acl: _acl);
-        var duty = new AclLeaderRoutine(Server.AclContext!, Config, NullLogger.Instance);
-        Assert.Null(await duty.StartAsync(default));
-        await duty.StopAsync();
+        var routine = new AclLeaderRoutine(Server.AclContext!, Config, NullLogger.Instance);
+        Assert.Null(await routine.StartAsync(default));
+        await routine.StopAsync();
         _acl.Ids.Enqueue(PolicyId);
         await StoreAsync("policy", """{"Name":"p1","Description":"one","Rules":"key_prefix \"app/\" { policy = \"read\" }","Datacenters":["dc1","dc2"]}""");
         _acl.Ids.Enqueue(RoleId);
@@ -42,13 +42,13 @@ public sealed class AclFixture : IAsyncLifetime
 
     public Task DisposeAsync() => Server.DisposeAsync().AsTask();
 
-    internal Task<Reply> AskAsync(string method, string target, string? body = null, string token = Master) => Server.SendAsync(
+    internal Task<Reply> QueryAsync(string method, string target, string? body = null, string token = Master) => Server.SendAsync(
         new HttpMethod(method), target, body is null ? null : System.Text.Encoding.UTF8.GetBytes(body),
         token.Length == 0 ? [] : [("X-Consul-Token", token)]);
 
     private async Task StoreAsync(string kind, string body)
     {
-        Reply reply = await AskAsync("PUT", "/v1/acl/" + kind, body);
+        Reply reply = await QueryAsync("PUT", "/v1/acl/" + kind, body);
         Assert.True(reply.Status == 200, reply.Body);
     }
 }

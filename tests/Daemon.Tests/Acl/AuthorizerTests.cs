@@ -17,17 +17,17 @@ public sealed class AuthorizerTests
     [InlineData("b", "deny")]
     public void Exact_rule_then_longest_prefix(string key, string level)
     {
-        Assert.Equal(level, Rights.LevelOfKey(Rights.Of(Nested), key));
+        Assert.Equal(level, TestAuthorizers.LevelOfKey(TestAuthorizers.Create(Nested), key));
         string open = level == "deny" && key == "b" ? "write" : level;
-        Assert.Equal(open, Rights.LevelOfKey(Authorizer.Create([Rights.Parse(Nested)], Authorizer.AllowAll), key));
+        Assert.Equal(open, TestAuthorizers.LevelOfKey(Authorizer.Create([TestAuthorizers.Parse(Nested)], Authorizer.AllowAll), key));
     }
 
     [Fact]
     public void Empty_prefix_covers_the_empty_name_and_case_matters()
     {
-        Authorizer all = Rights.Of("service_prefix \"\" { policy = \"read\" }");
+        Authorizer all = TestAuthorizers.Create("service_prefix \"\" { policy = \"read\" }");
         Assert.True(all.MayRead(AccessResource.Service));
-        Assert.False(Rights.Of("service \"Web\" { policy = \"read\" }").MayRead(AccessResource.Service, "web"));
+        Assert.False(TestAuthorizers.Create("service \"Web\" { policy = \"read\" }").MayRead(AccessResource.Service, "web"));
     }
 
     [Theory]
@@ -42,12 +42,12 @@ public sealed class AuthorizerTests
     [InlineData("key_prefix \"\" { policy = \"deny\" } key_prefix \"a\" { policy = \"write\" }", "a", true)]
     [InlineData("key \"a\" { policy = \"write\" }", "a", false)]
     public void Writing_below_a_prefix(string rules, string prefix, bool allowed) =>
-        Assert.Equal(allowed, Rights.Of(rules).MayWriteKeys(Encoding.UTF8.GetBytes(prefix)));
+        Assert.Equal(allowed, TestAuthorizers.Create(rules).MayWriteKeys(Encoding.UTF8.GetBytes(prefix)));
 
     [Fact]
     public void Writing_below_a_prefix_falls_back_to_the_default_unless_denied()
     {
-        Authorizer open = Authorizer.Create([Rights.Parse("key \"a/b\" { policy = \"read\" }")], Authorizer.AllowAll);
+        Authorizer open = Authorizer.Create([TestAuthorizers.Parse("key \"a/b\" { policy = \"read\" }")], Authorizer.AllowAll);
         Assert.True(open.MayWriteKeys("b"u8));
         Assert.False(open.MayWriteKeys("a/"u8));
     }
@@ -63,7 +63,7 @@ public sealed class AuthorizerTests
     [InlineData("service_prefix \"\" { policy = \"read\" intentions = \"write\" } service \"a\" { policy = \"write\" }", "deny", true, false)]
     public void Intentions_of_all_services(string rules, string fallback, bool read, bool write)
     {
-        Authorizer authorizer = Authorizer.Create([Rights.Parse(rules)], Authorizer.OfDefaultPolicy(fallback));
+        Authorizer authorizer = Authorizer.Create([TestAuthorizers.Parse(rules)], Authorizer.FromDefaultPolicy(fallback));
         Assert.Equal(read, authorizer.MayRead(AccessResource.Intention, "*"));
         Assert.Equal(write, authorizer.MayWrite(AccessResource.Intention, "*"));
         Assert.Equal(fallback == "allow", authorizer.AllowsByDefault);
@@ -78,7 +78,7 @@ public sealed class AuthorizerTests
     [InlineData("policy = \"write\" intentions = \"deny\"", "deny")]
     public void Intentions_of_a_service(string body, string level)
     {
-        Authorizer authorizer = Rights.Of($"service \"a\" {{ {body} }}");
+        Authorizer authorizer = TestAuthorizers.Create($"service \"a\" {{ {body} }}");
         Assert.Equal(level != "deny", authorizer.MayRead(AccessResource.Intention, "a"));
         Assert.Equal(level == "write", authorizer.MayWrite(AccessResource.Intention, "a"));
     }
@@ -90,7 +90,7 @@ public sealed class AuthorizerTests
     [InlineData("node \"a\" { policy = \"read\" }", "allow", true)]
     [InlineData("node_prefix \"\" { policy = \"deny\" } node \"a\" { policy = \"read\" }", "allow", false)]
     public void Reading_all_nodes(string rules, string fallback, bool allowed) => Assert.Equal(
-        allowed, Authorizer.Create([Rights.Parse(rules)], Authorizer.OfDefaultPolicy(fallback)).MayReadAll(AccessResource.Node));
+        allowed, Authorizer.Create([TestAuthorizers.Parse(rules)], Authorizer.FromDefaultPolicy(fallback)).MayReadAll(AccessResource.Node));
 
     [Fact]
     public void Default_policies()
@@ -104,15 +104,15 @@ public sealed class AuthorizerTests
             Assert.True(Authorizer.ManageAll.MayWrite(resource, "x"));
         }
 
-        Assert.False(Rights.Of("acl = \"read\"").MayRead(AccessResource.Snapshot));
-        Assert.True(Rights.Of("acl = \"write\"").MayRead(AccessResource.Snapshot));
+        Assert.False(TestAuthorizers.Create("acl = \"read\"").MayRead(AccessResource.Snapshot));
+        Assert.True(TestAuthorizers.Create("acl = \"write\"").MayRead(AccessResource.Snapshot));
     }
 
     [Fact]
     public void Merging_does_not_mutate_the_policies()
     {
-        AccessRules reads = Rights.Parse("service \"web\" { policy = \"read\" }");
-        AccessRules writes = Rights.Parse("service \"web\" { policy = \"write\" intentions = \"write\" }");
+        AccessRules reads = TestAuthorizers.Parse("service \"web\" { policy = \"read\" }");
+        AccessRules writes = TestAuthorizers.Parse("service \"web\" { policy = \"write\" intentions = \"write\" }");
         foreach (AccessRules[] both in new[] { [reads, writes], new[] { writes, reads } })
         {
             Authorizer merged = Authorizer.Create(both, Authorizer.DenyAll);
@@ -155,7 +155,7 @@ public sealed class AuthorizerTests
     [Fact]
     public void Permission_checks_allocate_nothing()
     {
-        Authorizer authorizer = Rights.Of(Nested + " node_prefix \"n\" { policy = \"read\" }");
+        Authorizer authorizer = TestAuthorizers.Create(Nested + " node_prefix \"n\" { policy = \"read\" }");
         Allocations.AssertNone(() =>
         {
             authorizer.MayReadKey("abcd"u8);
@@ -178,8 +178,8 @@ public sealed class AuthorizerTests
     {
         AccessLevel above = Naive(rules.Where(static rule => rule.IsPrefix), prefix);
         if (above is not (AccessLevel.None or AccessLevel.Write)) return false;
-        bool refused = rules.Where(rule => rule.Name.StartsWith(prefix, StringComparison.Ordinal)).GroupBy(static rule => (rule.IsPrefix, rule.Name))
+        bool rejected = rules.Where(rule => rule.Name.StartsWith(prefix, StringComparison.Ordinal)).GroupBy(static rule => (rule.IsPrefix, rule.Name))
             .Any(static group => group.Max(static rule => rule.Level) != AccessLevel.Write);
-        return !refused && (above == AccessLevel.Write || fallback);
+        return !rejected && (above == AccessLevel.Write || fallback);
     }
 }

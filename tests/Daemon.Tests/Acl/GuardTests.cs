@@ -36,25 +36,25 @@ public sealed class GuardTests(ITestOutputHelper output)
             .SelectMany(static type => type.GetFields(BindingFlags.Static | BindingFlags.Public))
             .Select(static field => field.GetValue(null)).OfType<ServiceMethod>()];
         Assert.True(declared.Length >= server.Local.Methods.Count);
-        Assert.All(declared, static method => Assert.True(method.Permission is { IsDeclared: true, Rights.Length: > 0 }, method.Name));
+        Assert.All(declared, static method => Assert.True(method.Permission is { IsDeclared: true, Permissions.Length: > 0 }, method.Name));
         // Only these methods have a token of their own, which may replace the caller's.
         string[] ownToken = ["PreparedQuery.Execute", "PreparedQuery.ExecuteRemote"];
         Assert.All(
             declared.Where(method => method.Permission.IsOpen && !ownToken.Contains(method.Name)),
-            static method => Assert.Equal((method.Name, "none"), (method.Name, method.Permission.Rights)));
+            static method => Assert.Equal((method.Name, "none"), (method.Name, method.Permission.Permissions)));
     }
 
     [Theory]
     [InlineData(null, null)]
     [InlineData("foreign", AccessErrors.NotFound)]
     [InlineData("expired", AccessErrors.NotFound)]
-    public async Task No_route_reveals_or_changes_data_without_a_valid_token(string? token, string? refusal)
+    public async Task No_route_reveals_or_changes_data_without_a_valid_token(string? token, string? rejection)
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         await new MatrixRequests(agent).FillAsync();
         string? secret = token switch
         {
-            "expired" => await agent.SecretAsync("", static each => each with { ExpirationTime = GoTime.Of(DateTime.UtcNow.AddSeconds(-1)) }),
+            "expired" => await agent.SecretAsync("", static each => each with { ExpirationTime = GoTime.From(DateTime.UtcNow.AddSeconds(-1)) }),
             "foreign" => Guid.NewGuid().ToString(),
             _ => null,
         };
@@ -71,15 +71,15 @@ public sealed class GuardTests(ITestOutputHelper output)
                 {
                     reply = await agent.SendAsync(method, target, body.Length == 0 ? null : body, secret);
                 }
-                catch (HttpRequestException fault)
+                catch (HttpRequestException ex)
                 {
-                    wrong.Add($"{method} {target}: {fault.Message}");
+                    wrong.Add($"{method} {target}: {ex.Message}");
                     continue;
                 }
 
-                bool isRefused = refusal is null ? ShowsNothing(reply) : reply.Body == refusal || (reply.Status == 403 && reply.Body.Length == 0);
+                bool isRejected = rejection is null ? ShowsNothing(reply) : reply.Body == rejection || (reply.Status == 403 && reply.Body.Length == 0);
                 // Validation errors may be returned to any caller.
-                if (!isRefused && reply.Status != 400) wrong.Add($"{method} {target}: {reply.Status} {reply.Body}");
+                if (!isRejected && reply.Status != 400) wrong.Add($"{method} {target}: {reply.Status} {reply.Body}");
             }
         }
 
@@ -193,8 +193,8 @@ public sealed class GuardTests(ITestOutputHelper output)
     {
         CheckServiceNode[] rows = [.. Enumerable.Range(0, 1000).Select(static i =>
             new CheckServiceNode(new Node { Name = $"node-{i}" }, new NodeService { Service = "web" }, []))];
-        Authorizer rights = Rights.Of(Grant.Rules("node=node-*:read node=node-7:deny service=web:read service=db:deny"));
-        double each = Measure(2_000, () => Assert.Equal(999, new ReplyFilter(rights, NullLogger.Instance).Instances(rows).Count));
+        Authorizer authorizer = TestAuthorizers.Create(Grant.Rules("node=node-*:read node=node-7:deny service=web:read service=db:deny"));
+        double each = Measure(2_000, () => Assert.Equal(999, new ReplyFilter(authorizer, NullLogger.Instance).Instances(rows).Count));
         output.WriteLine($"1000 instances: {each:f1} us");
         Assert.True(each < 1_000, $"filtering takes {each} us");
     }

@@ -82,7 +82,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
         var bytes = new ArrayBufferWriter<byte>();
         bytes.Write([(byte)type]);
         write(new MsgPackWriter(bytes), request);
-        Assert.Null(ProposalError.Of(await Server.Raft.ProposeAsync(bytes.WrittenMemory.ToArray())));
+        Assert.Null(ProposalError.Describe(await Server.Raft.ProposeAsync(bytes.WrittenMemory.ToArray())));
     }
 
     public async Task<Reply> SendAsync(string method, string target, string? body, string? secret)
@@ -112,11 +112,11 @@ internal sealed class GuardedAgent : IAsyncDisposable
     private void Map(RouteTable routes)
     {
         Routes = routes;
-        var rights = new AgentAuthorization(Server.Tokens, Server.Delivery, Node);
+        var authorization = new AgentAuthorization(Server.Tokens, Server.Delivery, Node);
         Server.Map(routes);
-        Api.Map(routes, rights);
-        new EventEndpoint(Server.Services, Events, TimeProvider.System, rights).Map(routes);
+        Api.Map(routes, authorization);
+        new EventEndpoint(Server.Services, Events, TimeProvider.System, authorization).Map(routes);
         new OperatorKeyringEndpoint(Server.Services).Map(routes);
-        new ProfileEndpoint(() => Api.Agent.Config, rights).Map(routes);
+        new ProfileEndpoint(() => Api.Agent.Config, authorization).Map(routes);
     }
 }

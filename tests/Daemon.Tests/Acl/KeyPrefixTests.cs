@@ -21,12 +21,13 @@ public sealed class KeyPrefixTests
                 .Select(_ => $"{(random.Next(3) == 0 ? "key" : "key_prefix")} \"{names[random.Next(names.Length)]}\"").Distinct()
                 .Select(rule => $"{rule} {{ policy = \"{s_policies[random.Next(s_policies.Length)]}\" }}");
             string text = string.Join('\n', rules);
-            Authorizer rights = Authorizer.Create([Rights.Parse(text)], round % 2 == 0 ? Authorizer.DenyAll : Authorizer.AllowAll);
+            Authorizer authorizer = Authorizer.Create(
+                [TestAuthorizers.Parse(text)], round % 2 == 0 ? Authorizer.DenyAll : Authorizer.AllowAll);
             foreach (string prefix in names)
             {
                 bool expected = keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-                    .All(key => rights.MayReadKey(Encoding.UTF8.GetBytes(key)));
-                Assert.True(expected == rights.ReadsKeysBelow(Encoding.UTF8.GetBytes(prefix)), $"prefix \"{prefix}\" with {text}");
+                    .All(key => authorizer.MayReadKey(Encoding.UTF8.GetBytes(key)));
+                Assert.True(expected == authorizer.ReadsKeysBelow(Encoding.UTF8.GetBytes(prefix)), $"prefix \"{prefix}\" with {text}");
             }
         }
     }

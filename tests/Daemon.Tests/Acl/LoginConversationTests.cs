@@ -20,20 +20,20 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
 {
     private const string Master = "fe295cfb-eb08-b1a8-2611-4b56349d5f3b";
     private const string RecordedProvider = "http://127.0.170.5:8080";
-    private const string RecordedNobody = "127.0.170.5:9";
+    private const string RecordedClosedPort = "127.0.170.5:9";
 
     private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 12, 18, 15, 15, 58, TimeSpan.Zero));
     private readonly TestAcl _acl = new();
     private readonly Accounts _accounts = new();
 
     /// <summary>Bound to reserve the port, but not listening.</summary>
-    private readonly Socket _nobody = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly Socket _closedPort = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private Provider _provider = null!;
     private TestServer _server = null!;
 
     public async Task InitializeAsync()
     {
-        _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _provider = await Provider.StartAsync(_accounts.Map);
         _server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, time: _clock, acl: _acl);
     }
@@ -44,14 +44,14 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
         await _provider.DisposeAsync();
     }
 
-    public void Dispose() => _nobody.Dispose();
+    public void Dispose() => _closedPort.Dispose();
 
     [Fact]
     public async Task Responses_match_a_real_Consul_server()
     {
-        var duty = new AclLeaderRoutine(_server.AclContext!, new() { Tokens = new() { Master = Master } }, NullLogger.Instance);
-        Assert.Null(await duty.StartAsync(default));
-        await duty.StopAsync();
+        var routine = new AclLeaderRoutine(_server.AclContext!, new() { Tokens = new() { Master = Master } }, NullLogger.Instance);
+        Assert.Null(await routine.StartAsync(default));
+        await routine.StopAsync();
         _acl.Ids.Enqueue("278088e4-1046-ffeb-c248-045983bb6741");
         Reply policy = await _server.SendAsync(HttpMethod.Put, "/v1/acl/policy", """{"Name":"p1n"}"""u8.ToArray(), ("X-Consul-Token", Master));
         Assert.Equal(200, policy.Status);
@@ -72,12 +72,13 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
             byte[]? body = recorded.Body is null ? null : Encoding.UTF8.GetBytes(Here(Signed(recorded)));
             Reply reply = await _server.SendAsync(
                 new HttpMethod(recorded.Method), recorded.Target, body, recorded.Token.Length == 0 ? [] : [("X-Consul-Token", recorded.Token)]);
-            string place = $"{file} {recorded.Title}: ";
-            Assert.Equal(place + recorded.Status + " " + Shown(Here(recorded.Answer)), place + reply.Status + " " + Shown(reply.Body));
+            string location = $"{file} {recorded.Title}: ";
+            Assert.Equal(
+                location + recorded.Status + " " + Shown(Here(recorded.Response)), location + reply.Status + " " + Shown(reply.Body));
             foreach ((string name, string value) in recorded.Headers)
             {
-                string? given = name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.Header(name);
-                Assert.Equal($"{place}{name}: {value}", $"{place}{name}: {given}");
+                string? actual = name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.Header(name);
+                Assert.Equal($"{location}{name}: {value}", $"{location}{name}: {actual}");
             }
 
             replayed++;
@@ -89,10 +90,10 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     /// <summary>Returns the IDs that the recorded server generated for its response, in generation order.</summary>
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
-        if (recorded.Method == "GET" || recorded.Status != 200 || !recorded.Answer.StartsWith('{')) return [];
-        JsonElement answer = JsonDocument.Parse(recorded.Answer).RootElement;
-        string[] names = answer.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
-        return names.Where(name => answer.TryGetProperty(name, out _)).Select(name => answer.GetProperty(name).GetString()!);
+        if (recorded.Method == "GET" || recorded.Status != 200 || !recorded.Response.StartsWith('{')) return [];
+        JsonElement response = JsonDocument.Parse(recorded.Response).RootElement;
+        string[] names = response.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
+        return names.Where(name => response.TryGetProperty(name, out _)).Select(name => response.GetProperty(name).GetString()!);
     }
 
     /// <summary>Re-signs the bearer token, using the claims in the title, for auth methods whose keys the provider publishes.</summary>
@@ -106,7 +107,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     }
 
     private string Here(string text) => text.Replace(RecordedProvider, _provider.Url, StringComparison.Ordinal)
-        .Replace(RecordedNobody, _nobody.LocalEndPoint!.ToString(), StringComparison.Ordinal);
+        .Replace(RecordedClosedPort, _closedPort.LocalEndPoint!.ToString(), StringComparison.Ordinal);
 
     private static string Shown(string body) => Times().Replace(body, "\"time\"");
 

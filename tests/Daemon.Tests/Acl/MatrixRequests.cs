@@ -51,13 +51,13 @@ internal sealed class MatrixRequests(GuardedAgent agent)
         await Put("/v1/coordinate/update", $$$$"""{"Node":"n1","Coord":{{{{Coord}}}}}""");
         await agent.Server.Coordinates.FlushAsync();
         await Put("/v1/operator/autopilot/configuration", """{"CleanupDeadServers":true}""");
-        agent.Server.Autopilot.State = AutopilotState.None with { FirstLook = TimeSpan.Zero, Healthy = true };
+        agent.Server.Autopilot.State = AutopilotState.None with { FirstUpdateAt = TimeSpan.Zero, Healthy = true };
         await Put("/v1/agent/service/register", """{"Name":"loc","Port":7,"Check":{"CheckID":"locttl","TTL":"10m"}}""");
         await Put("/v1/agent/check/register", """{"Name":"nodettl","TTL":"10m","Status":"passing"}""");
         await agent.Server.MigrateIntentionsAsync();
         foreach (string entry in s_entries.Values) await Put("/v1/config", entry);
-        var told = new FederationStateRequest { Op = FederationStateRequest.Upsert, State = new FederationState { Datacenter = "dc1" } };
-        await agent.ProposeAsync(CommandType.FederationState, told, FederationStateRequestCodec.Write);
+        var request = new FederationStateRequest { Op = FederationStateRequest.Upsert, State = new FederationState { Datacenter = "dc1" } };
+        await agent.ProposeAsync(CommandType.FederationState, request, FederationStateRequestCodec.Write);
         _session = await MakeSession();
         _named = await Make("POST", "/v1/query", $$$$"""{"Name":"myq","Token":"{{{{agent.Manager}}}}","Service":{"Service":"web"}}""");
         await Make("POST", "/v1/query", """{"Name":"plainq","Service":{"Service":"web"}}""");
@@ -67,11 +67,11 @@ internal sealed class MatrixRequests(GuardedAgent agent)
     }
 
     /// <summary>Configures the CA, which discovery chains require.</summary>
-    public Task StartAuthorityAsync()
+    public Task StartCaAsync()
     {
-        var authority = new CAConfiguration { Provider = "consul", ClusterId = Guid.NewGuid().ToString() };
+        var ca = new CAConfiguration { Provider = "consul", ClusterId = Guid.NewGuid().ToString() };
         return agent.ProposeAsync(
-            CommandType.ConnectCa, new CARequest { Op = CARequest.SetConfig, Configuration = authority }, CARequestCodec.Write);
+            CommandType.ConnectCa, new CARequest { Op = CARequest.SetConfig, Configuration = ca }, CARequestCodec.Write);
     }
 
     public async Task<(string Target, string? Body)> PrepareAsync(string method, string request)

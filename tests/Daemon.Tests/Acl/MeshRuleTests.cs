@@ -19,10 +19,11 @@ public sealed class MeshRuleTests
     {
         foreach ((string word, AccessResource resource) in new[] { ("mesh", AccessResource.Mesh), ("peering", AccessResource.Peering) })
         {
-            AccessRules[] rules = [Rights.Parse($"operator = \"{operatorLevel}\""), Rights.Parse($"{word} = \"{level}\"")];
-            Assert.Equal(expected, LevelOf(Authorizer.Create(rules, Authorizer.DenyAll), resource));
+            AccessRules[] rules =
+                [TestAuthorizers.Parse($"operator = \"{operatorLevel}\""), TestAuthorizers.Parse($"{word} = \"{level}\"")];
+            Assert.Equal(expected, GetLevel(Authorizer.Create(rules, Authorizer.DenyAll), resource));
             Authorizer strict = Authorizer.Create(rules, Authorizer.DenyAll, readRestricts: true);
-            Assert.Equal(expectedIfReadRestricts, LevelOf(strict, resource));
+            Assert.Equal(expectedIfReadRestricts, GetLevel(strict, resource));
             Assert.Equal(operatorLevel == "write", strict.MayWrite(AccessResource.Operator));
         }
     }
@@ -33,8 +34,8 @@ public sealed class MeshRuleTests
     [InlineData("mesh { a = 1 }", "Invalid mesh policy: \"\"")]
     public void An_invalid_level_is_rejected_unless_it_is_stored(string text, string error)
     {
-        Assert.Equal(error, RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: false).Error);
-        var stored = RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: true);
+        Assert.Equal(error, RulesReview.Run(text, AccessRules.CurrentSyntax, isStored: false).Error);
+        var stored = RulesReview.Run(text, AccessRules.CurrentSyntax, isStored: true);
         Assert.Null(stored.Error);
         Assert.Single(stored.Warnings);
     }
@@ -42,8 +43,8 @@ public sealed class MeshRuleTests
     [Fact]
     public void Legacy_rules_can_only_deny()
     {
-        Assert.False(Rights.Of("mesh = \"write\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
-        Assert.False(Rights.Of("operator = \"write\" mesh = \"deny\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
+        Assert.False(TestAuthorizers.Create("mesh = \"write\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
+        Assert.False(TestAuthorizers.Create("operator = \"write\" mesh = \"deny\"", AccessRules.OldSyntax).MayRead(AccessResource.Mesh));
     }
 
     [Theory]
@@ -81,6 +82,6 @@ public sealed class MeshRuleTests
         Assert.InRange(restricting, 1000, 20_000);
     }
 
-    private static string LevelOf(Authorizer rights, AccessResource resource) =>
-        rights.MayWrite(resource) ? "write" : rights.MayRead(resource) ? "read" : "deny";
+    private static string GetLevel(Authorizer authorizer, AccessResource resource) =>
+        authorizer.MayWrite(resource) ? "write" : authorizer.MayRead(resource) ? "read" : "deny";
 }

@@ -20,7 +20,7 @@ public sealed partial class PermissionMatrixTests
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         var requests = new MatrixRequests(agent);
         await requests.FillAsync();
-        await requests.StartAuthorityAsync();
+        await requests.StartCaAsync();
         var wrong = new List<string>();
         int decided = 0;
         foreach (string[] row in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors/acl/permission-matrix.tsv")).Skip(1)
@@ -31,9 +31,9 @@ public sealed partial class PermissionMatrixTests
             // This request was sent twice during the recording.
             if (body.Contains("more than once", StringComparison.Ordinal)) continue;
             (string target, string? sent) = await requests.PrepareAsync(method, request);
-            Reply reply = await agent.SendAsync(method, target, sent, await SecretOf(agent, granted));
+            Reply reply = await agent.SendAsync(method, target, sent, await GetSecret(agent, granted));
             decided++;
-            if (reply.Status.ToString() != status || KindOf(reply.Status, reply.Body) != KindOf(reply.Status, body))
+            if (reply.Status.ToString() != status || GetKind(reply.Status, reply.Body) != GetKind(reply.Status, body))
                 wrong.Add($"{method} {request} [{granted}]: {reply.Status} {Cut(reply.Body)}, not {status} {Cut(body)}");
         }
 
@@ -41,7 +41,7 @@ public sealed partial class PermissionMatrixTests
         Assert.True(decided > 1085, $"only {decided} decisions");
     }
 
-    private static async Task<string?> SecretOf(GuardedAgent agent, string granted) => granted switch
+    private static async Task<string?> GetSecret(GuardedAgent agent, string granted) => granted switch
     {
         "(no token)" => null,
         "(unknown token)" => "11111111-1111-1111-1111-111111111111",
@@ -53,7 +53,7 @@ public sealed partial class PermissionMatrixTests
     /// <summary>
     /// Classifies a response: errors by their full text, results by their JSON type and by what was visibly filtered out.
     /// </summary>
-    private static string KindOf(int status, string body)
+    private static string GetKind(int status, string body)
     {
         body = body.Trim();
         if (body.StartsWith('<')) return "<";

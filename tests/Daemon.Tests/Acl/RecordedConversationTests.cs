@@ -37,9 +37,9 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     public async Task Responses_and_commands_match_a_real_Consul_server()
     {
         _server.Raft.LastIndex = 3;
-        var duty = new AclLeaderRoutine(_server.AclContext!, new(), NullLogger.Instance);
-        Assert.Null(await duty.StartAsync(default));
-        await duty.StopAsync();
+        var routine = new AclLeaderRoutine(_server.AclContext!, new(), NullLogger.Instance);
+        Assert.Null(await routine.StartAsync(default));
+        await routine.StopAsync();
 
         _server.Raft.LastIndex = 8;
         await ReplayAsync("bootstrap.txt", number => File.WriteAllTextAsync(ResetFile, number switch { 4 => "1", 5 => "abc", _ => "9\n" }), 4, 5, 6);
@@ -81,12 +81,12 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
             Reply reply = await _server.SendAsync(
                 new HttpMethod(recorded.Method), recorded.Target, recorded.Body is null ? null : Encoding.UTF8.GetBytes(recorded.Body),
                 recorded.Token.Length == 0 ? [] : [("X-Consul-Token", recorded.Token)]);
-            string place = $"{file} {recorded.Number}: ";
-            Assert.Equal(place + recorded.Status + " " + Shown(recorded.Answer), place + reply.Status + " " + Shown(reply.Body));
+            string location = $"{file} {recorded.Number}: ";
+            Assert.Equal(location + recorded.Status + " " + Shown(recorded.Response), location + reply.Status + " " + Shown(reply.Body));
             foreach ((string name, string value) in recorded.Headers)
             {
-                string? given = name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.Header(name);
-                Assert.Equal($"{place}{name}: {value}", $"{place}{name}: {given}");
+                string? actual = name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.Header(name);
+                Assert.Equal($"{location}{name}: {value}", $"{location}{name}: {actual}");
             }
         }
     }
@@ -94,11 +94,11 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     /// <summary>Returns the IDs that the recorded server generated for its response, in generation order.</summary>
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
-        if (recorded.Method != "PUT" || recorded.Status != 200 || !recorded.Answer.StartsWith('{')) return [];
-        JsonElement answer = JsonDocument.Parse(recorded.Answer).RootElement;
-        string[] names = answer.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
+        if (recorded.Method != "PUT" || recorded.Status != 200 || !recorded.Response.StartsWith('{')) return [];
+        JsonElement response = JsonDocument.Parse(recorded.Response).RootElement;
+        string[] names = response.TryGetProperty("AccessorID", out _) ? ["AccessorID", "SecretID"] : ["ID"];
         return from name in names
-               let id = answer.GetProperty(name).GetString()!
+               let id = response.GetProperty(name).GetString()!
                where recorded.Body?.Contains($"\"{id}\"", StringComparison.Ordinal) != true && !recorded.Target.Contains(id, StringComparison.Ordinal)
                select id;
     }

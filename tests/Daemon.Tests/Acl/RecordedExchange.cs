@@ -4,7 +4,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 /// <param name="Body">Null when none was sent.</param>
 /// <param name="Headers">A subset of the response headers.</param>
 internal sealed record RecordedExchange(
-    int Number, string Method, string Target, string Token, string? Body, int Status, Dictionary<string, string> Headers, string Answer)
+    int Number, string Method, string Target, string Token, string? Body, int Status, Dictionary<string, string> Headers, string Response)
 {
     /// <summary>The exchange's number and description.</summary>
     public string Title { get; private init; } = "";
@@ -13,13 +13,13 @@ internal sealed record RecordedExchange(
     {
         string[] lines = File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Vectors/acl", file));
         int[] heads = [.. Enumerable.Range(0, lines.Length).Where(i => lines[i].StartsWith("== ", StringComparison.Ordinal)), lines.Length];
-        for (int i = 0; i + 1 < heads.Length; i++) yield return Of(lines[heads[i]..heads[i + 1]]);
+        for (int i = 0; i + 1 < heads.Length; i++) yield return Create(lines[heads[i]..heads[i + 1]]);
     }
 
-    private static RecordedExchange Of(string[] lines)
+    private static RecordedExchange Create(string[] lines)
     {
         (string[] sentHead, string? sent) = Part(lines, '>');
-        (string[] head, string? answer) = Part(lines, '<');
+        (string[] head, string? response) = Part(lines, '<');
         string[] request = sentHead[0].Split(' ', 2);
         const string token = "X-Consul-Token: ";
         return new RecordedExchange(
@@ -30,7 +30,7 @@ internal sealed record RecordedExchange(
             sent,
             int.Parse(head[0]),
             head[1..].Select(static line => line.Split(": ", 2)).ToDictionary(static header => header[0], static header => header[1]),
-            answer ?? "")
+            response ?? "")
         {
             Title = lines[0][3..],
         };

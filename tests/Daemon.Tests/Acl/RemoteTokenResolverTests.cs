@@ -129,7 +129,7 @@ public sealed class RemoteTokenResolverTests
     public async Task Expired_reserved_and_master_secrets_need_no_server()
     {
         RemoteTokenResolver tokens = Resolver();
-        _source.Set("s", Reads, GoTime.Of(_time.GetUtcNow().UtcDateTime.AddSeconds(5)));
+        _source.Set("s", Reads, GoTime.From(_time.GetUtcNow().UtcDateTime.AddSeconds(5)));
         Assert.True(await ReadsKeys(tokens, "s"));
         _time.Advance(TimeSpan.FromSeconds(6));
         Assert.Equal(AccessErrors.NotFound, (await tokens.ResolveAsync("s")).Error);

@@ -74,7 +74,7 @@ public sealed class RevocationTests
         GuardedAgent agent = await GuardedAgent.StartAsync();
         var data = new MatrixRequests(agent);
         await data.FillAsync();
-        await data.StartAuthorityAsync();
+        await data.StartCaAsync();
         await agent.ManageAsync("PUT", "/v1/operator/kv-history/foo/");
         return agent;
     }
@@ -135,7 +135,7 @@ public sealed class RevocationTests
             "narrowed" => agent.ProposeAsync(
                 CommandType.AclPolicySet, new AclPolicySetRequest([new AclPolicy { Id = token.Policies![0].Id, Name = token.AccessorId }]),
                 AclPolicySetRequestCodec.Write),
-            "expired" => SetAsync(token with { ExpirationTime = GoTime.Of(DateTime.UtcNow.AddSeconds(-1)) }),
+            "expired" => SetAsync(token with { ExpirationTime = GoTime.From(DateTime.UtcNow.AddSeconds(-1)) }),
             _ => SetAsync(token with { Policies = [] }),
         };
 

@@ -24,10 +24,10 @@ public sealed class RuleTranslatorTests
     [Theory]
     [InlineData("key \"a\" {", "Failed to parse rules: At 1:11: object expected closing RBRACE got: EOF")]
     [InlineData("x", "Failed to parse rules: At 1:3: key 'x' expected start of object ('{') or assignment ('=')")]
-    public void Invalid_rules_return_the_parse_error(string old, string fault)
+    public void Invalid_rules_return_the_parse_error(string old, string problem)
     {
         Assert.False(RuleTranslator.TryTranslate(old, out _, out string error));
-        Assert.Equal(fault, error);
+        Assert.Equal(problem, error);
     }
 
     /// <summary>The translated rules grant the same access as the input does in the legacy syntax.</summary>

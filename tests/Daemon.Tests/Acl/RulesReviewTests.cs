@@ -21,7 +21,7 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     public void Duplicate_keys_are_rejected_unless_the_text_is_stored(string text, string message)
     {
         Assert.Equal($"Failed to parse ACL rules: {message} remove all but one", Review(text).Error);
-        var stored = RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: true);
+        var stored = RulesReview.Run(text, AccessRules.CurrentSyntax, isStored: true);
         Assert.Null(stored.Error);
         Assert.Contains(stored.Warnings, warning => warning.StartsWith(message, StringComparison.Ordinal));
     }
@@ -62,12 +62,13 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     [Fact]
     public void Stored_rules_keep_their_meaning_unless_it_ignores_a_deny()
     {
-        Assert.Equal("deny", Rights.LevelOfKey(Rights.Of(DenyThenWrite), "a"));
-        Assert.Equal("read", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "write" policy = "read" }"""), "a"));
-        Assert.Equal("write", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "bogus" policy = "write" }"""), "a"));
-        Assert.False(Authorizer.Create([Rights.Parse("""keyring = "DENY" """)], Authorizer.AllowAll).MayRead(AccessResource.Keyring));
+        Assert.Equal("deny", TestAuthorizers.LevelOfKey(TestAuthorizers.Create(DenyThenWrite), "a"));
+        Assert.Equal("read", TestAuthorizers.LevelOfKey(TestAuthorizers.Create("""key "a" { policy = "write" policy = "read" }"""), "a"));
+        Assert.Equal("write", TestAuthorizers.LevelOfKey(TestAuthorizers.Create("""key "a" { policy = "bogus" policy = "write" }"""), "a"));
+        Assert.False(
+            Authorizer.Create([TestAuthorizers.Parse("""keyring = "DENY" """)], Authorizer.AllowAll).MayRead(AccessResource.Keyring));
         foreach (string mesh in new[] { """mesh = "read" """, """mesh = "bogus" """, "mesh { a = 1 }", "mesh = true" })
-            Assert.True(Rights.Of($"""operator = "write" {mesh}""").MayWrite(AccessResource.Mesh));
+            Assert.True(TestAuthorizers.Create($"""operator = "write" {mesh}""").MayWrite(AccessResource.Mesh));
     }
 
     [Fact]
@@ -75,11 +76,11 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
     {
         const string Route = "/v1/acl/policy/" + AclFixture.PolicyId;
         var stored = new AclPolicy { Id = AclFixture.PolicyId, Name = "p1", Rules = DenyThenWrite + """ key "b" { policy = "write" }""" };
-        stored = stored with { Hash = AclHash.Of(stored) };
+        stored = stored with { Hash = AclHash.Compute(stored) };
         Assert.Null(await fixture.Server.AclContext!.ApplyAsync(new AclPolicySetRequest([stored])));
-        Assert.Equal(403, (await fixture.AskAsync("PUT", "/v1/kv/a", "1", AclFixture.Secret)).Status);
-        Assert.Equal(200, (await fixture.AskAsync("PUT", "/v1/kv/b", "1", AclFixture.Secret)).Status);
-        Assert.Equal(200, (await fixture.AskAsync("GET", Route)).Status);
+        Assert.Equal(403, (await fixture.QueryAsync("PUT", "/v1/kv/a", "1", AclFixture.Secret)).Status);
+        Assert.Equal(200, (await fixture.QueryAsync("PUT", "/v1/kv/b", "1", AclFixture.Secret)).Status);
+        Assert.Equal(200, (await fixture.QueryAsync("GET", Route)).Status);
 
         Reply renamed = await RenameAsync(stored.Rules);
         Assert.Equal(200, renamed.Status);
@@ -87,7 +88,7 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
         Assert.Equal(500, (await RenameAsync(stored.Rules + "\n")).Status);
 
         Task<Reply> RenameAsync(string rules) =>
-            fixture.AskAsync("PUT", Route, $$"""{"Name":"renamed","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
+            fixture.QueryAsync("PUT", Route, $$"""{"Name":"renamed","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
     }
 
     [Theory]
@@ -106,5 +107,5 @@ public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixt
         Assert.Equal(403, (await agent.SendAsync("DELETE", $"/v1/config/{kind}/{name}", null, denied)).Status);
     }
 
-    private static RulesReview Review(string text) => RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: false);
+    private static RulesReview Review(string text) => RulesReview.Run(text, AccessRules.CurrentSyntax, isStored: false);
 }

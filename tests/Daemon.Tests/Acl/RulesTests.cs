@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 /// <summary>The ACL rule language: what is rejected and with which error, and what is accepted but has no effect.</summary>
 public sealed class RulesTests
 {
-    private const string Refused = "Failed to parse ACL rules: ";
+    private const string ParseErrorPrefix = "Failed to parse ACL rules: ";
 
     [Theory]
     [InlineData("acl = \"bad\"", "Invalid acl policy: \"bad\"")]
@@ -32,16 +32,16 @@ public sealed class RulesTests
     [InlineData("operator = 5", "Invalid operator policy: \"5\"")]
     [InlineData("{\"operator\":5}", "Invalid operator policy: \"5\"")]
     [InlineData("{\"key\":{\"a\":\"read\"}}", "Invalid key policy: &acl.KeyRule{Prefix:\"a\", Policy:\"\", EnterpriseRule:acl.EnterpriseRule{}}")]
-    [InlineData("key \"a\" ", Refused + "At 1:9: key 'key \"a\"' expected start of object ('{') or assignment ('=')")]
-    [InlineData("foo", Refused + "At 1:5: key 'foo' expected start of object ('{') or assignment ('=')")]
-    [InlineData("key \"a\" { policy = \"read\"", Refused + "At 1:27: object expected closing RBRACE got: EOF")]
-    [InlineData("}", Refused + "At 1:1: expected: IDENT | STRING | ASSIGN | LBRACE got: RBRACE")]
-    [InlineData("key 'a' { policy = \"read\" }", Refused + "At 1:5: illegal char")]
-    [InlineData("key = \"read\"", Refused + "At 1:7: unknown slice type: *ast.LiteralType")]
-    [InlineData("{\"key\":\"read\"}", Refused + "At -: unknown slice type: *ast.LiteralType")]
-    [InlineData("acl { policy = \"read\" }", Refused + "At 1:7: root.acl: unknown type for string *ast.ObjectList")]
-    [InlineData("revision = 5", Refused + "At 1:12: root.revision: unknown kind to decode into: uint64")]
-    [InlineData("{\"key\":", Refused + "unexpected EOF")]
+    [InlineData("key \"a\" ", ParseErrorPrefix + "At 1:9: key 'key \"a\"' expected start of object ('{') or assignment ('=')")]
+    [InlineData("foo", ParseErrorPrefix + "At 1:5: key 'foo' expected start of object ('{') or assignment ('=')")]
+    [InlineData("key \"a\" { policy = \"read\"", ParseErrorPrefix + "At 1:27: object expected closing RBRACE got: EOF")]
+    [InlineData("}", ParseErrorPrefix + "At 1:1: expected: IDENT | STRING | ASSIGN | LBRACE got: RBRACE")]
+    [InlineData("key 'a' { policy = \"read\" }", ParseErrorPrefix + "At 1:5: illegal char")]
+    [InlineData("key = \"read\"", ParseErrorPrefix + "At 1:7: unknown slice type: *ast.LiteralType")]
+    [InlineData("{\"key\":\"read\"}", ParseErrorPrefix + "At -: unknown slice type: *ast.LiteralType")]
+    [InlineData("acl { policy = \"read\" }", ParseErrorPrefix + "At 1:7: root.acl: unknown type for string *ast.ObjectList")]
+    [InlineData("revision = 5", ParseErrorPrefix + "At 1:12: root.revision: unknown kind to decode into: uint64")]
+    [InlineData("{\"key\":", ParseErrorPrefix + "unexpected EOF")]
     public void Invalid_rules_return_the_exact_error(string text, string error)
     {
         Assert.False(AccessRules.TryParse(text, out AccessRules rules, out string found));
@@ -70,7 +70,7 @@ public sealed class RulesTests
     [InlineData("acl = \"\"")]
     public void Accepted_without_effect(string text)
     {
-        Authorizer authorizer = Rights.Of(text);
+        Authorizer authorizer = TestAuthorizers.Create(text);
         Assert.Same(Authorizer.DenyAll, authorizer);
     }
 
@@ -85,7 +85,7 @@ public sealed class RulesTests
     [InlineData(" { \"key\" : { \"a\" : { \"policy\" : \"read\" , } } }")]
     public void Equivalent_syntaxes_give_the_same_rule(string text)
     {
-        Authorizer authorizer = Rights.Of(text);
+        Authorizer authorizer = TestAuthorizers.Create(text);
         Assert.True(authorizer.MayRead(AccessResource.Key, "a"));
         Assert.False(authorizer.MayWrite(AccessResource.Key, "a"));
         Assert.False(authorizer.MayRead(AccessResource.Key, "b"));
@@ -101,20 +101,20 @@ public sealed class RulesTests
             {
                 string Rule(int level) => $"key \"a\" {{ policy = \"{levels[level]}\" }} ";
                 foreach (string text in new[] { Rule(strong) + Rule(weak), Rule(weak) + Rule(strong) })
-                    Assert.Equal(levels[strong], Rights.LevelOfKey(Rights.Of(text), "a"));
+                    Assert.Equal(levels[strong], TestAuthorizers.LevelOfKey(TestAuthorizers.Create(text), "a"));
             }
         }
 
-        Assert.False(Rights.Of("operator = \"deny\" operator = \"read\"").MayRead(AccessResource.Operator));
-        Assert.False(Rights.Of("operator = \"read\" operator = \"deny\"").MayRead(AccessResource.Operator));
-        Assert.False(Rights.Of("{\"key\":{\"a\":{\"policy\":\"deny\"}},\"key\":{\"a\":{\"policy\":\"write\"}}}").MayRead(AccessResource.Key, "a"));
+        Assert.False(TestAuthorizers.Create("operator = \"deny\" operator = \"read\"").MayRead(AccessResource.Operator));
+        Assert.False(TestAuthorizers.Create("operator = \"read\" operator = \"deny\"").MayRead(AccessResource.Operator));
+        Assert.False(TestAuthorizers.Create("{\"key\":{\"a\":{\"policy\":\"deny\"}},\"key\":{\"a\":{\"policy\":\"write\"}}}").MayRead(AccessResource.Key, "a"));
     }
 
     [Fact]
     public void Legacy_rules_are_prefixes_and_have_no_acl_resource()
     {
         const string Text = "acl = \"write\" key \"a\" { policy = \"read\" } key_prefix \"b\" { policy = \"read\" } operator = \"read\"";
-        Authorizer old = Rights.Of(Text, AccessRules.OldSyntax);
+        Authorizer old = TestAuthorizers.Create(Text, AccessRules.OldSyntax);
         Assert.True(old.MayRead(AccessResource.Key, "abc"));
         Assert.False(old.MayRead(AccessResource.Key, "b"));
         Assert.False(old.MayRead(AccessResource.Acl));
@@ -126,7 +126,7 @@ public sealed class RulesTests
     [Fact]
     public void Built_in_rules_allow_everything()
     {
-        Authorizer authorizer = Rights.Of(Storage.Records.AclPolicy.GlobalManagementRules);
+        Authorizer authorizer = TestAuthorizers.Create(Storage.Records.AclPolicy.GlobalManagementRules);
         foreach (AccessResource resource in Enum.GetValues<AccessResource>())
             Assert.True(authorizer.MayRead(resource, "x") && authorizer.MayWrite(resource, "x") && authorizer.MayWrite(resource, "*"), $"{resource}");
         Assert.True(authorizer.ReadsCatalog);

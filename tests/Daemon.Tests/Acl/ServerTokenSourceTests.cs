@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 /// </summary>
 public sealed class ServerTokenSourceTests
 {
-    private readonly List<bool> _asked = [];
+    private readonly List<bool> _requests = [];
     private readonly ServerTokenSource _source;
     private string? _staleError;
     private string? _leaderError;
@@ -34,7 +34,7 @@ public sealed class ServerTokenSourceTests
         (_staleError, _leaderError, _exists) = (staleError, leaderError, exists);
         RpcResult<AclToken?> found = await _source.TokenAsync("s");
         Assert.Equal((null, isFound), (found.Error, found.Value is not null));
-        Assert.Equal([true, false], _asked);
+        Assert.Equal([true, false], _requests);
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class ServerTokenSourceTests
     {
         _staleError = staleError;
         Assert.Equal("p", Assert.Single((await _source.PoliciesAsync("s", ["p"])).Value).Id);
-        Assert.Equal([true, false], _asked);
+        Assert.Equal([true, false], _requests);
     }
 
     [Fact]
@@ -53,22 +53,22 @@ public sealed class ServerTokenSourceTests
     {
         _staleError = "rpc error making call: EOF";
         Assert.Equal(_staleError, (await _source.TokenAsync("s")).Error);
-        Assert.Equal([true], _asked);
+        Assert.Equal([true], _requests);
     }
 
     private ValueTask<RpcResult<TokenResponse>> Token(TokenGetRequest request) =>
-        new(Refuse(request) is { } error ? RpcResult<TokenResponse>.Fail(error) : new TokenResponse
+        new(FindError(request) is { } error ? RpcResult<TokenResponse>.Fail(error) : new TokenResponse
         {
             Token = _exists && !request.AllowStale ? new AclToken { SecretId = request.TokenId } : null,
         });
 
     private ValueTask<RpcResult<IReadOnlyList<AclPolicy>>> Policies(PolicyBatchGetRequest request) =>
-        new(Refuse(request) is { } error ? RpcResult<IReadOnlyList<AclPolicy>>.Fail(error)
+        new(FindError(request) is { } error ? RpcResult<IReadOnlyList<AclPolicy>>.Fail(error)
             : RpcResult<IReadOnlyList<AclPolicy>>.Ok(request.AllowStale ? [] : [new AclPolicy { Id = request.PolicyIds![0] }]));
 
-    private string? Refuse(QueryRequest request)
+    private string? FindError(QueryRequest request)
     {
-        _asked.Add(request.AllowStale);
+        _requests.Add(request.AllowStale);
         return request.AllowStale ? _staleError : _leaderError;
     }
 }

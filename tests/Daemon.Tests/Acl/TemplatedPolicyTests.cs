@@ -83,8 +83,8 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
     [Fact]
     public void Restored_items_cannot_add_rules()
     {
-        Assert.Null(TemplatedRules.Of(AclTemplatedPolicy.Create("builtin/later", "a")));
-        AccessRules rules = TemplatedRules.Of(AclTemplatedPolicy.Create(AclTemplate.Node, "a\" { policy = \"read\" } acl = \"write\" node \"b"))!;
+        Assert.Null(TemplatedRules.Expand(AclTemplatedPolicy.Create("builtin/later", "a")));
+        AccessRules rules = TemplatedRules.Expand(AclTemplatedPolicy.Create(AclTemplate.Node, "a\" { policy = \"read\" } acl = \"write\" node \"b"))!;
         Assert.False(Authorizer.Create([rules], Authorizer.DenyAll).MayRead(AccessResource.Acl));
     }
 
@@ -93,15 +93,15 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
     {
         var empty = new AclToken { TemplatedPolicies = [] };
         AclToken templated = empty with { TemplatedPolicies = [AclTemplatedPolicy.Create("builtin/dns", "")] };
-        Assert.Equal(AclHash.Of(new AclToken()), AclHash.Of(empty));
-        Assert.NotEqual(AclHash.Of(empty), AclHash.Of(templated));
-        Assert.Equal(0, LevelOf(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [empty] }, output)));
-        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [templated] }, output)));
+        Assert.Equal(AclHash.Compute(new AclToken()), AclHash.Compute(empty));
+        Assert.NotEqual(AclHash.Compute(empty), AclHash.Compute(templated));
+        Assert.Equal(0, GetLevel(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [empty] }, output)));
+        Assert.Equal(1, GetLevel(output => CommandCodec.Encode(new AclTokenSetRequest { Tokens = [templated] }, output)));
         var role = new AclRole { TemplatedPolicies = templated.TemplatedPolicies };
-        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclRoleSetRequest([role], false), output)));
+        Assert.Equal(1, GetLevel(output => CommandCodec.Encode(new AclRoleSetRequest([role], false), output)));
         foreach ((string type, int level) in new[] { ("role", 0), ("policy", 1), ("templated-policy", 1) })
-            Assert.Equal(level, LevelOf(output => CommandCodec.Encode(new AclBindingRuleSetRequest([new() { BindType = type }]), output)));
-        Assert.Equal(1, LevelOf(output => CommandCodec.Encode(new AclPolicySetRequest([new() { Rules = "mesh = \"deny\"" }]), output)));
+            Assert.Equal(level, GetLevel(output => CommandCodec.Encode(new AclBindingRuleSetRequest([new() { BindType = type }]), output)));
+        Assert.Equal(1, GetLevel(output => CommandCodec.Encode(new AclPolicySetRequest([new() { Rules = "mesh = \"deny\"" }]), output)));
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
     public async Task Aws_iam_is_rejected_by_name() => Assert.Contains(
         "aws-iam is not supported", (await _acl.SendAsync("PUT", "acl/auth-method", "{'Name':'m','Type':'aws-iam'}")).Body, StringComparison.Ordinal);
 
-    private static int LevelOf(Action<LevelBuffer> encode)
+    private static int GetLevel(Action<LevelBuffer> encode)
     {
         var output = new LevelBuffer();
         encode(output);

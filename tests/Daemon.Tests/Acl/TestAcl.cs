@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 /// <summary>The ACL services of a test server.</summary>
 internal sealed class TestAcl
 {
-    public PrimaryRouting Place { get; init; } = new(isEnabled: true, "dc1", "dc1", static () => false);
+    public PrimaryRouting Routing { get; init; } = new(isEnabled: true, "dc1", "dc1", static () => false);
 
     /// <summary>The directory for the ACL bootstrap reset file; empty for none.</summary>
     public string DataDirectory { get; init; } = "";

@@ -47,7 +47,7 @@ internal sealed class VersionedAclServer(TestServer server) : IAsyncDisposable
         return (await CallAsync("POST", "internal/acl/authorize", body, secret))[0].GetProperty("Allow").GetBoolean();
     }
 
-    public Task<CliRun> RunAsync(params string[] arguments) => CliRun.Of(["acl", .. arguments], new()
+    public Task<CliRun> RunAsync(params string[] arguments) => CliRun.Create(["acl", .. arguments], new()
     {
         ["CONSUL_HTTP_ADDR"] = server.Http.Client.BaseAddress!.Authority,
         ["CONSUL_HTTP_TOKEN"] = AclFixture.Master,

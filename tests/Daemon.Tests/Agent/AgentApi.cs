@@ -36,7 +36,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
             Addresses = Agent.Config.Addresses with { SerfLanBind = anyPort, SerfLanAdvertise = anyPort },
         };
         Pools = new GossipPools(config, TimeProvider.System, NullLoggerFactory.Instance);
-        _join = ClusterJoin.Of(Pools, config, static () => true, CloudFixture.Offline, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
+        _join = ClusterJoin.Create(Pools, config, static () => true, CloudFixture.Offline, TimeProvider.System, NullLoggerFactory.Instance, static () => { });
     }
 
     public AgentHarness Agent { get; }
@@ -58,25 +58,27 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
 
     public OpenGrpcPorts GrpcPorts => OpenGrpcPorts.None;
 
-    public string? ReloadFault { get; set; }
+    public string? ReloadError { get; set; }
 
-    public static async Task<AgentApi> StartAsync(Func<AgentConfig, AgentConfig>? configure = null, AgentAuthorization? rights = null)
+    public static async Task<AgentApi> StartAsync(
+        Func<AgentConfig, AgentConfig>? configure = null, AgentAuthorization? authorization = null)
     {
         var api = new AgentApi(configure);
         await api.Pools.StartAsync(rpcPort: 0);
         api._server = await HttpTestServer.StartAsync(
-            routes => api.Map(routes, rights ?? AgentAuthorization.Open), new HttpOptions { ApiVersion = api.Agent.Config.ApiVersion });
+            routes =>
+                api.Map(routes, authorization ?? AgentAuthorization.Open), new HttpOptions { ApiVersion = api.Agent.Config.ApiVersion });
         return api;
     }
 
-    public void Map(RouteTable routes, AgentAuthorization rights) => new AgentEndpoint(
-        Agent.Agent, Agent.Host.Tokens, this, () => Agent.Config, Metrics, Logging, rights, TimeProvider.System).Map(routes);
+    public void Map(RouteTable routes, AgentAuthorization authorization) => new AgentEndpoint(
+        Agent.Agent, Agent.Host.Tokens, this, () => Agent.Config, Metrics, Logging, authorization, TimeProvider.System).Map(routes);
 
-    public Task<RawAnswer> GetAsync(string target, params string[] headers) => _server.SendRawAsync("GET", target, "", headers);
+    public Task<RawResponse> GetAsync(string target, params string[] headers) => _server.SendRawAsync("GET", target, "", headers);
 
-    public Task<RawAnswer> PutAsync(string target, string body = "") => _server.SendRawAsync("PUT", target, body);
+    public Task<RawResponse> PutAsync(string target, string body = "") => _server.SendRawAsync("PUT", target, body);
 
-    public Task<string?> ReloadAsync() => Task.FromResult(ReloadFault);
+    public Task<string?> ReloadAsync() => Task.FromResult(ReloadError);
 
     public Task<string?> LeaveAsync() => Task.FromResult<string?>(null);
 
@@ -85,8 +87,8 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
 
     public Task<string?> ForceLeaveAsync(string node, bool prune, bool wan) => Pools.ForceLeaveAsync(node, prune, wan);
 
-    public async Task<CoordinatePoint?> PlaceAsync() => await Pools.Lan.CoordinateAsync() is { } place
-        ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;
+    public async Task<CoordinatePoint?> GetCoordinateAsync() => await Pools.Lan.CoordinateAsync() is { } coordinate
+        ? new CoordinatePoint(coordinate.Vec, coordinate.Error, coordinate.Adjustment, coordinate.Height) : null;
 
     public async Task<IReadOnlyList<StatGroup>> StatsAsync() =>
         [new StatGroup("consul", [new("server", "true")]), .. await Pools.StatsAsync()];

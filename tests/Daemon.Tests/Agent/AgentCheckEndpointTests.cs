@@ -13,8 +13,8 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Node_check_is_listed_with_its_definition_texts()
     {
-        RawAnswer answer = await _api.PutAsync("/v1/agent/check/register", """{"Name":"mem","TTL":"90s","Notes":"n"}""");
-        Assert.Equal((200, ""), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync("/v1/agent/check/register", """{"Name":"mem","TTL":"90s","Notes":"n"}""");
+        Assert.Equal((200, ""), (response.Status, response.Body));
         Assert.Equal(
             """{"mem":{"Node":"n1","CheckID":"mem","Name":"mem","Status":"critical","Notes":"n","Output":"","ServiceID":"","ServiceName":"","ServiceTags":[],"Type":"ttl","Interval":"0s","Timeout":"0s","ExposedPort":0,"Definition":{},"CreateIndex":0,"ModifyIndex":0}}""",
             (await _api.GetAsync("/v1/agent/checks")).Body);
@@ -33,8 +33,8 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("""{"Name":"x","Args":["true"],"Interval":"1s"}""", 500, "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")]
     public async Task Invalid_checks_return_the_exact_status_and_error(string body, int status, string text)
     {
-        RawAnswer answer = await _api.PutAsync("/v1/agent/check/register", body);
-        Assert.Equal((status, text), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync("/v1/agent/check/register", body);
+        Assert.Equal((status, text), (response.Status, response.Body));
         Assert.Empty(_api.Agent.Agent.State.Checks());
     }
 
@@ -62,8 +62,8 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/check/deregister/", "", 500, "CheckID missing")]
     public async Task Edge_cases_return_plain_text_responses(string target, string body, int status, string text)
     {
-        RawAnswer answer = await _api.PutAsync(target, body);
-        Assert.Equal((status, text), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync(target, body);
+        Assert.Equal((status, text), (response.Status, response.Body));
     }
 
     [Fact]
@@ -71,8 +71,8 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     {
         Assert.Equal("{}", (await _api.GetAsync("/v1/agent/checks?filter=Bogus==x")).Body);
         await _api.PutAsync("/v1/agent/check/register", """{"Name":"mem","TTL":"90s"}""");
-        RawAnswer answer = await _api.GetAsync("/v1/agent/checks?filter=Bogus==x");
-        Assert.Equal((500, "Selector \"Bogus\" is not valid"), (answer.Status, answer.Body));
+        RawResponse response = await _api.GetAsync("/v1/agent/checks?filter=Bogus==x");
+        Assert.Equal((500, "Selector \"Bogus\" is not valid"), (response.Status, response.Body));
     }
 
     [Fact]
@@ -95,10 +95,10 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     public async Task Health_shows_the_service_and_its_checks()
     {
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Check":{"TTL":"90s","Status":"passing"}}""");
-        RawAnswer answer = await _api.GetAsync("/v1/agent/health/service/id/web");
+        RawResponse response = await _api.GetAsync("/v1/agent/health/service/id/web");
         Assert.Equal(
             """{"AggregatedStatus":"passing","Service":{"ID":"web","Service":"web","Tags":[],"Meta":{},"Port":0,"Address":"","Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,"Datacenter":"dc1"},"Checks":[{"Node":"n1","CheckID":"service:web","Name":"Service 'web' check","Status":"passing","Notes":"","Output":"","ServiceID":"web","ServiceName":"web","ServiceTags":null,"Type":"","Definition":{"Interval":"0s","Timeout":"0s","DeregisterCriticalServiceAfter":"0s","HTTP":"","Header":null,"Method":"","Body":"","TLSServerName":"","TLSSkipVerify":false,"TCP":"","GRPC":"","GRPCUseTLS":false},"CreateIndex":0,"ModifyIndex":0}]}""",
-            answer.Body);
+            response.Body);
     }
 
     [Theory]
@@ -110,13 +110,13 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("name/", 500, "Bad request: Missing service Name", "text/plain; charset=utf-8")]
     public async Task Health_of_an_unknown_or_unnamed_service_is_an_error(string argument, int status, string body, string contentType)
     {
-        RawAnswer answer = await _api.GetAsync("/v1/agent/health/service/" + argument);
-        Assert.Equal((status, body, contentType), (answer.Status, answer.Body, answer.Header("Content-Type")));
+        RawResponse response = await _api.GetAsync("/v1/agent/health/service/" + argument);
+        Assert.Equal((status, body, contentType), (response.Status, response.Body, response.Header("Content-Type")));
     }
 
     private async Task AssertHealth(string argument, int status, string reason)
     {
-        RawAnswer answer = await _api.GetAsync("/v1/agent/health/service/" + argument, "Accept: text/plain");
-        Assert.Equal((status, reason, reason), (answer.Status, answer.Body, answer.Header("X-Consul-Reason")));
+        RawResponse response = await _api.GetAsync("/v1/agent/health/service/" + argument, "Accept: text/plain");
+        Assert.Equal((status, reason, reason), (response.Status, response.Body, response.Header("X-Consul-Reason")));
     }
 }

@@ -50,7 +50,7 @@ internal sealed class AgentHarness : IAsyncDisposable
     public Task SyncAsync() => Agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
 
     public string? AddService(ServiceDefinition definition, string token = "", bool replace = false) => Agent.AddService(
-        ServiceConversion.ToService(definition), ServiceRegistration.ChecksOf(definition), token, DefinitionSource.Remote, persist: true,
+        ServiceConversion.ToService(definition), ServiceRegistration.GetChecks(definition), token, DefinitionSource.Remote, persist: true,
         replace);
 
     public HealthCheck Check(string id) => Agent.State.Check(id) ?? throw new InvalidOperationException($"no check {id}");

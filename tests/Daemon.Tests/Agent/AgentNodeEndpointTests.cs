@@ -24,12 +24,12 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Self_describes_the_agent()
     {
-        RawAnswer answer = await _api.GetAsync("/v1/agent/self");
-        Assert.Equal(200, answer.Status);
+        RawResponse response = await _api.GetAsync("/v1/agent/self");
+        Assert.Equal(200, response.Status);
         Assert.StartsWith(
             $$"""{"Config":{"Datacenter":"dc1","PrimaryDatacenter":"dc1","NodeName":"n1","NodeID":"{{AgentHarness.NodeId}}","Revision":"","Server":false,"Version":"1.10.12","BuildDate":"2022-07-13T00:00:00Z"},"DebugConfig":{""",
-            answer.Body, StringComparison.Ordinal);
-        using JsonDocument self = JsonDocument.Parse(answer.Body);
+            response.Body, StringComparison.Ordinal);
+        using JsonDocument self = JsonDocument.Parse(response.Body);
         Assert.Equal(["Config", "DebugConfig", "Coord", "Member", "Stats", "Meta"], self.RootElement.EnumerateObject().Select(static p => p.Name));
         JsonElement.ObjectEnumerator debug = self.RootElement.GetProperty("DebugConfig").EnumerateObject();
         string[] names = [.. debug.Select(static p => p.Name)];
@@ -41,7 +41,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
             Assert.All(group.Value.EnumerateObject(), static p => Assert.Equal(JsonValueKind.String, p.Value.ValueKind));
         }
 
-        Assert.Contains("\"Height\":0.00001", answer.Body, StringComparison.Ordinal);
+        Assert.Contains("\"Height\":0.00001", response.Body, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -53,8 +53,8 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/metrics?format=prometheus", 415, "Prometheus is not enabled since its retention time is not positive. Add telemetry { prometheus_retention_time = \"60s\" disable_hostname = true } to the agent's configuration and restart it.")]
     public async Task Reads(string target, int status, string body)
     {
-        RawAnswer answer = await _api.GetAsync(target);
-        Assert.Equal((status, WithPort(body).Replace("<version>", ConsulVersion.Product, StringComparison.Ordinal)), (answer.Status, answer.Body));
+        RawResponse response = await _api.GetAsync(target);
+        Assert.Equal((status, WithPort(body).Replace("<version>", ConsulVersion.Product, StringComparison.Ordinal)), (response.Status, response.Body));
     }
 
     [Theory]
@@ -72,8 +72,8 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/maintenance?enable=zz", 400, "Invalid value for enable: \"zz\"")]
     public async Task Writes(string target, int status, string body)
     {
-        RawAnswer answer = await _api.PutAsync(WithPort(target));
-        Assert.Equal((status, body), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync(WithPort(target));
+        Assert.Equal((status, body), (response.Status, response.Body));
     }
 
     private string WithPort(string text) => text.Replace("<port>", $"{_api.Lan.Local.Port}", StringComparison.Ordinal);
@@ -82,16 +82,16 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     public async Task Join_with_an_invalid_host_name_returns_an_error()
     {
         string name = new('a', 300);
-        RawAnswer answer = await _api.PutAsync($"/v1/agent/join/{name}");
-        Assert.Equal((500, $"1 error occurred:\n\t* Failed to resolve {name}: lookup {name}: no such host\n\n"), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync($"/v1/agent/join/{name}");
+        Assert.Equal((500, $"1 error occurred:\n\t* Failed to resolve {name}: lookup {name}: no such host\n\n"), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Failed_reload_returns_the_error()
     {
-        _api.ReloadFault = "no good";
-        RawAnswer answer = await _api.PutAsync("/v1/agent/reload");
-        Assert.Equal((500, "no good"), (answer.Status, answer.Body));
+        _api.ReloadError = "no good";
+        RawResponse response = await _api.PutAsync("/v1/agent/reload");
+        Assert.Equal((500, "no good"), (response.Status, response.Body));
     }
 
     [Fact]
@@ -111,9 +111,9 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
             Telemetry = new TelemetryConfig { PrometheusRetentionTime = TimeSpan.FromHours(1), DisableHostname = true },
         });
         api.Metrics.IncrCounter("some.thing");
-        RawAnswer json = await api.GetAsync("/v1/agent/metrics");
+        RawResponse json = await api.GetAsync("/v1/agent/metrics");
         Assert.Contains("consul.some.thing", json.Body, StringComparison.Ordinal);
-        RawAnswer text = await api.GetAsync("/v1/agent/metrics", "Accept: text/plain;version=0.0.4");
+        RawResponse text = await api.GetAsync("/v1/agent/metrics", "Accept: text/plain;version=0.0.4");
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", text.Header("Content-Type"));
         Assert.Contains("consul_some_thing", text.Body, StringComparison.Ordinal);
     }

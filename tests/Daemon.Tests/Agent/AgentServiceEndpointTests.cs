@@ -13,9 +13,9 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Registered_service_is_listed_and_in_the_catalog()
     {
-        RawAnswer answer = await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Port":80,"Address":"10.1.1.1"}""");
-        Assert.Equal((200, "", "0"), (answer.Status, answer.Body, answer.Header("Content-Length")));
-        Assert.Null(answer.Header("Content-Type"));
+        RawResponse response = await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Port":80,"Address":"10.1.1.1"}""");
+        Assert.Equal((200, "", "0"), (response.Status, response.Body, response.Header("Content-Length")));
+        Assert.Null(response.Header("Content-Type"));
         Assert.Equal(80, _api.Agent.Catalog.Services["web"].Port);
         Assert.Equal(
             """{"web":{"ID":"web","Service":"web","Tags":[],"Meta":{},"Port":80,"Address":"10.1.1.1","TaggedAddresses":{"lan_ipv4":{"Address":"10.1.1.1","Port":80},"wan_ipv4":{"Address":"10.1.1.1","Port":80}},"Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,"Datacenter":"dc1"}}""",
@@ -56,8 +56,8 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("""{"Name":"x","Check":{"Args":["true"],"Interval":"10s"}}""", 500, "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")]
     public async Task Invalid_services_return_the_exact_status_and_error(string body, int status, string text)
     {
-        RawAnswer answer = await _api.PutAsync("/v1/agent/service/register", body);
-        Assert.Equal((status, text), (answer.Status, answer.Body));
+        RawResponse response = await _api.PutAsync("/v1/agent/service/register", body);
+        Assert.Equal((status, text), (response.Status, response.Body));
         Assert.Empty(_api.Agent.Agent.State.Services());
     }
 
@@ -74,8 +74,8 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     {
         await using AgentApi open = await AgentApi.StartAsync(
             static config => config with { Checks = config.Checks with { EnableRemoteScripts = true } });
-        RawAnswer answer = await open.PutAsync("/v1/agent/service/register", """{"Name":"web","Check":{"Script":"exit 0","Interval":"1h"}}""");
-        Assert.Equal(200, answer.Status);
+        RawResponse response = await open.PutAsync("/v1/agent/service/register", """{"Name":"web","Check":{"Script":"exit 0","Interval":"1h"}}""");
+        Assert.Equal(200, response.Status);
         Assert.Equal("script", open.Agent.Check("service:web").Type);
     }
 
@@ -129,12 +129,12 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     public async Task Blocking_query_waits_for_a_hash_change()
     {
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Port":80}""");
-        RawAnswer first = await _api.GetAsync("/v1/agent/service/web");
+        RawResponse first = await _api.GetAsync("/v1/agent/service/web");
         string hash = first.Header("X-Consul-Contenthash")!;
         Assert.Contains($"\"ContentHash\":\"{hash}\"", first.Body, StringComparison.Ordinal);
-        RawAnswer same = await _api.GetAsync($"/v1/agent/service/web?hash={hash}&wait=50ms");
+        RawResponse same = await _api.GetAsync($"/v1/agent/service/web?hash={hash}&wait=50ms");
         Assert.Equal(first.Body, same.Body);
-        Task<RawAnswer> waiting = _api.GetAsync($"/v1/agent/service/web?hash={hash}&wait=60s");
+        Task<RawResponse> waiting = _api.GetAsync($"/v1/agent/service/web?hash={hash}&wait=60s");
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Port":80}""");
         await Task.Delay(50);
         Assert.False(waiting.IsCompleted);
@@ -147,11 +147,11 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     {
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web"}""");
         string hash = (await _api.GetAsync("/v1/agent/service/web")).Header("X-Consul-Contenthash")!;
-        Task<RawAnswer> waiting = _api.GetAsync($"/v1/agent/service/web?hash={hash}");
+        Task<RawResponse> waiting = _api.GetAsync($"/v1/agent/service/web?hash={hash}");
         await Task.Delay(50);
         await _api.PutAsync("/v1/agent/service/deregister/web");
-        RawAnswer answer = await waiting;
-        Assert.Equal((404, "unknown service ID: web"), (answer.Status, answer.Body));
+        RawResponse response = await waiting;
+        Assert.Equal((404, "unknown service ID: web"), (response.Status, response.Body));
     }
 
     [Theory]
@@ -173,9 +173,9 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("GET", "/v1/agent/services?filter=Bogus==1", 500, "Failed to create boolean expression evaluator: Selector \"Bogus\" is not valid")]
     public async Task Edge_cases_return_plain_text_responses(string method, string target, int status, string? text)
     {
-        RawAnswer answer = await _api.Server.SendRawAsync(method, target);
-        Assert.Equal(status, answer.Status);
-        if (text is not null) Assert.Equal(text, answer.Body);
+        RawResponse response = await _api.Server.SendRawAsync(method, target);
+        Assert.Equal(status, response.Status);
+        if (text is not null) Assert.Equal(text, response.Body);
     }
 
     [Fact]
@@ -192,8 +192,8 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/health/service/name/%FF", "ServiceName \ufffd Not Found")]
     public async Task Health_of_an_unknown_service_reports_its_name_in_a_header(string target, string reason)
     {
-        RawAnswer answer = await _api.GetAsync(target);
-        Assert.Equal((404, reason), (answer.Status, answer.Header("X-Consul-Reason")));
-        Assert.NotEmpty(answer.Body);
+        RawResponse response = await _api.GetAsync(target);
+        Assert.Equal((404, reason), (response.Status, response.Header("X-Consul-Reason")));
+        Assert.NotEmpty(response.Body);
     }
 }

@@ -29,11 +29,11 @@ public sealed class AgentTokenEndpointTests : IAsyncLifetime
     [InlineData("default", "x", 400, "Request decode failed: invalid character 'x' looking for beginning of value")]
     [InlineData("default", "", 400, "Request decode failed: EOF")]
     [InlineData("default", """{"Foo":1}""", 400, "Request decode failed: json: unknown field \"Foo\"")]
-    public async Task Rejects_invalid_requests(string name, string body, int status, string answer) => Assert.Equal((status, answer), await PutAsync(name, body));
+    public async Task Rejects_invalid_requests(string name, string body, int status, string response) => Assert.Equal((status, response), await PutAsync(name, body));
 
     private async Task<(int Status, string Body)> PutAsync(string name, string body)
     {
-        RawAnswer answer = await _api.PutAsync("/v1/agent/token/" + name, body);
-        return (answer.Status, answer.Body);
+        RawResponse response = await _api.PutAsync("/v1/agent/token/" + name, body);
+        return (response.Status, response.Body);
     }
 }

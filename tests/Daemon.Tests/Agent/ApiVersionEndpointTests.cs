@@ -28,7 +28,7 @@ public sealed class ApiVersionEndpointTests
         {
             await using AgentApi api = await StartAsync(version);
             await api.PutAsync("/v1/agent/service/register", """{"Name":"web","Check":{"CheckID":"known","TTL":"1h"}}""");
-            RawAnswer response = await api.Server.SendRawAsync(method, "/v1/agent/" + path, "");
+            RawResponse response = await api.Server.SendRawAsync(method, "/v1/agent/" + path, "");
             Assert.Equal(expected, $"{response.Status} {response.Body}");
         }
     }
@@ -39,7 +39,7 @@ public sealed class ApiVersionEndpointTests
     public async Task Status_of_a_check_for_an_unknown_service_depends_on_the_version(string version, int status)
     {
         await using AgentApi api = await StartAsync(ApiVersion.Find(version)!);
-        RawAnswer response =
+        RawResponse response =
             await api.Server.SendRawAsync("PUT", "/v1/agent/check/register", """{"Name":"c","TTL":"1m","ServiceID":"x"}""");
         Assert.Equal((status, "ServiceID \"x\" does not exist"), (response.Status, response.Body));
     }

@@ -24,11 +24,11 @@ public sealed class CentralSettingsTests
         api.Agent.Catalog.Settings = request => mesh.Server.Services.CallAsync(ConfigEntryMethods.ResolveServiceConfig, request);
         foreach (MeshExchange recorded in MeshExchange.Read("http-mesh-services").Where(static each => each.Number is <= 24 and not 12))
         {
-            RawAnswer answer = await api.Server.SendRawAsync(recorded.Method, recorded.Target, recorded.Body ?? "");
-            Assert.Equal((recorded.Place, recorded.Status), (recorded.Place, answer.Status));
+            RawResponse response = await api.Server.SendRawAsync(recorded.Method, recorded.Target, recorded.Body ?? "");
+            Assert.Equal((recorded.Location, recorded.Status), (recorded.Location, response.Status));
             if (recorded.Method == "GET" && recorded.Status == 200)
-                Assert.Equal(Ordered(recorded.Answer), Ordered(answer.Body));
-            else Assert.Equal(recorded.Answer, answer.Body);
+                Assert.Equal(Ordered(recorded.Response), Ordered(response.Body));
+            else Assert.Equal(recorded.Response, response.Body);
         }
     }
 
@@ -54,8 +54,8 @@ public sealed class CentralSettingsTests
         await Until.True(() => Protocol(api) == "grpc", "new settings");
         await Until.True(
             () => api.Agent.Catalog.Service("web-sidecar-proxy")?.Proxy.Config?.Pairs[0].Value is "grpc", "new settings in the catalog");
-        string[] kept = [.. Directory.GetFiles(Path.Combine(api.Agent.DataDirectory, "services")).Select(File.ReadAllText)];
-        Assert.DoesNotContain(kept, static text => text.Contains("grpc", StringComparison.Ordinal));
+        string[] persisted = [.. Directory.GetFiles(Path.Combine(api.Agent.DataDirectory, "services")).Select(File.ReadAllText)];
+        Assert.DoesNotContain(persisted, static text => text.Contains("grpc", StringComparison.Ordinal));
 
         // After a restart, the settings are available without contacting a server.
         await using var again = new AgentHarness(dataDirectory: api.Agent.DataDirectory);
@@ -68,10 +68,10 @@ public sealed class CentralSettingsTests
     {
         await using AgentApi api = await AgentApi.StartAsync();
         api.Agent.Catalog.Settings = static _ => new(RpcResult<ServiceConfigResponse>.Fail("No cluster leader"));
-        RawAnswer answer = await api.PutAsync("/v1/agent/service/register", Web);
+        RawResponse response = await api.PutAsync("/v1/agent/service/register", Web);
         Assert.Equal(
             (500, "could not retrieve initial service_defaults config for service \"web-sidecar-proxy\": No cluster leader"),
-            (answer.Status, answer.Body));
+            (response.Status, response.Body));
         Assert.Equal(200, (await api.PutAsync("/v1/agent/service/register", """{"Name":"plain"}""")).Status);
     }
 
@@ -109,13 +109,13 @@ public sealed class CentralSettingsTests
         await RegisterAsync(Service);
         await RegisterAsync(Proxy.Replace("EXPOSED", "true", StringComparison.Ordinal));
         Assert.Equal([21500L, 21501L, 0L], Ports());
-        Assert.Equal("http://10.0.0.9:21501/health?a=1", api.Agent.Agent.RunningChecks.TypeOf("h")!.ProxyHttp);
-        Assert.Equal("10.0.0.9:21500/part", api.Agent.Agent.RunningChecks.TypeOf("g")!.ProxyGrpc);
+        Assert.Equal("http://10.0.0.9:21501/health?a=1", api.Agent.Agent.RunningChecks.GetType("h")!.ProxyHttp);
+        Assert.Equal("10.0.0.9:21500/part", api.Agent.Agent.RunningChecks.GetType("g")!.ProxyGrpc);
         await RegisterAsync(Service);
         Assert.Equal([21500L, 21501L, 0L], Ports());
         await RegisterAsync(Proxy.Replace("EXPOSED", "false", StringComparison.Ordinal));
         Assert.Equal([0L, 0L, 0L], Ports());
-        Assert.Equal("", api.Agent.Agent.RunningChecks.TypeOf("h")!.ProxyHttp);
+        Assert.Equal("", api.Agent.Agent.RunningChecks.GetType("h")!.ProxyHttp);
 
         async Task RegisterAsync(string body) => Assert.Equal(200, (await api.PutAsync("/v1/agent/service/register", body)).Status);
 

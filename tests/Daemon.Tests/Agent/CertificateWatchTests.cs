@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Tests.Agent;
 /// <summary>Certificates that are replaced on disk while an agent runs.</summary>
 public sealed class CertificateWatchTests : IDisposable
 {
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _first;
     private readonly TlsFiles _files;
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
@@ -22,15 +22,15 @@ public sealed class CertificateWatchTests : IDisposable
 
     public CertificateWatchTests()
     {
-        _first = _authority.Server();
-        _files = TlsFiles.With(_authority, _first);
+        _first = _ca.Server();
+        _files = TlsFiles.With(_ca, _first);
     }
 
     public void Dispose()
     {
         _files.Dispose();
         _first.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
@@ -38,18 +38,18 @@ public sealed class CertificateWatchTests : IDisposable
     {
         AgentTls tls = Load();
         using CertificateWatch watch = Watch(tls);
-        await LookAsync(times: 3);
+        await PollAsync(times: 3);
         Assert.Equal(0, _takenOver);
-        using X509Certificate2 next = _authority.Server();
+        using X509Certificate2 next = _ca.Server();
         _files.Write("cert.pem", next.ExportCertificatePem());
-        await LookAsync();
-        _files.Write("key.pem", TlsFiles.KeyOf(next));
-        await LookAsync();
+        await PollAsync();
+        _files.Write("key.pem", TlsFiles.GetKey(next));
+        await PollAsync();
         Assert.Equal(_first.Thumbprint, tls.Https.Certificate!.Thumbprint);
-        await LookAsync();
+        await PollAsync();
         Assert.Equal(next.Thumbprint, tls.Https.Certificate!.Thumbprint);
         Assert.Equal(next.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
-        await LookAsync(times: 3);
+        await PollAsync(times: 3);
         Assert.Equal(1, _takenOver);
         Assert.DoesNotContain(_log.Lines, static line => line.Contains("are unusable", StringComparison.Ordinal));
     }
@@ -61,28 +61,28 @@ public sealed class CertificateWatchTests : IDisposable
         using CertificateWatch watch = Watch(tls);
         string good = File.ReadAllText(_files.Path("cert.pem"));
         _files.Write("cert.pem", "half a certif");
-        await LookAsync(times: 10);
+        await PollAsync(times: 10);
         Assert.Equal(_first.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
         Assert.Single(_log.Lines, static line => line.Contains(
             "New TLS certificates are unusable, keeping the current certificates", StringComparison.Ordinal));
         _files.Write("cert.pem", good + "\n");
-        await LookAsync(times: 3);
+        await PollAsync(times: 3);
         Assert.Equal(1, _takenOver);
     }
 
     [Fact]
     public async Task Certificate_expiry_is_reported()
     {
-        using (CertificateWatch quiet = Watch(Load())) await LookAsync(times: 2);
+        using (CertificateWatch quiet = Watch(Load())) await PollAsync(times: 2);
         Assert.InRange(_gauges.Last["agent.tls.cert.expiry"], TimeSpan.FromDays(9.9).TotalSeconds, TimeSpan.FromDays(10).TotalSeconds);
         Assert.DoesNotContain(_log.Lines, static line => line.Contains("expire", StringComparison.Ordinal));
         foreach ((int days, string expected) in ((int, string)[])[(2, "expires soon"), (-1, "has expired")])
         {
-            using X509Certificate2 old = _authority.Issue("server", ["localhost"], fromDays: -20, toDays: days);
+            using X509Certificate2 old = _ca.Issue("server", ["localhost"], fromDays: -20, toDays: days);
             _files.Write("cert.pem", old.ExportCertificatePem());
-            _files.Write("key.pem", TlsFiles.KeyOf(old));
+            _files.Write("key.pem", TlsFiles.GetKey(old));
             using CertificateWatch watch = Watch(Load());
-            await LookAsync(times: 5);
+            await PollAsync(times: 5);
             Assert.Single(_log.Lines, line => line.Contains(expected, StringComparison.Ordinal) && line.Contains("cert.pem", StringComparison.Ordinal));
             Assert.Equal(days, Math.Ceiling(_gauges.Last["agent.tls.cert.expiry"] / TimeSpan.FromDays(1).TotalSeconds));
             Assert.Equal(20 + days, Math.Round(_gauges.Last["agent.tls.cert.lifetime"] / TimeSpan.FromDays(1).TotalSeconds));
@@ -94,7 +94,7 @@ public sealed class CertificateWatchTests : IDisposable
     public async Task Agent_without_a_certificate_reports_nothing()
     {
         using CertificateWatch watch = Watch(AgentTls.Load(new AgentConfig(), _log));
-        await LookAsync(times: 2);
+        await PollAsync(times: 2);
         Assert.Empty(_gauges.Last);
     }
 
@@ -107,7 +107,7 @@ public sealed class CertificateWatchTests : IDisposable
 
     private CertificateWatch Watch(AgentTls tls) => new(tls, _gauges, _time, _log, () => _takenOver++);
 
-    private async Task LookAsync(int times = 1)
+    private async Task PollAsync(int times = 1)
     {
         for (int i = 0; i < times; i++)
         {

@@ -17,16 +17,16 @@ public sealed class ConfigPreflightTests
     [InlineData("address = \"0.0.0.0\"", "0.0.0.0")]
     [InlineData("checks = [{ tcp = \"127.0.0.1:1\" }]", "Interval must be > 0")]
     public void Sidecars_are_validated_as_the_agent_would_register_them(string sidecar, string cause) =>
-        Assert.Contains(cause, Assert.Single(Faults(Service("web", sidecar))), StringComparison.Ordinal);
+        Assert.Contains(cause, Assert.Single(FindErrors(Service("web", sidecar))), StringComparison.Ordinal);
 
     [Fact]
     public void Sidecars_need_a_port_each()
     {
         const string OnePort = "ports { sidecar_min_port = 21000 sidecar_max_port = 21000 }";
-        Assert.Empty(Faults(OnePort, Service("web", "")));
+        Assert.Empty(FindErrors(OnePort, Service("web", "")));
         Assert.Equal(
             ["sidecar of service \"db\": no port provided for sidecar_service and none left in the configured range [21000, 21000]"],
-            Faults(OnePort, Service("web", ""), Service("db", "")));
+            FindErrors(OnePort, Service("web", ""), Service("db", "")));
     }
 
     [Theory]
@@ -35,18 +35,18 @@ public sealed class ConfigPreflightTests
     [InlineData("private_key = \"x\"", "private_key: no PEM-encoded data found")]
     [InlineData("root_cert = \"x\"", "must provide a private key when providing a root cert")]
     public void CA_config_is_validated(string settings, string cause) =>
-        Assert.Equal(["connect.ca_config: " + cause], Faults(Authority(settings)));
+        Assert.Equal(["connect.ca_config: " + cause], FindErrors(Ca(settings)));
 
     [Fact]
     public void Root_key_and_cluster_id_must_be_usable()
     {
         using SigningKey key = SigningKey.Create(), other = SigningKey.Create();
-        string root = MeshAuthority.CreateRoot(key.Export(), "root", new SpiffeSigning(Guid.NewGuid().ToString()), 1, DateTimeOffset.UtcNow);
-        string With(SigningKey used) => Authority($"root_cert = {JsonSerializer.Serialize(root)} private_key = {JsonSerializer.Serialize(used.Export())}");
-        Assert.Empty(Faults(With(key)));
-        Assert.StartsWith("connect.ca_config: root_cert: ", Assert.Single(Faults(With(other))), StringComparison.Ordinal);
-        Assert.Throws<ConfigException>(() => Faults(Authority("cluster_id = \"x\"")));
-        Assert.Empty(Faults("connect { enabled = false ca_config { cluster_id = \"\" } }"));
+        string root = MeshCa.CreateRoot(key.Export(), "root", new SpiffeSigning(Guid.NewGuid().ToString()), 1, DateTimeOffset.UtcNow);
+        string With(SigningKey used) => Ca($"root_cert = {JsonSerializer.Serialize(root)} private_key = {JsonSerializer.Serialize(used.Export())}");
+        Assert.Empty(FindErrors(With(key)));
+        Assert.StartsWith("connect.ca_config: root_cert: ", Assert.Single(FindErrors(With(other))), StringComparison.Ordinal);
+        Assert.Throws<ConfigException>(() => FindErrors(Ca("cluster_id = \"x\"")));
+        Assert.Empty(FindErrors("connect { enabled = false ca_config { cluster_id = \"\" } }"));
     }
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class ConfigPreflightTests
     [InlineData("jwks_url = \"unasked\" claim_assertions = [\"\"]", "claim_assertion \"\" is invalid")]
     public void Intro_token_settings_are_validated(string settings, string cause) => Assert.Contains(
         cause,
-        Assert.Single(Faults("cert_file = \"c\"", $"auto_config {{ authorization {{ enabled = true static {{ {settings} }} }} }}")),
+        Assert.Single(FindErrors("cert_file = \"c\"", $"auto_config {{ authorization {{ enabled = true static {{ {settings} }} }} }}")),
         StringComparison.Ordinal);
 
     [Theory]
@@ -68,18 +68,18 @@ public sealed class ConfigPreflightTests
     [InlineData("check { name = \"a\" tcp = \"127.0.0.1:1\" }", true)]
     public void Only_what_Consul_rejects_is_an_error(string hcl, bool isError)
     {
-        ConfigPreflight faults = ConfigPreflight.Of(ConfigSetup.Server(hcl).Config);
-        Assert.Equal(isError ? (1, 0) : (0, 1), (faults.Errors.Count, faults.Warnings.Count));
+        ConfigPreflight errors = ConfigPreflight.Run(ConfigSetup.Server(hcl).Config);
+        Assert.Equal(isError ? (1, 0) : (0, 1), (errors.Errors.Count, errors.Warnings.Count));
     }
 
     private static string Service(string name, string sidecar) =>
         $"service {{ name = \"{name}\" port = 80 connect {{ sidecar_service {{ {sidecar} }} }} }}";
 
-    private static string Authority(string settings) => $"connect {{ enabled = true ca_config {{ {settings} }} }}";
+    private static string Ca(string settings) => $"connect {{ enabled = true ca_config {{ {settings} }} }}";
 
-    private static IReadOnlyList<string> Faults(params string[] hcl)
+    private static IReadOnlyList<string> FindErrors(params string[] hcl)
     {
-        ConfigPreflight faults = ConfigPreflight.Of(ConfigSetup.Server(hcl).Config);
-        return [.. faults.Errors, .. faults.Warnings];
+        ConfigPreflight errors = ConfigPreflight.Run(ConfigSetup.Server(hcl).Config);
+        return [.. errors.Errors, .. errors.Warnings];
     }
 }

@@ -117,8 +117,8 @@ internal sealed class FakeCatalog
             if (request.ServiceId.Length > 0)
             {
                 Services.Remove(request.ServiceId);
-                string[] gone = [.. Checks.Values.Where(c => c.ServiceId == request.ServiceId).Select(static c => c.CheckId)];
-                foreach (string id in gone) Checks.Remove(id);
+                string[] removed = [.. Checks.Values.Where(c => c.ServiceId == request.ServiceId).Select(static c => c.CheckId)];
+                foreach (string id in removed) Checks.Remove(id);
             }
 
             _index++;

@@ -54,13 +54,13 @@ public sealed class LocalAgentTests
     [InlineData(DefinitionSource.Remote, true, false, "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")]
     [InlineData(DefinitionSource.Local, true, false, null)]
     [InlineData(DefinitionSource.Remote, true, true, null)]
-    internal async Task Scripts_need_permission(DefinitionSource source, bool local, bool remote, string? fault)
+    internal async Task Scripts_need_permission(DefinitionSource source, bool local, bool remote, string? error)
     {
         await using var agent = new AgentHarness(
             config => config with { Checks = config.Checks with { EnableLocalScripts = local, EnableRemoteScripts = remote } });
         var check = new CheckType { Name = "s", ScriptArgs = ["true"], IntervalNs = GoDuration.Hour };
-        Assert.Equal(fault, agent.Agent.AddCheck(check, "", source, persist: false));
-        Assert.Equal(fault is null ? 1 : 0, agent.Agent.State.Checks().Count);
+        Assert.Equal(error, agent.Agent.AddCheck(check, "", source, persist: false));
+        Assert.Equal(error is null ? 1 : 0, agent.Agent.State.Checks().Count);
     }
 
     [Fact]
@@ -139,10 +139,10 @@ public sealed class LocalAgentTests
     [InlineData("lan_ipv6", "10.0.0.1", "Service tagged address \"lan_ipv6\" must be a valid ipv6 address")]
     [InlineData("wan_ipv6", "10.0.0.1", null)]
     [InlineData("other", "anything", null)]
-    public async Task Tagged_addresses_must_match_their_ip_family(string name, string address, string? fault)
+    public async Task Tagged_addresses_must_match_their_ip_family(string name, string address, string? error)
     {
         await using var agent = new AgentHarness();
         var tagged = Storage.Records.SortedMap<Storage.Records.ServiceAddress>.Create([new(name, new(address, 1))]);
-        Assert.Equal(fault, agent.AddService(new ServiceDefinition { Name = "web", TaggedAddresses = tagged }));
+        Assert.Equal(error, agent.AddService(new ServiceDefinition { Name = "web", TaggedAddresses = tagged }));
     }
 }

@@ -25,11 +25,11 @@ public sealed class LostCheckTests : IDisposable
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(Service("a", Alive)));
-        string fault = $"CheckID \"{id}\" of service \"b\" belongs to service \"a\" already; check IDs must be unique per agent";
-        Assert.Equal(fault, agent.AddService(Service("b", Alive with { CheckId = id })));
+        string error = $"CheckID \"{id}\" of service \"b\" belongs to service \"a\" already; check IDs must be unique per agent";
+        Assert.Equal(error, agent.AddService(Service("b", Alive with { CheckId = id })));
         Assert.Null(agent.Agent.State.Service("b"));
         Assert.Null(agent.AddService(Service("b")));
-        Assert.Equal(fault, AddCheck(agent, Alive with { CheckId = id, ServiceId = "b" }));
+        Assert.Equal(error, AddCheck(agent, Alive with { CheckId = id, ServiceId = "b" }));
         Assert.StartsWith($"CheckID \"{id}\" of the node belongs to service \"a\"", AddCheck(agent, Alive with { CheckId = id }), StringComparison.Ordinal);
         Assert.Equal("a", agent.Check("alive").ServiceId);
         // The owning service may redefine the check, and removing the check frees its ID.
@@ -134,8 +134,8 @@ public sealed class LostCheckTests : IDisposable
             await first.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, "");
         }
 
-        await File.WriteAllTextAsync(FileOf("checks", "alive"), damage);
-        await File.WriteAllTextAsync(FileOf("services", "a"), damage);
+        await File.WriteAllTextAsync(GetFile("checks", "alive"), damage);
+        await File.WriteAllTextAsync(GetFile("services", "a"), damage);
         await using (AgentHarness second = Create())
         {
             Assert.Null(second.Host.Load());
@@ -152,11 +152,11 @@ public sealed class LostCheckTests : IDisposable
     public async Task File_that_was_removed_does_not_come_back()
     {
         await using (AgentHarness first = Create()) first.AddService(Service("a", Alive));
-        File.Delete(FileOf("checks", "alive"));
+        File.Delete(GetFile("checks", "alive"));
         await using AgentHarness second = Create();
         Assert.Null(second.Host.Load());
         Assert.Empty(second.Agent.State.Checks());
-        Assert.False(File.Exists(FileOf("copies/checks", "alive")));
+        Assert.False(File.Exists(GetFile("copies/checks", "alive")));
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class LostCheckTests : IDisposable
         await using (AgentHarness first = Create()) first.AddService(service);
         // Data directories from older versions have no backup copies.
         Directory.Delete(Path.Combine(_directory, "copies"), recursive: true);
-        await File.WriteAllTextAsync(FileOf("checks", "service:a"), "{");
+        await File.WriteAllTextAsync(GetFile("checks", "service:a"), "{");
         await using AgentHarness second = Create();
         Assert.Null(second.Host.Load());
         Assert.Equal(("a", CheckStatus.Critical), (second.Check("service:a").ServiceId, second.Check("service:a").Status));
@@ -290,20 +290,20 @@ public sealed class LostCheckTests : IDisposable
     [Fact]
     public async Task Nothing_is_removed_from_the_catalog_in_the_middle_of_a_reload()
     {
-        using var bed = new SyncTestBed();
-        bed.AddService("a");
-        bed.AddCheck("a1", "a");
-        await bed.FullAsync();
-        int writes = bed.Catalog.Writes;
-        bed.State.Hold();
-        bed.State.RemoveService("a");
-        await bed.ChangesAsync();
-        await bed.FullAsync();
-        bed.AddService("a");
-        bed.AddCheck("a1", "a");
-        bed.State.Release();
-        await bed.ChangesAsync();
-        Assert.Equal(writes, bed.Catalog.Writes);
+        using var fixture = new SyncFixture();
+        fixture.AddService("a");
+        fixture.AddCheck("a1", "a");
+        await fixture.FullAsync();
+        int writes = fixture.Catalog.Writes;
+        fixture.State.Hold();
+        fixture.State.RemoveService("a");
+        await fixture.ChangesAsync();
+        await fixture.FullAsync();
+        fixture.AddService("a");
+        fixture.AddCheck("a1", "a");
+        fixture.State.Release();
+        await fixture.ChangesAsync();
+        Assert.Equal(writes, fixture.Catalog.Writes);
     }
 
     private static ServiceDefinition Service(string name, params CheckType[] checks) => new() { Name = name, Checks = checks };
@@ -313,6 +313,6 @@ public sealed class LostCheckTests : IDisposable
 
     private AgentHarness Create(Func<AgentConfig, AgentConfig>? configure = null) => new(configure, _directory);
 
-    private string FileOf(string folder, string id) =>
+    private string GetFile(string folder, string id) =>
         Path.Combine(_directory, folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id))));
 }

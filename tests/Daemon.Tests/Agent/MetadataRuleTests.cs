@@ -22,21 +22,21 @@ public sealed class MetadataRuleTests : IAsyncLifetime
     [InlineData("", "consul-wan-federation", Reserved)]
     [InlineData("", "a b", "Key contains invalid characters")]
     [InlineData("", "rack", null)]
-    public async Task Reserved_key_is_for_mesh_gateways_only(string kind, string key, string? fault)
+    public async Task Reserved_key_is_for_mesh_gateways_only(string kind, string key, string? error)
     {
-        string? expected = fault is null ? null : $"Couldn't load metadata pair ('{key}', '1'): {fault}";
+        string? expected = error is null ? null : $"Couldn't load metadata pair ('{key}', '1'): {error}";
         string file = $$"""service { name = "gw", kind = "{{kind}}", port = 443, meta = { "{{key}}" = "1" } }""";
         string body = $$$"""{"Name":"gw","Kind":"{{{kind}}}","Port":443,"Meta":{"{{{key}}}":"1"}}""";
-        RawAnswer answer = await _api.PutAsync("/v1/agent/service/register", body);
+        RawResponse response = await _api.PutAsync("/v1/agent/service/register", body);
         Assert.Equal(expected, ServiceMeta.Check(kind, Storage.Records.SortedMap<string>.Create([new(key, "1")])));
         if (expected is null)
         {
-            Assert.Equal(200, answer.Status);
+            Assert.Equal(200, response.Status);
             Assert.Equal("1", ConfigSetup.Server(file).Config.ServiceDefinitions[0].Meta![0].Value);
             return;
         }
 
-        Assert.Equal((400, $"Invalid Service Meta: {expected}"), (answer.Status, answer.Body));
-        Assert.Equal($"1 error occurred:\n\t* invalid meta for service gw: {expected}\n\n", ConfigSetup.Refusal(file));
+        Assert.Equal((400, $"Invalid Service Meta: {expected}"), (response.Status, response.Body));
+        Assert.Equal($"1 error occurred:\n\t* invalid meta for service gw: {expected}\n\n", ConfigSetup.AssertRejected(file));
     }
 }

@@ -54,7 +54,7 @@ public sealed class PersistenceTests : IDisposable
             """
             {"Token":"","Service":{"ID":"web","Service":"web","Tags":null,"Address":"","Meta":null,"Port":80,"Weights":{"Passing":1,"Warning":1},"EnableTagOverride":false,"Proxy":{"Mode":"","MeshGateway":{},"Expose":{}},"Connect":{},"CreateIndex":0,"ModifyIndex":0},"Source":"remote"}
             """,
-            await File.ReadAllTextAsync(FileOf("services", "web")));
+            await File.ReadAllTextAsync(GetFile("services", "web")));
         agent.Agent.AddCheck(
             new CheckType { CheckId = "nodecheck", Name = "nc", Http = "http://127.0.0.1:1/", IntervalNs = 10 * GoDuration.Second }, "root",
             Daemon.Agent.Persistence.DefinitionSource.Remote, persist: true);
@@ -62,9 +62,9 @@ public sealed class PersistenceTests : IDisposable
             """
             {"Check":{"Node":"n1","CheckID":"nodecheck","Name":"nc","Status":"critical","Notes":"","Output":"","ServiceID":"","ServiceName":"","ServiceTags":null,"Type":"http","Interval":"10s","Timeout":"0s","ExposedPort":0,"Definition":{},"CreateIndex":0,"ModifyIndex":0},"ChkType":{"CheckID":"nodecheck","Name":"nc","Status":"","Notes":"","ScriptArgs":null,"HTTP":"http://127.0.0.1:1/","H2PING":"","Header":null,"Method":"","Body":"","DisableRedirects":false,"TCP":"","Interval":10000000000,"AliasNode":"","AliasService":"","DockerContainerID":"","Shell":"","GRPC":"","GRPCUseTLS":false,"TLSServerName":"","TLSSkipVerify":false,"Timeout":0,"TTL":0,"SuccessBeforePassing":0,"FailuresBeforeCritical":0,"ProxyHTTP":"","ProxyGRPC":"","DeregisterCriticalServiceAfter":0,"OutputMaxSize":0},"Token":"root","Source":"remote"}
             """,
-            await File.ReadAllTextAsync(FileOf("checks", "nodecheck")));
+            await File.ReadAllTextAsync(GetFile("checks", "nodecheck")));
         if (OperatingSystem.IsWindows()) return;
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(FileOf("services", "web")));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(GetFile("services", "web")));
     }
 
     [Fact]
@@ -76,21 +76,21 @@ public sealed class PersistenceTests : IDisposable
             first.AddService(new ServiceDefinition { Name = "torn", Checks = [new CheckType { TtlNs = GoDuration.Minute }] });
         }
 
-        string torn = FileOf("services", "torn");
+        string torn = GetFile("services", "torn");
         Directory.Delete(Path.Combine(_directory, "copies"), recursive: true);
         await File.WriteAllTextAsync(torn, (await File.ReadAllTextAsync(torn))[..40]);
-        await File.WriteAllTextAsync(FileOf("services", "good") + "-x.tmp", "{}");
+        await File.WriteAllTextAsync(GetFile("services", "good") + "-x.tmp", "{}");
         await using AgentHarness second = Create();
         Assert.Null(second.Host.Load());
         Assert.Equal(["good"], second.Agent.State.Services().Select(static service => service.Id));
         // A check cannot be loaded without its service. Its file is retained while the service's file may just be corrupt.
         Assert.Empty(second.Agent.State.Checks());
-        Assert.True(File.Exists(FileOf("checks", "service:torn")));
+        Assert.True(File.Exists(GetFile("checks", "service:torn")));
         Assert.True(File.Exists(torn));
         File.Delete(torn);
         await using AgentHarness third = Create();
         Assert.Null(third.Host.Load());
-        Assert.False(File.Exists(FileOf("checks", "service:torn")));
+        Assert.False(File.Exists(GetFile("checks", "service:torn")));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class PersistenceTests : IDisposable
             static config => config with { ServiceDefinitions = [new ServiceDefinition { Name = "web", Port = 2 }] }, _directory);
         Assert.Null(second.Host.Load());
         Assert.Equal(2, second.Agent.State.Service("web")!.Port);
-        Assert.False(File.Exists(FileOf("services", "web")));
+        Assert.False(File.Exists(GetFile("services", "web")));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class PersistenceTests : IDisposable
         second.Time.Advance(TimeSpan.FromMinutes(2));
         Assert.Null(second.Host.Load());
         Assert.Equal("critical", second.Check("service:web").Status);
-        Assert.False(File.Exists(FileOf("checks/state", "service:web")));
+        Assert.False(File.Exists(GetFile("checks/state", "service:web")));
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class PersistenceTests : IDisposable
         Assert.Null(agent.Agent.State.Service("x"));
         Assert.False(File.Exists(old));
         Assert.False(File.Exists(strange));
-        Assert.True(File.Exists(FileOf("services", "web")));
+        Assert.True(File.Exists(GetFile("services", "web")));
     }
 
     [Fact]
@@ -156,16 +156,16 @@ public sealed class PersistenceTests : IDisposable
         await using AgentHarness agent = Create();
         var service = new ServiceDefinition { Name = "web", Port = 1, Checks = [new CheckType { TtlNs = GoDuration.Minute, Notes = "old" }] };
         Assert.Null(agent.AddService(service));
-        string check = await File.ReadAllTextAsync(FileOf("checks", "service:web"));
-        Refuse("services");
+        string check = await File.ReadAllTextAsync(GetFile("checks", "service:web"));
+        FailWrites("services");
 
         Assert.NotNull(agent.AddService(service with { Port = 2, Checks = [new CheckType { TtlNs = GoDuration.Hour, Notes = "new" }] }));
         Assert.NotNull(agent.AddService(new ServiceDefinition { Name = "other", Checks = [new CheckType { TtlNs = GoDuration.Hour }] }));
 
         Assert.Equal(1, agent.Agent.State.Service("web")!.Port);
         Assert.Null(agent.Agent.State.Service("other"));
-        Assert.Equal(["old"], agent.Agent.State.Checks().Select(static kept => kept.Notes));
-        Assert.Equal(check, await File.ReadAllTextAsync(FileOf("checks", "service:web")));
+        Assert.Equal(["old"], agent.Agent.State.Checks().Select(static persisted => persisted.Notes));
+        Assert.Equal(check, await File.ReadAllTextAsync(GetFile("checks", "service:web")));
         Assert.Single(Directory.GetFiles(Path.Combine(_directory, "checks")));
         Assert.Equal(TimeSpan.FromMinutes(1), agent.Agent.RunningChecks.Ttl("service:web")!.Ttl);
     }
@@ -175,7 +175,7 @@ public sealed class PersistenceTests : IDisposable
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(new ServiceDefinition { Name = "web" }));
-        Refuse("checks");
+        FailWrites("checks");
 
         var check = new CheckType { CheckId = "c", Name = "c", TtlNs = GoDuration.Minute };
         Assert.NotNull(agent.Agent.AddCheck(check, "", Daemon.Agent.Persistence.DefinitionSource.Remote, persist: true));
@@ -187,7 +187,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     /// <summary>Makes all writes to a folder fail, like a full disk. This works for every user, including root.</summary>
-    private void Refuse(string folder)
+    private void FailWrites(string folder)
     {
         string path = Path.Combine(_directory, folder);
         if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
@@ -196,6 +196,6 @@ public sealed class PersistenceTests : IDisposable
 
     private AgentHarness Create() => new(dataDirectory: _directory);
 
-    private string FileOf(string folder, string id) =>
+    private string GetFile(string folder, string id) =>
         Path.Combine(_directory, folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id))));
 }

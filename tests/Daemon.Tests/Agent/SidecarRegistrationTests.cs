@@ -83,14 +83,14 @@ public sealed class SidecarRegistrationTests
         Assert.Empty(agent.State.Services());
     }
 
-    private static NodeService Sidecar(string of, int port) => new() { Id = SidecarRegistration.IdOf(of), Port = port };
+    private static NodeService Sidecar(string of, int port) => new() { Id = SidecarRegistration.GetId(of), Port = port };
 
     private static SidecarRegistration? Register(
         ServiceDefinition sidecar, AgentSettings? settings = null, NodeService[]? registered = null, string? expected = null)
     {
         ServiceDefinition web = s_web with { Connect = new ServiceConnect(false, sidecar) };
-        SidecarRegistration? found = SidecarRegistration.Of(web, "own", settings ?? s_settings, registered ?? [], out string? fault);
-        Assert.Equal(expected, fault);
+        SidecarRegistration? found = SidecarRegistration.Create(web, "own", settings ?? s_settings, registered ?? [], out string? error);
+        Assert.Equal(expected, error);
         return found;
     }
 }

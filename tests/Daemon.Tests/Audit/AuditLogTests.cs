@@ -93,7 +93,7 @@ public sealed class AuditLogTests
     [InlineData("""sink "a" { path = "a" mode = "rw" }""", "audit.sink.a.mode")]
     [InlineData("""sink "a" { path = "a" rotate_duration = "daily" }""", "audit.sink.a.rotate_duration")]
     public void An_unsupported_sink_is_rejected(string sinks, string error) =>
-        Assert.Contains(error, ConfigSetup.Refusal($"audit {{ enabled = true {sinks} }}"), StringComparison.Ordinal);
+        Assert.Contains(error, ConfigSetup.AssertRejected($"audit {{ enabled = true {sinks} }}"), StringComparison.Ordinal);
 
     private sealed class Disk : ILogOutput
     {
@@ -109,12 +109,12 @@ public sealed class AuditLogTests
 
         public string Name => "disk";
 
-        public TimeSpan RetryPause => TimeSpan.FromMilliseconds(10);
+        public TimeSpan RetryInterval => TimeSpan.FromMilliseconds(10);
 
-        public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+        public int Write(ReadOnlySpan<LogLine> lines, out string? error)
         {
-            fault = IsFull ? "no space left on device" : null;
-            if (fault is not null) return 0;
+            error = IsFull ? "no space left on device" : null;
+            if (error is not null) return 0;
             foreach (LogLine line in lines) Lines.Enqueue(JsonElement.Parse(line.Text));
             return lines.Length;
         }

@@ -53,6 +53,6 @@ public sealed class JoinEntryTests
         var addresses = new JoinAddresses(static () => 8301, static (host, _) => throw new InvalidOperationException(host));
         ResolvedJoin resolved = Assert.Single(await addresses.ResolveAsync([text], CancellationToken.None));
         Assert.Empty(resolved.Addresses);
-        Assert.EndsWith("use it in retry_join or retry_join_wan", resolved.Fault, StringComparison.Ordinal);
+        Assert.EndsWith("use it in retry_join or retry_join_wan", resolved.Error, StringComparison.Ordinal);
     }
 }

@@ -11,7 +11,7 @@ public sealed class KubernetesProviderTests : IDisposable
     private const string Pods = "GET /api/v1/namespaces/default/pods";
     private const string Ready = """[{"type":"Initialized","status":"True"},{"type":"Ready","status":"True"}]""";
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly MockCloud _cloud;
     private readonly CloudFixture _fixture;
 
@@ -19,11 +19,11 @@ public sealed class KubernetesProviderTests : IDisposable
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        _cloud = new MockCloud(_authority.Issue("api", [], more: [names.Build()]));
+        _cloud = new MockCloud(_ca.Issue("api", [], more: [names.Build()]));
         _cloud.On(Pods, $$"""{"items":[{{Pod(2)}}]}""");
         _fixture = new CloudFixture(_cloud.Url);
         _fixture.WriteFile("serviceaccount/token", "in-cluster\n");
-        _fixture.WriteFile("serviceaccount/ca.crt", _authority.Pem);
+        _fixture.WriteFile("serviceaccount/ca.crt", _ca.Pem);
     }
 
     private MockRequest Last => _cloud.Requests.Last();
@@ -32,7 +32,7 @@ public sealed class KubernetesProviderTests : IDisposable
     {
         _fixture.Dispose();
         _cloud.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class KubernetesProviderTests : IDisposable
     [Fact]
     public async Task Kubeconfig_selects_the_current_context_and_presents_a_client_certificate()
     {
-        using X509Certificate2 client = _authority.Client();
+        using X509Certificate2 client = _ca.Client();
         using ECDsa key = client.GetECDsaPrivateKey()!;
         _fixture.WriteFile(".kube/keys/client.pem", key.ExportPkcs8PrivateKeyPem());
         _fixture.WriteFile(".kube/config", $$"""
@@ -72,7 +72,7 @@ public sealed class KubernetesProviderTests : IDisposable
                 server: https://127.0.0.1:1
               name: other
             - cluster:
-                certificate-authority-data: {{Encode(_authority.Pem)}}
+                certificate-authority-data: {{Encode(_ca.Pem)}}
                 server: "{{_cloud.Url}}"
               name: arn:aws:eks:cluster/it's
             contexts:
@@ -127,7 +127,7 @@ public sealed class KubernetesProviderTests : IDisposable
     [Fact]
     public async Task Untrusted_server_receives_no_request()
     {
-        using var other = new TestAuthority("Other CA");
+        using var other = new TestCa("Other CA");
         _fixture.WriteFile("serviceaccount/ca.crt", other.Pem);
         Assert.EndsWith("x509: certificate signed by unknown authority", await _fixture.FailAsync("provider=k8s"), StringComparison.Ordinal);
         Assert.Empty(_cloud.Requests);

@@ -11,25 +11,25 @@ namespace Consul.Fast.Daemon.Tests.Cache;
 
 public sealed class AgentCacheTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TimerCountingTime _time = new();
     private readonly Catalog _catalog = new();
     private readonly AgentCache _cache;
 
-    public AgentCacheTests() => _cache = Caches.Of(_catalog.Services, _time);
+    public AgentCacheTests() => _cache = Caches.Create(_catalog.Services, _time);
 
     public void Dispose() => _cache.Dispose();
 
     [Fact]
     public async Task Concurrent_misses_share_one_fetch_and_later_requests_hit()
     {
-        Task<CacheResult<IReadOnlyList<ServiceTags>>>[] asked = [.. Enumerable.Range(0, 200).Select(_ => GetAsync(Request()))];
-        (await _catalog.NextAsync()).Answer(5, "web");
-        foreach (Task<CacheResult<IReadOnlyList<ServiceTags>>> one in asked)
+        Task<CacheResult<IReadOnlyList<ServiceTags>>>[] pending = [.. Enumerable.Range(0, 200).Select(_ => GetAsync(Request()))];
+        (await _catalog.NextAsync()).Respond(5, "web");
+        foreach (Task<CacheResult<IReadOnlyList<ServiceTags>>> one in pending)
         {
-            CacheResult<IReadOnlyList<ServiceTags>> answer = await one.WaitAsync(Patience);
-            Assert.Equal((false, "web"), (answer.IsHit, Assert.Single(answer.Result.Value).Service));
+            CacheResult<IReadOnlyList<ServiceTags>> result = await one.WaitAsync(Timeout);
+            Assert.Equal((false, "web"), (result.IsHit, Assert.Single(result.Result.Value).Service));
         }
 
         CacheResult<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
@@ -44,21 +44,21 @@ public sealed class AgentCacheTests : IDisposable
     public async Task Hit_after_a_wakeup_is_not_older_than_the_leader()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         await _catalog.NextAsync();
         _cache.Wakeups.Note(Request(index: 5), new QueryMeta { Index = 6 });
         Assert.Equal((false, 6UL), await ReadAsync(leaderIndex: 6));
         Assert.Equal((true, 5UL), await ReadAsync(leaderIndex: 5));
-        Assert.True((await _cache.GetAsync(CacheTypes.CatalogListServices, Request()).AsTask().WaitAsync(Patience)).IsHit);
+        Assert.True((await _cache.GetAsync(CacheTypes.CatalogListServices, Request()).AsTask().WaitAsync(Timeout)).IsHit);
 
         async Task<(bool IsHit, ulong Index)> ReadAsync(ulong leaderIndex)
         {
             Task<CacheResult<IReadOnlyList<ServiceTags>>> read = _cache.GetAsync(CacheTypes.CatalogListServices, Request()).AsTask();
             Call confirmation = await _catalog.NextAsync();
             Assert.False(confirmation.Request.AllowStale);
-            confirmation.Answer(leaderIndex, "web");
-            CacheResult<IReadOnlyList<ServiceTags>> result = await read.WaitAsync(Patience);
+            confirmation.Respond(leaderIndex, "web");
+            CacheResult<IReadOnlyList<ServiceTags>> result = await read.WaitAsync(Timeout);
             return (result.IsHit, result.Result.Meta.Index);
         }
     }
@@ -67,12 +67,12 @@ public sealed class AgentCacheTests : IDisposable
     public async Task Refresh_after_an_outage_does_not_wait_for_an_index_of_a_lost_cluster()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(500, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(500, "web");
+        await first.WaitAsync(Timeout);
         (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
         Call retry = await _catalog.NextAsync();
         Assert.Equal(TimeSpan.FromSeconds(2), retry.Request.MaxQueryTime);
-        retry.Answer(20, "db");
+        retry.Respond(20, "db");
         Call refresh = await _catalog.NextAsync();
         Assert.Equal((20UL, TimeSpan.FromMinutes(10)), (refresh.Request.MinQueryIndex, refresh.Request.MaxQueryTime));
     }
@@ -81,38 +81,38 @@ public sealed class AgentCacheTests : IDisposable
     public async Task Change_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         Call refresh = await _catalog.NextAsync();
         Assert.False(waiting.IsCompleted);
-        refresh.Answer(6, "db");
-        CacheResult<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
-        Assert.Equal((false, 6UL, "db"), (answer.IsHit, answer.Result.Meta.Index, Assert.Single(answer.Result.Value).Service));
+        refresh.Respond(6, "db");
+        CacheResult<IReadOnlyList<ServiceTags>> result = await waiting.WaitAsync(Timeout);
+        Assert.Equal((false, 6UL, "db"), (result.IsHit, result.Result.Meta.Index, Assert.Single(result.Result.Value).Service));
     }
 
     [Fact]
     public async Task Lower_index_after_a_restore_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(50, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(50, "web");
+        await first.WaitAsync(Timeout);
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 50));
-        (await _catalog.NextAsync()).Answer(20, "old");
-        Assert.Equal(20UL, (await waiting.WaitAsync(Patience)).Result.Meta.Index);
+        (await _catalog.NextAsync()).Respond(20, "old");
+        Assert.Equal(20UL, (await waiting.WaitAsync(Timeout)).Result.Meta.Index);
     }
 
     [Fact]
     public async Task Request_that_missed_a_restore_returns_early()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(50, "web");
-        await first.WaitAsync(Patience);
-        (await _catalog.NextAsync()).Answer(20, "old");
+        (await _catalog.NextAsync()).Respond(50, "web");
+        await first.WaitAsync(Timeout);
+        (await _catalog.NextAsync()).Respond(20, "old");
         await _catalog.NextAsync();
         Task<CacheResult<IReadOnlyList<ServiceTags>>> late = GetAsync(Request(index: 50)), current = GetAsync(Request(index: 20));
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(20UL, (await late.WaitAsync(Patience)).Result.Meta.Index);
+        Assert.Equal(20UL, (await late.WaitAsync(Timeout)).Result.Meta.Index);
         Assert.False(current.IsCompleted);
     }
 
@@ -120,15 +120,15 @@ public sealed class AgentCacheTests : IDisposable
     public async Task Blocking_query_times_out_with_the_cached_result()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         await _catalog.NextAsync();
         int timers = _time.PendingTimers;
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5, wait: TimeSpan.FromSeconds(2)));
         await Until.True(() => _time.PendingTimers > timers);
         _time.Advance(TimeSpan.FromSeconds(2));
-        CacheResult<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
-        Assert.Equal((false, 5UL), (answer.IsHit, answer.Result.Meta.Index));
+        CacheResult<IReadOnlyList<ServiceTags>> result = await waiting.WaitAsync(Timeout);
+        Assert.Equal((false, 5UL), (result.IsHit, result.Result.Meta.Index));
     }
 
     [Fact]
@@ -138,23 +138,23 @@ public sealed class AgentCacheTests : IDisposable
         await _catalog.NextAsync();
         await Until.True(() => _time.PendingTimers > 0);
         _time.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal("no reply from the servers within 2s", (await waiting.WaitAsync(Patience)).Result.Error);
+        Assert.Equal("no reply from the servers within 2s", (await waiting.WaitAsync(Timeout)).Result.Error);
     }
 
     [Fact]
     public async Task Outage_fails_blocking_queries_and_ages_cache_hits()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
-        Assert.Equal(RpcErrors.NoServers, (await waiting.WaitAsync(Patience)).Result.Error);
+        Assert.Equal(RpcErrors.NoServers, (await waiting.WaitAsync(Timeout)).Result.Error);
         Call next = await _catalog.NextAsync();
         _time.Advance(TimeSpan.FromSeconds(7));
         CacheResult<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
         Assert.Equal((true, TimeSpan.FromSeconds(7)), (hit.IsHit, hit.Age));
-        next.Answer(5, "web");
+        next.Respond(5, "web");
         await _catalog.NextAsync();
         Assert.Equal(TimeSpan.Zero, (await GetAsync(Request())).Age);
     }
@@ -166,27 +166,27 @@ public sealed class AgentCacheTests : IDisposable
         for (int i = 0; i < 6; i++)
         {
             (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
-            Assert.Equal(RpcErrors.NoServers, (await first.WaitAsync(Patience)).Result.Error);
+            Assert.Equal(RpcErrors.NoServers, (await first.WaitAsync(Timeout)).Result.Error);
             // A client request bypasses the backoff after repeated failures.
             first = GetAsync(Request());
         }
 
         Call last = await _catalog.NextAsync();
-        last.Answer(5, "web");
-        Assert.Null((await first.WaitAsync(Patience)).Result.Error);
+        last.Respond(5, "web");
+        Assert.Null((await first.WaitAsync(Timeout)).Result.Error);
     }
 
     [Fact]
     public async Task Deleted_token_evicts_its_cached_result()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
         await Until.True(() => _cache.Core.Count == 0);
         Task<CacheResult<IReadOnlyList<ServiceTags>>> second = GetAsync(Request());
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
-        Assert.Equal("rpc error making call: ACL not found", (await second.WaitAsync(Patience)).Result.Error);
+        Assert.Equal("rpc error making call: ACL not found", (await second.WaitAsync(Timeout)).Result.Error);
         Assert.Equal(0, _catalog.Waiting);
     }
 
@@ -194,17 +194,17 @@ public sealed class AgentCacheTests : IDisposable
     public async Task Waiters_of_an_evicted_entry_move_to_its_replacement()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
-        (await _catalog.NextAsync()).Answer(5, "web");
-        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Respond(5, "web");
+        await first.WaitAsync(Timeout);
         Call old = await _catalog.NextAsync();
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         _cache.Reload(CacheLimits.Default with { Bytes = 1 });
         Task<CacheResult<IReadOnlyList<ServiceTags>>> other = GetAsync(Request(token: "other"));
-        (await _catalog.NextAsync()).Answer(5, "db");
-        Assert.Equal("db", Assert.Single((await other.WaitAsync(Patience)).Result.Value).Service);
+        (await _catalog.NextAsync()).Respond(5, "db");
+        Assert.Equal("db", Assert.Single((await other.WaitAsync(Timeout)).Result.Value).Service);
         Assert.True(old.Request.Cancellation.IsCancellationRequested);
-        (await _catalog.NextAsync()).Answer(6, "new");
-        Assert.Equal("new", Assert.Single((await waiting.WaitAsync(Patience)).Result.Value).Service);
+        (await _catalog.NextAsync()).Respond(6, "new");
+        Assert.Equal("new", Assert.Single((await waiting.WaitAsync(Timeout)).Result.Value).Service);
     }
 
     [Fact]
@@ -225,18 +225,18 @@ public sealed class AgentCacheTests : IDisposable
             new() { ServiceName = "web", Source = new QuerySource("dc1", "", "n1", "") },
             new() { ServiceName = "web", Source = new QuerySource("dc1", "", "n2", "") },
         ];
-        CacheKey[] keys = [.. others.Append(same).Select(static request => CacheTypes.HealthServices.KeyOf(request, "dc1"))];
+        CacheKey[] keys = [.. others.Append(same).Select(static request => CacheTypes.HealthServices.GetKey(request, "dc1"))];
         Assert.Equal(keys.Length, keys.Distinct().Count());
         var swapped = new ServiceSpecificRequest { ServiceName = "WEB", Datacenter = "dc1", ServiceTags = ["a", "b"], TagFilter = true };
-        Assert.Equal(keys[^1], CacheTypes.HealthServices.KeyOf(swapped, "dc1"));
+        Assert.Equal(keys[^1], CacheTypes.HealthServices.GetKey(swapped, "dc1"));
     }
 
     private static DcSpecificRequest Request(ulong index = 0, TimeSpan wait = default, string token = "") =>
         new() { MinQueryIndex = index, MaxQueryTime = wait, Token = token };
 
     private async Task<CacheResult<IReadOnlyList<ServiceTags>>> GetAsync(DcSpecificRequest request) =>
-        _cache.TryGet(CacheTypes.CatalogListServices, request, out CacheResult<IReadOnlyList<ServiceTags>> answer)
-            ? answer
+        _cache.TryGet(CacheTypes.CatalogListServices, request, out CacheResult<IReadOnlyList<ServiceTags>> result)
+            ? result
             : await _cache.WaitAsync(CacheTypes.CatalogListServices, request);
 
     /// <summary>Fake servers whose replies the test supplies.</summary>
@@ -244,16 +244,16 @@ public sealed class AgentCacheTests : IDisposable
     {
         private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
 
-        public Catalog() => Services = new MethodTable().Serve(CatalogMethods.ListServices, AskAsync).AsServices();
+        public Catalog() => Services = new MethodTable().Serve(CatalogMethods.ListServices, QueryAsync).AsServices();
 
         public RpcServices Services { get; }
 
         /// <summary>The number of RPCs that the test has not yet dequeued.</summary>
         public int Waiting => _calls.Reader.Count;
 
-        public Task<Call> NextAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<Call> NextAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 
-        private async ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> AskAsync(DcSpecificRequest request)
+        private async ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> QueryAsync(DcSpecificRequest request)
         {
             var call = new Call(request);
             _calls.Writer.TryWrite(call);
@@ -269,7 +269,7 @@ public sealed class AgentCacheTests : IDisposable
         public TaskCompletionSource<RpcResult<IReadOnlyList<ServiceTags>>> Done { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void Answer(ulong index, string service) => Done.TrySetResult(
+        public void Respond(ulong index, string service) => Done.TrySetResult(
             RpcResult<IReadOnlyList<ServiceTags>>.Ok([new ServiceTags(service, [])], new QueryMeta(index, TimeSpan.Zero, knownLeader: true)));
 
         public void Fail(string error) => Done.TrySetResult(RpcResult<IReadOnlyList<ServiceTags>>.Fail(error));

@@ -124,17 +124,17 @@ public sealed class CacheCoreTests
     [Fact]
     public void Entry_expires_only_when_unused()
     {
-        Entry asked = Fetched(s_refreshed, index: 1, subject: "asked");
+        Entry requested = Fetched(s_refreshed, index: 1, subject: "asked");
         Entry forgotten = Fetched(s_refreshed, index: 1, subject: "forgotten");
         _now += TimeSpan.FromHours(71);
-        Assert.Same(asked, Open(s_refreshed, "asked"));
+        Assert.Same(requested, Open(s_refreshed, "asked"));
         _now += TimeSpan.FromHours(1);
-        Assert.Same(asked, Open(s_refreshed, "asked"));
+        Assert.Same(requested, Open(s_refreshed, "asked"));
         Assert.Equal((true, 1), (forgotten.IsEnded, _core.Expired));
         // The background refresh stops even if no request arrives to trigger eviction.
-        Begin(asked);
+        Begin(requested);
         _now += TimeSpan.FromHours(72);
-        Assert.False(_core.Succeeded(asked, "a", 2, 10, _now, 0));
+        Assert.False(_core.Succeeded(requested, "a", 2, 10, _now, 0));
     }
 
     [Fact]
@@ -184,16 +184,16 @@ public sealed class CacheCoreTests
             for (int step = 0; step < 300; step++)
             {
                 now += TimeSpan.FromSeconds(random.Next(10) == 0 ? random.Next(200_000) : random.Next(3));
-                if (random.Next(3) == 0) Ask();
+                if (random.Next(3) == 0) Query();
                 else if (live.Count > 0) Move(live[random.Next(live.Count)]);
                 Assert.True(core.Bytes is >= 0 and <= 100, $"seed {seed}: {core.Bytes} bytes");
                 Assert.All(live, entry => Assert.Equal(1, entry.Loops));
             }
 
-            void Ask()
+            void Query()
             {
                 CacheRules rules = random.Next(2) == 0 ? s_refreshed : s_simple;
-                var entry = (Entry)core.Open(KeyOf(rules, $"{random.Next(8)}"), rules, static (key, rules) => new Entry(key, rules), now);
+                var entry = (Entry)core.Open(GetKey(rules, $"{random.Next(8)}"), rules, static (key, rules) => new Entry(key, rules), now);
                 if (entry.Satisfies(new CacheDemand((ulong)random.Next(5), default, random.Next(5) == 0, default), now)) return;
                 if (!CacheCore.Want(entry, now)) return;
                 entry.Loops++;
@@ -202,7 +202,7 @@ public sealed class CacheCoreTests
 
             void Move(Entry entry)
             {
-                bool goesOn = true;
+                bool continues = true;
                 if (entry.Phase == FetchPhase.Pausing)
                 {
                     if (!entry.IsEnded && CacheCore.TimeToFetch(entry, now) > TimeSpan.Zero) return;
@@ -210,10 +210,10 @@ public sealed class CacheCoreTests
                     return;
                 }
 
-                goesOn = random.Next(4) == 0
+                continues = random.Next(4) == 0
                     ? core.Failed(entry, random.Next(4) == 0, now, random.NextDouble())
                     : core.Succeeded(entry, "value", (ulong)random.Next(5), random.Next(60), now, random.NextDouble());
-                if (goesOn) return;
+                if (continues) return;
                 Assert.True(entry.IsEnded || entry.Phase == FetchPhase.Idle, $"seed {seed}: nobody fetches and nobody will");
                 entry.Loops--;
                 live.Remove(entry);
@@ -221,10 +221,10 @@ public sealed class CacheCoreTests
         }
     }
 
-    private static CacheKey KeyOf(CacheRules rules, string subject) => new(rules.Name, "dc1", "", subject, "");
+    private static CacheKey GetKey(CacheRules rules, string subject) => new(rules.Name, "dc1", "", subject, "");
 
     private Entry Open(CacheRules rules, string subject = "") =>
-        (Entry)_core.Open(KeyOf(rules, subject), rules, static (key, rules) => new Entry(key, rules), _now);
+        (Entry)_core.Open(GetKey(rules, subject), rules, static (key, rules) => new Entry(key, rules), _now);
 
     private Entry Fetched(CacheRules rules, ulong index, string subject = "")
     {

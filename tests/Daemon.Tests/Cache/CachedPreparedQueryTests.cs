@@ -14,7 +14,7 @@ public sealed class CachedPreparedQueryTests : IDisposable
     private Task<RpcResult<PreparedQueryExecuteResponse>> _reply = Found("old");
 
     public CachedPreparedQueryTests() =>
-        _cache = Caches.Of(new MethodTable().Serve(PreparedQueryMethods.Execute, _ => new(_reply)).AsServices(), _time);
+        _cache = Caches.Create(new MethodTable().Serve(PreparedQueryMethods.Execute, _ => new(_reply)).AsServices(), _time);
 
     public void Dispose() => _cache.Dispose();
 

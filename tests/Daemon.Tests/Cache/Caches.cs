@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Tests.Cache;
 /// <summary>Creates caches for tests.</summary>
 internal static class Caches
 {
-    public static AgentCache Of(
+    public static AgentCache Create(
         RpcServices services, TimeProvider? time = null, CacheLimits? limits = null, IMetrics? metrics = null,
         DeliveryAuthorizer? authorizer = null) => new(
         services, authorizer ?? DeliveryAuthorizer.Open, Contacts(), "dc1", limits ?? CacheLimits.Default, time ?? TimeProvider.System,

@@ -16,17 +16,17 @@ public sealed class QueryFeedTests
     public async Task Cancelled_feed_stops_querying()
     {
         int calls = 0;
-        RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AnswerAsync).AsServices();
+        RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, RespondAsync).AsServices();
         using var views = new ServiceViews(new QueryFeed(services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
-        var view = new ServiceView(views, ViewKey.Of(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"));
+        var view = new ServiceView(views, ViewKey.Create(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"));
         Task<FeedEnd> following = views.Feed.FollowAsync(view, stop.Token);
         Assert.False(following.IsCompleted);
         await stop.CancelAsync();
         Assert.Equal(FeedEndKind.Moved, (await following.WaitAsync(TimeSpan.FromSeconds(60))).Kind);
         Assert.Equal(2, calls);
 
-        async ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> AnswerAsync(ServiceSpecificRequest request)
+        async ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> RespondAsync(ServiceSpecificRequest request)
         {
             calls++;
             if (request.MinQueryIndex > 0)

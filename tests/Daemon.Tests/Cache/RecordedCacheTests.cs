@@ -37,7 +37,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
 
     public RecordedCacheTests()
     {
-        _cache = Caches.Of(_servers.Services, _time);
+        _cache = Caches.Create(_servers.Services, _time);
         _views = new ServiceViews(new QueryFeed(_servers.Services), DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", _time, NullLogger.Instance);
     }
 
@@ -67,21 +67,21 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         {
             if (s_pauses.TryGetValue(recorded.Number, out TimeSpan pause)) _time.Advance(pause);
             if (recorded.Headers.TryGetValue("X-Consul-Index", out string? index)) _servers.Index = ulong.Parse(index);
-            Task<RawAnswer> asked = _agent.GetRawAsync(recorded.Target, recorded.Sent);
+            Task<RawResponse> pending = _agent.GetRawAsync(recorded.Target, recorded.Sent);
             if (recorded.Target.Contains("wait=", StringComparison.Ordinal))
-                await _time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => asked.IsCompleted);
+                await _time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => pending.IsCompleted);
 
             // Here one view serves all filters, whereas Consul creates a separate view.
             if (recorded.Number == 8) (recorded.Headers["X-Cache"], recorded.Headers["Age"]) = ("HIT", "0");
             // Consul 1.10 never reports a known leader for a view; later versions do.
             if (recorded.Headers.GetValueOrDefault("X-Consul-Query-Backend") == "streaming") recorded.Headers["X-Consul-Knownleader"] = "true";
-            RawAnswer answer = await asked;
-            Assert.Equal($"{recorded.Number}: {recorded.Status}", $"{recorded.Number}: {answer.Status}");
-            if (recorded.Body != LeftOut) Assert.Equal($"{recorded.Number}: {recorded.Body}", $"{recorded.Number}: {answer.Body}");
+            RawResponse response = await pending;
+            Assert.Equal($"{recorded.Number}: {recorded.Status}", $"{recorded.Number}: {response.Status}");
+            if (recorded.Body != LeftOut) Assert.Equal($"{recorded.Number}: {recorded.Body}", $"{recorded.Number}: {response.Body}");
             foreach (string name in recorded.Headers.Keys.Union(["X-Cache", "Age", "X-Consul-Query-Backend"]))
             {
                 string expected = recorded.Headers.GetValueOrDefault(name, "");
-                Assert.Equal($"{recorded.Number} {name}: {expected}", $"{recorded.Number} {name}: {answer.Header(name) ?? ""}");
+                Assert.Equal($"{recorded.Number} {name}: {expected}", $"{recorded.Number} {name}: {response.Header(name) ?? ""}");
             }
         }
     }
@@ -119,11 +119,11 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         private static readonly Node s_node = new() { Name = "n1" };
 
         public Servers() => Services = new MethodTable()
-            .Serve(CatalogMethods.ListDatacenters, request => AnswerAsync<IReadOnlyList<string>>(request, ["dc1", "dc2"]))
-            .Serve(CatalogMethods.ListNodes, request => AnswerAsync<IReadOnlyList<Node>>(request, [s_node]))
-            .Serve(CatalogMethods.ListServices, request => AnswerAsync<IReadOnlyList<ServiceTags>>(request, [new ServiceTags("web", [])]))
-            .Serve(CatalogMethods.ServiceNodes, request => AnswerAsync<IReadOnlyList<ServiceInstance>>(request, [new(s_node, s_web)]))
-            .Serve(HealthMethods.NodeChecks, request => AnswerAsync<IReadOnlyList<HealthCheck>>(request, [new HealthCheck()]))
+            .Serve(CatalogMethods.ListDatacenters, request => RespondAsync<IReadOnlyList<string>>(request, ["dc1", "dc2"]))
+            .Serve(CatalogMethods.ListNodes, request => RespondAsync<IReadOnlyList<Node>>(request, [s_node]))
+            .Serve(CatalogMethods.ListServices, request => RespondAsync<IReadOnlyList<ServiceTags>>(request, [new ServiceTags("web", [])]))
+            .Serve(CatalogMethods.ServiceNodes, request => RespondAsync<IReadOnlyList<ServiceInstance>>(request, [new(s_node, s_web)]))
+            .Serve(HealthMethods.NodeChecks, request => RespondAsync<IReadOnlyList<HealthCheck>>(request, [new HealthCheck()]))
             .Serve(HealthMethods.ServiceNodes, InstancesAsync)
             .AsServices();
 
@@ -134,10 +134,10 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         private ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> InstancesAsync(ServiceSpecificRequest request)
         {
             bool isSeen = request.Token == Known && request.ServiceName == "web";
-            return AnswerAsync<IReadOnlyList<CheckServiceNode>>(request, isSeen ? [new(s_node, s_web, [])] : []);
+            return RespondAsync<IReadOnlyList<CheckServiceNode>>(request, isSeen ? [new(s_node, s_web, [])] : []);
         }
 
-        private async ValueTask<RpcResult<T>> AnswerAsync<T>(QueryRequest request, T value)
+        private async ValueTask<RpcResult<T>> RespondAsync<T>(QueryRequest request, T value)
         {
             if (request.Token is not ("" or Known)) return RpcResult<T>.Fail("rpc error: code = Unknown desc = ACL not found");
             if (request.MinQueryIndex > 0)

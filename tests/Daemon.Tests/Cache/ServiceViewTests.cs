@@ -13,7 +13,7 @@ public sealed class ServiceViewTests : IDisposable
 {
     private const string NotFound = "rpc error: code = Unknown desc = ACL not found";
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
 
     private readonly FakeTimeProvider _time = new();
@@ -27,10 +27,11 @@ public sealed class ServiceViewTests : IDisposable
     [Fact]
     public async Task All_requests_share_one_subscription()
     {
-        Task<RpcResult<ServiceState>>[] asked = [.. Enumerable.Range(0, 200).Select(i => AskAsync(service: i % 2 == 0 ? "web" : "WEB"))];
+        Task<RpcResult<ServiceState>>[] pending =
+            [.. Enumerable.Range(0, 200).Select(i => QueryAsync(service: i % 2 == 0 ? "web" : "WEB"))];
         Subscription subscription = await _feed.NextAsync();
         subscription.View.Replace(5, [ServiceEventsTests.Instance("n1", "web", 1)]);
-        foreach (Task<RpcResult<ServiceState>> one in asked) Assert.Equal("5", (await one.WaitAsync(s_patience)).Value.IndexText);
+        foreach (Task<RpcResult<ServiceState>> one in pending) Assert.Equal("5", (await one.WaitAsync(s_timeout)).Value.IndexText);
         Assert.Equal((1, 0), (_views.Count, _feed.Waiting));
     }
 
@@ -43,7 +44,7 @@ public sealed class ServiceViewTests : IDisposable
         Subscription second = await _feed.NextAsync();
         Assert.False(waiting.IsCompleted);
         second.View.Replace(6, []);
-        Assert.Equal(6UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(6UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
     }
 
     [Fact]
@@ -57,25 +58,25 @@ public sealed class ServiceViewTests : IDisposable
             if (i == 1) await _time.AdvanceUntil(s_step, () => _feed.Waiting > 0);
         }
 
-        Assert.Equal("gone", (await waiting.WaitAsync(s_patience)).Error);
+        Assert.Equal("gone", (await waiting.WaitAsync(s_timeout)).Error);
         ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" }, caller: null, out _);
         Assert.Equal(5UL, view.State!.Index);
         TimeSpan age = view.Age;
         _time.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(age + TimeSpan.FromMilliseconds(1), view.Age);
         // A blocking query cuts the backoff short.
-        waiting = AskAsync(index: 5);
+        waiting = QueryAsync(index: 5);
         (await _feed.NextAsync()).View.Replace(6, []);
-        Assert.Equal(6UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(6UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
         Assert.Equal(TimeSpan.Zero, view.Age);
     }
 
     [Fact]
     public async Task First_failure_of_a_new_view_is_reported_immediately()
     {
-        Task<RpcResult<ServiceState>> waiting = AskAsync();
+        Task<RpcResult<ServiceState>> waiting = QueryAsync();
         (await _feed.NextAsync()).End(FeedEnd.Lost(RpcErrors.NoServers));
-        Assert.Equal(RpcErrors.NoServers, (await waiting.WaitAsync(s_patience)).Error);
+        Assert.Equal(RpcErrors.NoServers, (await waiting.WaitAsync(s_timeout)).Error);
     }
 
     [Fact]
@@ -86,12 +87,12 @@ public sealed class ServiceViewTests : IDisposable
         Subscription second = await _feed.NextAsync();
         ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" }, caller: null, out _);
         Assert.Null(view.State);
-        Task<RpcResult<ServiceState>> late = AskAsync(index: 50);
+        Task<RpcResult<ServiceState>> late = QueryAsync(index: 50);
         second.View.Replace(20, []);
         _feed.ReplyAsLeader(20);
         // A restored state has a lower index but still counts as a change.
-        Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
-        Assert.Equal(20UL, (await late.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(20UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
+        Assert.Equal(20UL, (await late.WaitAsync(s_timeout)).Value.Index);
     }
 
     [Fact]
@@ -104,7 +105,7 @@ public sealed class ServiceViewTests : IDisposable
         Assert.Equal(50UL, view.State!.Index);
         _feed.FailAsLeader(RpcErrors.NoLeader);
         _feed.ReplyAsLeader(51);
-        Assert.Equal(51UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(51UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
         view.Replace(30, []);
         Assert.Equal(51UL, view.State.Index);
         view.Replace(52, []);
@@ -118,10 +119,10 @@ public sealed class ServiceViewTests : IDisposable
         (await _feed.NextAsync()).End(FeedEnd.Lost("gone"));
         (await _feed.NextAsync()).View.Replace(20, []);
         _feed.ReplyAsLeader(20);
-        Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
-        Task<RpcResult<ServiceState>> late = AskAsync(index: 50), current = AskAsync(index: 20);
+        Assert.Equal(20UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
+        Task<RpcResult<ServiceState>> late = QueryAsync(index: 50), current = QueryAsync(index: 20);
         _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(20UL, (await late.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(20UL, (await late.WaitAsync(s_timeout)).Value.Index);
         Assert.False(current.IsCompleted);
     }
 
@@ -132,7 +133,7 @@ public sealed class ServiceViewTests : IDisposable
         (await _feed.NextAsync()).End(new FeedEnd(FeedEndKind.Reset, "reset"));
         (await _feed.NextAsync()).View.Replace(20, []);
         _feed.FailAsLeader(RpcErrors.NoLeader);
-        Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(20UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
     }
 
     [Fact]
@@ -154,24 +155,24 @@ public sealed class ServiceViewTests : IDisposable
     public async Task Deleted_token_ends_the_view()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);
-        (await _feed.NextAsync()).End(FeedEnd.Of(NotFound));
-        Assert.Equal(NotFound, (await waiting.WaitAsync(s_patience)).Error);
+        (await _feed.NextAsync()).End(FeedEnd.Create(NotFound));
+        Assert.Equal(NotFound, (await waiting.WaitAsync(s_timeout)).Error);
         Assert.Equal(0, _views.Count);
-        Task<RpcResult<ServiceState>> next = AskAsync();
-        (await _feed.NextAsync()).End(FeedEnd.Of(NotFound));
-        Assert.Equal(NotFound, (await next.WaitAsync(s_patience)).Error);
+        Task<RpcResult<ServiceState>> next = QueryAsync();
+        (await _feed.NextAsync()).End(FeedEnd.Create(NotFound));
+        Assert.Equal(NotFound, (await next.WaitAsync(s_timeout)).Error);
         Assert.Equal(0, _feed.Waiting);
     }
 
     [Fact]
     public async Task Timeout_returns_the_last_state_or_an_error()
     {
-        Task<RpcResult<ServiceState>> unknown = AskAsync(wait: TimeSpan.FromSeconds(2));
+        Task<RpcResult<ServiceState>> unknown = QueryAsync(wait: TimeSpan.FromSeconds(2));
         Subscription subscription = await _feed.NextAsync();
         await _time.AdvanceUntil(s_step, () => unknown.IsCompleted);
         Assert.Equal("no reply from the servers within 2s", (await unknown).Error);
         subscription.View.Replace(5, []);
-        Task<RpcResult<ServiceState>> known = AskAsync(index: 5, wait: TimeSpan.FromSeconds(2));
+        Task<RpcResult<ServiceState>> known = QueryAsync(index: 5, wait: TimeSpan.FromSeconds(2));
         await _time.AdvanceUntil(s_step, () => known.IsCompleted);
         Assert.Equal(5UL, (await known).Value.Index);
     }
@@ -179,15 +180,15 @@ public sealed class ServiceViewTests : IDisposable
     [Fact]
     public async Task Unused_view_is_closed()
     {
-        Task<RpcResult<ServiceState>> asked = AskAsync();
+        Task<RpcResult<ServiceState>> pending = QueryAsync();
         Subscription subscription = await _feed.NextAsync();
         subscription.View.Replace(5, []);
-        await asked.WaitAsync(s_patience);
+        await pending.WaitAsync(s_timeout);
         for (int i = 0; i < 19; i++) _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(1, _views.Count);
         for (int i = 0; i < 2; i++) _time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(0, _views.Count);
-        await subscription.Stopped.WaitAsync(s_patience);
+        await subscription.Stopped.WaitAsync(s_timeout);
     }
 
     [Fact]
@@ -223,21 +224,21 @@ public sealed class ServiceViewTests : IDisposable
 
         views.Open(request, after, out bool isNew).Replace(5, []);
         Assert.True(isNew);
-        Assert.Equal(5UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(5UL, (await waiting.WaitAsync(s_timeout)).Value.Index);
     }
 
     /// <summary>Loads the view, then starts a blocking query for its next state.</summary>
     private async Task<Task<RpcResult<ServiceState>>> LoadedAsync(ulong index)
     {
-        Task<RpcResult<ServiceState>> first = AskAsync();
+        Task<RpcResult<ServiceState>> first = QueryAsync();
         Subscription subscription = await _feed.NextAsync();
         subscription.View.Replace(index, []);
-        await first.WaitAsync(s_patience);
+        await first.WaitAsync(s_timeout);
         _feed.Return(subscription);
-        return AskAsync(index: index);
+        return QueryAsync(index: index);
     }
 
-    private Task<RpcResult<ServiceState>> AskAsync(string service = "web", ulong index = 0, TimeSpan wait = default)
+    private Task<RpcResult<ServiceState>> QueryAsync(string service = "web", ulong index = 0, TimeSpan wait = default)
     {
         var request = new ServiceSpecificRequest { ServiceName = service, MinQueryIndex = index, MaxQueryTime = wait };
         return _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
@@ -253,7 +254,7 @@ public sealed class ServiceViewTests : IDisposable
         /// <summary>The number of subscriptions that the test has not yet dequeued.</summary>
         public int Waiting => _begun.Reader.Count;
 
-        public Task<Subscription> NextAsync() => _begun.Reader.ReadAsync().AsTask().WaitAsync(s_patience);
+        public Task<Subscription> NextAsync() => _begun.Reader.ReadAsync().AsTask().WaitAsync(s_timeout);
 
         public void Return(Subscription subscription) => _begun.Writer.TryWrite(subscription);
 

@@ -23,7 +23,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     private const string Token = "11111111-1111-1111-1111-111111111111";
     private const string Aborted = "000b677270632d737461747573023130";
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ServerList _servers = new();
@@ -35,7 +35,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         _listener.Start();
         _servers.Add(new RpcServerAddress("dc1", "s1", (IPEndPoint)_listener.LocalEndpoint, 2));
         _streams = new ServerStreams(_servers, new TcpDialer(), TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
-        RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AskAsync).AsServices();
+        RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, QueryAsync).AsServices();
         var feed = new SubscriptionFeed(_streams, new QueryFeed(services));
         _views = new ServiceViews(feed, DeliveryAuthorizer.Open, Caches.Contacts(), "dc1", TimeProvider.System, NullLogger.Instance);
     }
@@ -51,47 +51,47 @@ public sealed class SubscriptionFeedTests : IDisposable
     public async Task Recorded_stream_becomes_a_view()
     {
         string[][] recorded = [.. File.ReadLines("Vectors/http/subscription.txt").Select(static line => line.Split(' '))];
-        Task<RpcResult<ServiceState>> asked = AskAsync(0);
+        Task<RpcResult<ServiceState>> pending = QueryAsync(0);
         using FrameConnection server = await FrameConnection.AcceptAsync(_listener);
         (int stream, byte[] request) = await server.ReadDataAsync();
         Assert.Equal(recorded[0][^1], Convert.ToHexStringLower(request));
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders, stream, recorded[1][^1]);
         foreach (string[] data in recorded[2..]) await server.SendAsync(FrameConnection.Data, 0, stream, data[^1]);
-        ServiceState state = (await asked.WaitAsync(s_patience)).Value;
+        ServiceState state = (await pending.WaitAsync(s_timeout)).Value;
         Assert.Equal((9UL, "p4", "consul"), (state.Index, state.Instances[0].Node.Name, Assert.Single(state.Instances).Service.Service));
 
         // The server resets the subscription after an ACL or state change. The view is discarded, and blocking queries see no error.
-        Task<RpcResult<ServiceState>> waiting = AskAsync(9);
+        Task<RpcResult<ServiceState>> waiting = QueryAsync(9);
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders | FrameConnection.EndStream, stream, Aborted);
         (int next, byte[] again) = await server.ReadDataAsync();
         Assert.Equal(recorded[0][^1], Convert.ToHexStringLower(again));
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders, next, recorded[1][^1]);
         await server.SendAsync(FrameConnection.Data, 0, next, "000000000408021001");
         // The new subscription starts at a lower index, so the view shows the leader's result.
-        state = (await waiting.WaitAsync(s_patience)).Value;
+        state = (await waiting.WaitAsync(s_timeout)).Value;
         Assert.Equal((77UL, 0), (state.Index, state.Instances.Count));
     }
 
     [Fact]
     public async Task Server_without_streaming_gets_blocking_queries()
     {
-        Task<RpcResult<ServiceState>> asked = AskAsync(0);
-        await RefuseAsync();
-        await RefuseAsync();
-        Assert.Equal(77UL, (await asked.WaitAsync(s_patience)).Value.Index);
+        Task<RpcResult<ServiceState>> pending = QueryAsync(0);
+        await RejectAsync();
+        await RejectAsync();
+        Assert.Equal(77UL, (await pending.WaitAsync(s_timeout)).Value.Index);
         Assert.True(_streams.AreWithoutStreams);
     }
 
     [Fact]
     public async Task Connection_closed_before_the_first_frame_is_retried()
     {
-        Task<RpcResult<ServiceState>> asked = AskAsync(0);
-        await RefuseAsync();
+        Task<RpcResult<ServiceState>> pending = QueryAsync(0);
+        await RejectAsync();
         using FrameConnection server = await FrameConnection.AcceptAsync(_listener);
         (int stream, _) = await server.ReadDataAsync();
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders, stream, "88");
         await server.SendAsync(FrameConnection.Data, 0, stream, "000000000408021001");
-        Assert.Equal(2UL, (await asked.WaitAsync(s_patience)).Value.Index);
+        Assert.Equal(2UL, (await pending.WaitAsync(s_timeout)).Value.Index);
         Assert.False(_streams.AreWithoutStreams);
     }
 
@@ -100,7 +100,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     {
         _servers.Remove("s1");
         _servers.Add(new RpcServerAddress("dc1", "gone", Loopback.ClosedPort(), 2));
-        string error = (await AskAsync(0).WaitAsync(s_patience)).Error!;
+        string error = (await QueryAsync(0).WaitAsync(s_timeout)).Error!;
         Assert.StartsWith(
             "rpc error: code = Unavailable desc = all SubConns are in TransientFailure, latest connection error: connection error: "
             + "desc = \"transport: Error while dialing dial tcp 127.0.0.1:",
@@ -110,20 +110,20 @@ public sealed class SubscriptionFeedTests : IDisposable
     }
 
     /// <summary>Accepts a connection and closes it.</summary>
-    private async Task RefuseAsync()
+    private async Task RejectAsync()
     {
-        using TcpClient refused = await _listener.AcceptTcpClientAsync().WaitAsync(s_patience);
-        Assert.Equal((byte)ProtocolMode.Grpc, refused.GetStream().ReadByte());
+        using TcpClient rejected = await _listener.AcceptTcpClientAsync().WaitAsync(s_timeout);
+        Assert.Equal((byte)ProtocolMode.Grpc, rejected.GetStream().ReadByte());
     }
 
-    private static async ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> AskAsync(ServiceSpecificRequest request)
+    private static async ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> QueryAsync(ServiceSpecificRequest request)
     {
         if (request.MinQueryIndex > 0)
             await Task.Delay(Timeout.Infinite, request.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return RpcResult<IReadOnlyList<CheckServiceNode>>.Ok([], new QueryMeta(77, TimeSpan.Zero, knownLeader: true));
     }
 
-    private Task<RpcResult<ServiceState>> AskAsync(ulong index)
+    private Task<RpcResult<ServiceState>> QueryAsync(ulong index)
     {
         var request = new ServiceSpecificRequest { ServiceName = "consul", Token = Token, MinQueryIndex = index };
         return _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
@@ -139,7 +139,7 @@ public sealed class SubscriptionFeedTests : IDisposable
 
         public static async Task<FrameConnection> AcceptAsync(TcpListener listener)
         {
-            var connection = new FrameConnection(await listener.AcceptTcpClientAsync().WaitAsync(s_patience));
+            var connection = new FrameConnection(await listener.AcceptTcpClientAsync().WaitAsync(s_timeout));
             byte[] start = await connection.ReadAsync(25);
             Assert.Equal("\bPRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8.ToArray(), start);
             await connection.SendAsync(Settings, 0, 0, "000500004000");
@@ -175,7 +175,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         private async Task<byte[]> ReadAsync(int count)
         {
             var bytes = new byte[count];
-            await _stream.ReadExactlyAsync(bytes).AsTask().WaitAsync(s_patience);
+            await _stream.ReadExactlyAsync(bytes).AsTask().WaitAsync(s_timeout);
             return bytes;
         }
     }

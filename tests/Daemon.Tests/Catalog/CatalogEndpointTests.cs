@@ -14,7 +14,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() =>
-        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Of(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
+        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Create(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
@@ -27,20 +27,20 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("/v1/catalog/datacenters", "[\"dc1\"]")]
     public async Task Empty_catalog_returns_Consuls_empty_responses(string path, string expected)
     {
-        RawAnswer answer = await _server.GetRawAsync(path);
-        Assert.Equal((200, expected), (answer.Status, answer.Body));
-        Assert.Equal("application/json", answer.Header("Content-Type"));
+        RawResponse response = await _server.GetRawAsync(path);
+        Assert.Equal((200, expected), (response.Status, response.Body));
+        Assert.Equal("application/json", response.Header("Content-Type"));
     }
 
     [Fact]
     public async Task Reads_carry_metadata_and_the_effective_consistency()
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/catalog/nodes");
-        Assert.Equal("7", answer.Header("X-Consul-Index"));
-        Assert.Equal("true", answer.Header("X-Consul-Knownleader"));
-        Assert.Equal("0", answer.Header("X-Consul-Lastcontact"));
-        Assert.Equal("leader", answer.Header("X-Consul-Effective-Consistency"));
-        Assert.Equal("blocking-query", answer.Header("X-Consul-Query-Backend"));
+        RawResponse response = await _server.GetRawAsync("/v1/catalog/nodes");
+        Assert.Equal("7", response.Header("X-Consul-Index"));
+        Assert.Equal("true", response.Header("X-Consul-Knownleader"));
+        Assert.Equal("0", response.Header("X-Consul-Lastcontact"));
+        Assert.Equal("leader", response.Header("X-Consul-Effective-Consistency"));
+        Assert.Equal("blocking-query", response.Header("X-Consul-Query-Backend"));
         Assert.Equal("stale", (await _server.GetRawAsync("/v1/catalog/services?stale")).Header("X-Consul-Effective-Consistency"));
         Assert.Equal("consistent", (await _server.GetRawAsync("/v1/catalog/node/x?consistent")).Header("X-Consul-Effective-Consistency"));
     }
@@ -49,11 +49,11 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     public async Task Failed_read_still_has_metadata()
     {
         _catalog.Error = RpcErrors.NoLeader;
-        RawAnswer answer = await _server.GetRawAsync("/v1/catalog/nodes");
-        Assert.Equal((500, "No cluster leader"), (answer.Status, answer.Body));
-        Assert.Equal("1", answer.Header("X-Consul-Index"));
-        Assert.Equal("false", answer.Header("X-Consul-Knownleader"));
-        Assert.Null(answer.Header("X-Consul-Effective-Consistency"));
+        RawResponse response = await _server.GetRawAsync("/v1/catalog/nodes");
+        Assert.Equal((500, "No cluster leader"), (response.Status, response.Body));
+        Assert.Equal("1", response.Header("X-Consul-Index"));
+        Assert.Equal("false", response.Header("X-Consul-Knownleader"));
+        Assert.Null(response.Header("X-Consul-Effective-Consistency"));
     }
 
     [Theory]
@@ -66,9 +66,9 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("/v1/catalog/services?ns=x", "Bad request: Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature")]
     public async Task Bad_request_returns_400(string path, string expected)
     {
-        RawAnswer answer = await _server.GetRawAsync(path);
-        Assert.Equal((400, expected), (answer.Status, answer.Body));
-        Assert.Null(answer.Header("X-Consul-Index"));
+        RawResponse response = await _server.GetRawAsync(path);
+        Assert.Equal((400, expected), (response.Status, response.Body));
+        Assert.Null(response.Header("X-Consul-Index"));
     }
 
     [Fact]
@@ -81,27 +81,27 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Datacenter_list_is_appended_to_a_consistency_conflict_error()
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/catalog/datacenters?stale&consistent");
-        Assert.Equal(400, answer.Status);
-        Assert.Equal("Cannot specify ?stale with ?consistent, conflicting semantics.[\"dc1\"]", answer.Body);
-        Assert.Null(answer.Header("X-Consul-Index"));
+        RawResponse response = await _server.GetRawAsync("/v1/catalog/datacenters?stale&consistent");
+        Assert.Equal(400, response.Status);
+        Assert.Equal("Cannot specify ?stale with ?consistent, conflicting semantics.[\"dc1\"]", response.Body);
+        Assert.Null(response.Header("X-Consul-Index"));
     }
 
     [Fact]
     public async Task Parameters_reach_the_catalog()
     {
         await _server.GetRawAsync("/v1/catalog/service/web%2Fapi?tag=A&tag=b&node-meta=k:v:w&node-meta=flag&filter=ServicePort%3D%3D80&wait=10.5s&index=3&dc=dc1&token=t");
-        var asked = Assert.IsType<ServiceSpecificRequest>(_catalog.Asked);
-        Assert.Equal("web/api", asked.ServiceName);
-        Assert.Equal(["A", "b"], asked.ServiceTags!);
-        Assert.Equal([new("flag", ""), new("k", "v:w")], asked.NodeMetaFilters!);
-        Assert.Equal("ServicePort==80", asked.Filter);
-        Assert.Equal(TimeSpan.FromSeconds(10.5), asked.MaxQueryTime);
-        Assert.Equal((3UL, "dc1", "t"), (asked.MinQueryIndex, asked.Datacenter, asked.Token));
+        var request = Assert.IsType<ServiceSpecificRequest>(_catalog.LastRequest);
+        Assert.Equal("web/api", request.ServiceName);
+        Assert.Equal(["A", "b"], request.ServiceTags!);
+        Assert.Equal([new("flag", ""), new("k", "v:w")], request.NodeMetaFilters!);
+        Assert.Equal("ServicePort==80", request.Filter);
+        Assert.Equal(TimeSpan.FromSeconds(10.5), request.MaxQueryTime);
+        Assert.Equal((3UL, "dc1", "t"), (request.MinQueryIndex, request.Datacenter, request.Token));
         await _server.GetRawAsync("/v1/catalog/service/web?tag=");
-        Assert.Equal([""], ((ServiceSpecificRequest)_catalog.Asked!).ServiceTags!);
+        Assert.Equal([""], ((ServiceSpecificRequest)_catalog.LastRequest!).ServiceTags!);
         await _server.GetRawAsync("/v1/catalog/service/web?cached&near=_agent");
-        Assert.Null(((ServiceSpecificRequest)_catalog.Asked!).ServiceTags);
+        Assert.Null(((ServiceSpecificRequest)_catalog.LastRequest!).ServiceTags);
     }
 
     [Fact]
@@ -148,17 +148,17 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Register_reads_all_fields()
     {
-        RawAnswer answer = await _server.SendRawAsync(
+        RawResponse response = await _server.SendRawAsync(
             "PUT", "/v1/catalog/register?dc=ignored&token=t",
             """{"node":"n1","ADDRESS":"10.0.0.1","ID":"i","TaggedAddresses":{"lan":"x"},"NodeMeta":{"m":"v"},"Service":{"ID":"s","Service":"web","Port":80},"Check":{"Name":"c1"},"Checks":[{"Name":"c2","Definition":{"Bogus":1,"TTL":"5s"}}],"SkipNodeUpdate":true,"Token":"body","CreateIndex":1} rest""");
-        Assert.Equal((200, "true"), (answer.Status, answer.Body));
+        Assert.Equal((200, "true"), (response.Status, response.Body));
         RegisterRequest request = _catalog.Registered!;
         Assert.Equal(("dc1", "n1", "10.0.0.1", "i", "t"), (request.Datacenter, request.Node, request.Address, request.Id, request.Token));
         Assert.Equal(("s", "web", 80), (request.Service!.Id, request.Service.Service, request.Service.Port));
         Assert.Equal("c1", request.Check!.Name);
         Assert.Equal(5_000_000_000, request.Checks![0].Definition.TtlNs);
         Assert.True(request.SkipNodeUpdate);
-        Assert.Null(answer.Header("X-Consul-Index"));
+        Assert.Null(response.Header("X-Consul-Index"));
     }
 
     [Theory]
@@ -175,15 +175,15 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("deregister", "{\"Namespace\":\"x\"}", "Request decode failed: json: unknown field \"Namespace\" - Namespaces are a Consul Enterprise feature")]
     public async Task Bad_body_returns_the_decode_error(string endpoint, string body, string expected)
     {
-        RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/catalog/" + endpoint, body, "Content-Type: application/x-www-form-urlencoded");
-        Assert.Equal((400, expected), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("PUT", "/v1/catalog/" + endpoint, body, "Content-Type: application/x-www-form-urlencoded");
+        Assert.Equal((400, expected), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Deregister_reads_all_fields()
     {
-        RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/catalog/deregister", """{"Datacenter":"dc2","Node":"n","ServiceID":"s","CheckID":"c","Address":"x"}""");
-        Assert.Equal((200, "true"), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("PUT", "/v1/catalog/deregister", """{"Datacenter":"dc2","Node":"n","ServiceID":"s","CheckID":"c","Address":"x"}""");
+        Assert.Equal((200, "true"), (response.Status, response.Body));
         DeregisterRequest request = _catalog.Deregistered!;
         Assert.Equal(("dc2", "n", "s", "c"), (request.Datacenter, request.Node, request.ServiceId, request.CheckId));
     }
@@ -192,17 +192,17 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     public async Task Write_error_is_returned_verbatim()
     {
         _catalog.Error = "failed inserting check: Missing service registration on node \"e1\"";
-        RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/catalog/register", "{}");
-        Assert.Equal((500, _catalog.Error), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("PUT", "/v1/catalog/register", "{}");
+        Assert.Equal((500, _catalog.Error), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Large_response_is_compressed_on_request()
     {
         _catalog.Instances = [.. Enumerable.Range(0, 50).Select(i => new ServiceInstance(new Node { Name = $"n{i}" }, new NodeService { Id = "web", Service = "web" }))];
-        RawAnswer plain = await _server.GetRawAsync("/v1/catalog/service/web");
+        RawResponse plain = await _server.GetRawAsync("/v1/catalog/service/web");
         Assert.Equal(plain.Body.Length.ToString(), plain.Header("Content-Length"));
-        RawAnswer compressed = await _server.GetRawAsync("/v1/catalog/service/web", "Accept-Encoding: gzip");
+        RawResponse compressed = await _server.GetRawAsync("/v1/catalog/service/web", "Accept-Encoding: gzip");
         Assert.Equal("gzip", compressed.Header("Content-Encoding"));
         Assert.Equal("7", compressed.Header("X-Consul-Index"));
     }

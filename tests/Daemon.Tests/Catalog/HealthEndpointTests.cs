@@ -13,7 +13,7 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(
-        new HealthEndpoint(_health.Calls, Caches.Of(_health.Calls), views: null, new ResponseCacheBudget()).Map);
+        new HealthEndpoint(_health.Calls, Caches.Create(_health.Calls), views: null, new ResponseCacheBudget()).Map);
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
@@ -24,11 +24,11 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     [InlineData("/v1/health/service/none")]
     public async Task Nothing_found_is_an_empty_list(string path)
     {
-        RawAnswer answer = await _server.GetRawAsync(path);
-        Assert.Equal((200, "[]"), (answer.Status, answer.Body));
-        Assert.Equal("7", answer.Header("X-Consul-Index"));
-        Assert.Equal("12", answer.Header("X-Consul-Lastcontact"));
-        Assert.Equal("leader", answer.Header("X-Consul-Effective-Consistency"));
+        RawResponse response = await _server.GetRawAsync(path);
+        Assert.Equal((200, "[]"), (response.Status, response.Body));
+        Assert.Equal("7", response.Header("X-Consul-Index"));
+        Assert.Equal("12", response.Header("X-Consul-Lastcontact"));
+        Assert.Equal("leader", response.Header("X-Consul-Effective-Consistency"));
     }
 
     [Theory]
@@ -39,8 +39,8 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     [InlineData("/v1/health/service/web?cached&consistent", "Cannot specify ?cached with ?consistent, conflicting semantics.")]
     public async Task Bad_request_returns_400(string path, string expected)
     {
-        RawAnswer answer = await _server.GetRawAsync(path);
-        Assert.Equal((400, expected), (answer.Status, answer.Body));
+        RawResponse response = await _server.GetRawAsync(path);
+        Assert.Equal((400, expected), (response.Status, response.Body));
     }
 
     [Theory]
@@ -64,21 +64,21 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Bad_value_for_passing_returns_400_with_metadata()
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/health/service/web?passing=maybe");
-        Assert.Equal((400, "Invalid value for ?passing"), (answer.Status, answer.Body));
-        Assert.Equal("7", answer.Header("X-Consul-Index"));
+        RawResponse response = await _server.GetRawAsync("/v1/health/service/web?passing=maybe");
+        Assert.Equal((400, "Invalid value for ?passing"), (response.Status, response.Body));
+        Assert.Equal("7", response.Header("X-Consul-Index"));
         _health.Error = RpcErrors.NoLeader;
-        answer = await _server.GetRawAsync("/v1/health/service/web?passing=maybe");
-        Assert.Equal((500, RpcErrors.NoLeader), (answer.Status, answer.Body));
-        Assert.Null(answer.Header("X-Consul-Index"));
+        response = await _server.GetRawAsync("/v1/health/service/web?passing=maybe");
+        Assert.Equal((500, RpcErrors.NoLeader), (response.Status, response.Body));
+        Assert.Null(response.Header("X-Consul-Index"));
     }
 
     [Fact]
     public async Task Failed_list_of_checks_still_has_metadata()
     {
         _health.Error = RpcErrors.NoLeader;
-        RawAnswer answer = await _server.GetRawAsync("/v1/health/state/any");
-        Assert.Equal((500, "1", "false"), (answer.Status, answer.Header("X-Consul-Index"), answer.Header("X-Consul-Knownleader")));
+        RawResponse response = await _server.GetRawAsync("/v1/health/state/any");
+        Assert.Equal((500, "1", "false"), (response.Status, response.Header("X-Consul-Index"), response.Header("X-Consul-Knownleader")));
     }
 
     [Fact]
@@ -97,16 +97,16 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     public async Task Parameters_reach_the_service()
     {
         await _server.GetRawAsync("/v1/health/service/Web?tag=a&tag=b&stale&index=9&node-meta=k:v&near=_agent&merge-central-config");
-        var asked = Assert.IsType<ServiceSpecificRequest>(_health.Asked);
-        Assert.Equal("Web", asked.ServiceName);
-        Assert.Equal(["a", "b"], asked.ServiceTags!);
-        Assert.True(asked.AllowStale);
-        Assert.Equal(9UL, asked.MinQueryIndex);
-        Assert.Equal([new("k", "v")], asked.NodeMetaFilters!);
+        var request = Assert.IsType<ServiceSpecificRequest>(_health.LastRequest);
+        Assert.Equal("Web", request.ServiceName);
+        Assert.Equal(["a", "b"], request.ServiceTags!);
+        Assert.True(request.AllowStale);
+        Assert.Equal(9UL, request.MinQueryIndex);
+        Assert.Equal([new("k", "v")], request.NodeMetaFilters!);
         await _server.GetRawAsync("/v1/health/checks/web?tag=a");
-        Assert.Null(((ServiceSpecificRequest)_health.Asked!).ServiceTags);
+        Assert.Null(((ServiceSpecificRequest)_health.LastRequest!).ServiceTags);
         await _server.GetRawAsync("/v1/health/state/Critical");
-        Assert.Equal("Critical", ((ChecksInStateRequest)_health.Asked!).State);
+        Assert.Equal("Critical", ((ChecksInStateRequest)_health.LastRequest!).State);
     }
 
     private static CheckServiceNode Instance(string id, params string[] statuses) => new(

@@ -86,7 +86,7 @@ public sealed class NewerCatalogTests
     public async Task Dns_names_may_have_labeled_pairs(string name, string type, string code, bool hasRecords)
     {
         await using DnsLab lab = await DnsLab.StartAsync();
-        DnsMessage response = await lab.AskAsync(name, type);
+        DnsMessage response = await lab.QueryAsync(name, type);
         Assert.Equal((code, hasRecords), (response.Code, response.Answers.Length > 0));
     }
 
@@ -99,20 +99,20 @@ public sealed class NewerCatalogTests
     {
         await using DnsLab lab = await DnsLab.StartAsync(isEmpty: true);
         await lab.RegisterAsync("""{"Node":"a","Address":"10.0.0.1","Service":{"Service":"web","Port":80,"Connect":{"Native":true}}}""");
-        Assert.Equal("NXDOMAIN", (await lab.AskAsync("web.virtual.consul", "A")).Code);
+        Assert.Equal("NXDOMAIN", (await lab.QueryAsync("web.virtual.consul", "A")).Code);
         Assert.Equal(0, lab.Server.Store.Current.Level);
         Assert.Equal(200, (await lab.Server.PutAsync("/v1/" + path, body)).Status);
-        Assert.Equal(["web.virtual.consul. 0 IN A 240.0.0.1"], (await lab.AskAsync("web.virtual.consul", "A")).Answers);
-        Assert.Empty((await lab.AskAsync("web.virtual.consul", "AAAA")).Answers);
-        Assert.Equal("NXDOMAIN", (await lab.AskAsync("web.virtual.dc2.dc.consul", "A")).Code);
+        Assert.Equal(["web.virtual.consul. 0 IN A 240.0.0.1"], (await lab.QueryAsync("web.virtual.consul", "A")).Answers);
+        Assert.Empty((await lab.QueryAsync("web.virtual.consul", "AAAA")).Answers);
+        Assert.Equal("NXDOMAIN", (await lab.QueryAsync("web.virtual.dc2.dc.consul", "A")).Code);
     }
 
     [Fact]
     public async Task Discovery_chain_shows_virtual_ips_and_wakes_when_they_change()
     {
         await using TestServer server = await TestServer.StartAsync();
-        var authority = new CAConfiguration { ClusterId = "11111111-0000-0000-0000-000000000001", Provider = "consul" };
-        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = authority });
+        var ca = new CAConfiguration { ClusterId = "11111111-0000-0000-0000-000000000001", Provider = "consul" };
+        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = ca });
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""");
         Reply before = await server.GetAsync("/v1/discovery-chain/web");
         Assert.DoesNotContain("VirtualIPs", before.Body, StringComparison.Ordinal);

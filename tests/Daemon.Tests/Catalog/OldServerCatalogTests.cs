@@ -40,7 +40,7 @@ public sealed class OldServerCatalogTests : IAsyncLifetime
         Assert.Equal((null, null), (trimmed.Node.Locality, trimmed.Service.Locality));
         Assert.Null(await sync.SyncFullAsync(CancellationToken.None));
         Assert.Equal((trimmed.Node.ModifyIndex, trimmed.Service.ModifyIndex), (Stored().Node.ModifyIndex, Stored().Service.ModifyIndex));
-        Assert.Empty(local.Refusals());
+        Assert.Empty(local.Rejections());
         Assert.Empty(local.ServiceIdsToSync(all: false));
 
         _server.FindLevelTags = _upgraded;
@@ -59,7 +59,7 @@ public sealed class OldServerCatalogTests : IAsyncLifetime
         Assert.Equal((0, false), (_server.Store.Current.Level, _server.Store.Current.HasVirtualIps));
         _server.FindLevelTags = _upgraded;
         Assert.Equal("true", (await _server.PutAsync("/v1/" + path, body)).Body);
-        Assert.Equal("240.0.0.1", _server.Store.Current.VirtualIpsOf("z", null).Value?.Automatic);
+        Assert.Equal("240.0.0.1", _server.Store.Current.GetVirtualIps("z", null).Value?.Automatic);
     }
 
     [Theory]

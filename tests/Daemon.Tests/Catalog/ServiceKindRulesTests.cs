@@ -21,13 +21,13 @@ public sealed class ServiceKindRulesTests
     [InlineData("*", "Proxy.DestinationServiceName must not be a wildcard for Connect proxy services")]
     [InlineData(" ", "Proxy.DestinationServiceName must be non-empty for Connect proxy services")]
     [InlineData("web")]
-    public void Proxy_names_one_destination(string destination, params string[] faults) =>
-        Assert.Equal(faults, Proxy(new ServiceProxy { DestinationServiceName = destination }));
+    public void Proxy_names_one_destination(string destination, params string[] errors) =>
+        Assert.Equal(errors, Proxy(new ServiceProxy { DestinationServiceName = destination }));
 
     [Fact]
     public void Proxy_is_reachable_and_not_native() => Assert.Equal(
         ["Port or SocketPath must be set for a Connect proxy", "A Proxy cannot also be Connect Native, only typical services"],
-        ServiceKindRules.Faults(new NodeService
+        ServiceKindRules.FindErrors(new NodeService
         {
             Kind = ServiceKinds.ConnectProxy,
             Proxy = OfWeb,
@@ -46,8 +46,8 @@ public sealed class ServiceKindRulesTests
 
     [Theory]
     [MemberData(nameof(Upstreams))]
-    public void Upstream_is_validated(ProxyUpstream upstream, string fault) =>
-        Assert.Equal([fault], Proxy(OfWeb with { Upstreams = [upstream] }));
+    public void Upstream_is_validated(ProxyUpstream upstream, string error) =>
+        Assert.Equal([error], Proxy(OfWeb with { Upstreams = [upstream] }));
 
     [Fact]
     public void Upstream_of_central_configuration_needs_no_listener() => Assert.Empty(Proxy(OfWeb with
@@ -125,8 +125,8 @@ public sealed class ServiceKindRulesTests
         expected.Insert(0, $"A {kind} cannot have a sidecar service defined");
         if (kind != ServiceKinds.IngressGateway) expected.Insert(0, $"Port must be non-zero for a {kind}");
         var connect = new ServiceConnect(true, new ServiceDefinition());
-        Assert.Equal(expected, ServiceKindRules.Faults(new NodeService { Kind = kind, Proxy = proxy, Connect = connect }));
-        Assert.Empty(ServiceKindRules.Faults(new NodeService { Kind = kind, Port = 1, Connect = new ServiceConnect(true, null) }));
+        Assert.Equal(expected, ServiceKindRules.FindErrors(new NodeService { Kind = kind, Proxy = proxy, Connect = connect }));
+        Assert.Empty(ServiceKindRules.FindErrors(new NodeService { Kind = kind, Port = 1, Connect = new ServiceConnect(true, null) }));
     }
 
     [Fact]
@@ -140,5 +140,5 @@ public sealed class ServiceKindRulesTests
     }
 
     private static List<string> Proxy(ServiceProxy proxy) =>
-        ServiceKindRules.Faults(new NodeService { Kind = ServiceKinds.ConnectProxy, Port = 1, Proxy = proxy });
+        ServiceKindRules.FindErrors(new NodeService { Kind = ServiceKinds.ConnectProxy, Port = 1, Proxy = proxy });
 }

@@ -13,11 +13,11 @@ internal sealed class StubCatalog
     public StubCatalog() => Calls = new MethodTable()
         .Serve(CatalogMethods.Register, RegisterAsync)
         .Serve(CatalogMethods.Deregister, DeregisterAsync)
-        .Serve(CatalogMethods.ListDatacenters, _ => Answer<IReadOnlyList<string>>(["dc1"]))
-        .Serve(CatalogMethods.ListNodes, request => Ask(request, Nodes))
-        .Serve(CatalogMethods.ListServices, request => Ask(request, Services))
-        .Serve(CatalogMethods.ServiceNodes, request => Ask(request, Instances))
-        .Serve(CatalogMethods.NodeServiceList, request => Ask(request, NodeServices))
+        .Serve(CatalogMethods.ListDatacenters, _ => Respond<IReadOnlyList<string>>(["dc1"]))
+        .Serve(CatalogMethods.ListNodes, request => Query(request, Nodes))
+        .Serve(CatalogMethods.ListServices, request => Query(request, Services))
+        .Serve(CatalogMethods.ServiceNodes, request => Query(request, Instances))
+        .Serve(CatalogMethods.NodeServiceList, request => Query(request, NodeServices))
         .AsServices();
 
     public RpcServices Calls { get; }
@@ -34,7 +34,7 @@ internal sealed class StubCatalog
 
     public NodeServiceList NodeServices { get; set; } = NodeServiceList.None;
 
-    public QueryRequest? Asked { get; private set; }
+    public QueryRequest? LastRequest { get; private set; }
 
     public RegisterRequest? Registered { get; private set; }
 
@@ -43,32 +43,32 @@ internal sealed class StubCatalog
     private ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request)
     {
         Registered = request;
-        return Answer(true);
+        return Respond(true);
     }
 
     private ValueTask<RpcResult<bool>> DeregisterAsync(DeregisterRequest request)
     {
         Deregistered = request;
-        return Answer(true);
+        return Respond(true);
     }
 
-    private ValueTask<RpcResult<T>> Ask<T>(QueryRequest request, T value)
+    private ValueTask<RpcResult<T>> Query<T>(QueryRequest request, T value)
     {
-        Asked = request;
-        return Answer(value);
+        LastRequest = request;
+        return Respond(value);
     }
 
-    private ValueTask<RpcResult<T>> Answer<T>(T value) => new(Error is null ? RpcResult<T>.Ok(value, Meta) : RpcResult<T>.Fail(Error));
+    private ValueTask<RpcResult<T>> Respond<T>(T value) => new(Error is null ? RpcResult<T>.Ok(value, Meta) : RpcResult<T>.Fail(Error));
 }
 
 /// <summary>A stub health service that returns preset results and records the last request.</summary>
 internal sealed class StubHealth
 {
     public StubHealth() => Calls = new MethodTable()
-        .Serve(HealthMethods.ChecksInState, request => Ask(request, Checks))
-        .Serve(HealthMethods.NodeChecks, request => Ask(request, Checks))
-        .Serve(HealthMethods.ServiceChecks, request => Ask(request, Checks))
-        .Serve(HealthMethods.ServiceNodes, request => Ask(request, Instances))
+        .Serve(HealthMethods.ChecksInState, request => Query(request, Checks))
+        .Serve(HealthMethods.NodeChecks, request => Query(request, Checks))
+        .Serve(HealthMethods.ServiceChecks, request => Query(request, Checks))
+        .Serve(HealthMethods.ServiceNodes, request => Query(request, Instances))
         .AsServices();
 
     public RpcServices Calls { get; }
@@ -79,11 +79,11 @@ internal sealed class StubHealth
 
     public IReadOnlyList<CheckServiceNode> Instances { get; set; } = [];
 
-    public QueryRequest? Asked { get; private set; }
+    public QueryRequest? LastRequest { get; private set; }
 
-    private ValueTask<RpcResult<T>> Ask<T>(QueryRequest request, T value)
+    private ValueTask<RpcResult<T>> Query<T>(QueryRequest request, T value)
     {
-        Asked = request;
+        LastRequest = request;
         var meta = new QueryMeta(7, TimeSpan.FromMilliseconds(12), knownLeader: true);
         return new(Error is null ? RpcResult<T>.Ok(value, meta) : RpcResult<T>.Fail(Error));
     }

@@ -84,9 +84,9 @@ public sealed class WatcherTests : IAsyncLifetime
     {
         ulong index = (await _server.GetAsync("/v1/health/service/api")).Index;
         await _server.PutAsync("/v1/catalog/deregister", """{"Node":"e1","ServiceID":"api-1"}""");
-        Reply gone = await _server.GetAsync("/v1/health/service/api");
-        Assert.Equal("[]", gone.Body);
-        Assert.True(gone.Index > index);
+        Reply missing = await _server.GetAsync("/v1/health/service/api");
+        Assert.Equal("[]", missing.Body);
+        Assert.True(missing.Index > index);
     }
 
     [Fact]

@@ -35,10 +35,10 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/a/1", "y");
 
         RpcResult<KvChangeSet> resync = await ReadKeysAsync(keys.Index, keys.View);
-        Assert.Equal("resync a/1=y", Of(resync));
+        Assert.Equal("resync a/1=y", Format(resync));
         Assert.True((await ReadHealthAsync(health.Index, health.View)).Resync);
         await _server.PutAsync("/v1/kv/a/1", "z");
-        Assert.Equal("a/1=z", Of(await ReadKeysAsync(resync.Value.Index, resync.Value.View)));
+        Assert.Equal("a/1=z", Format(await ReadKeysAsync(resync.Value.Index, resync.Value.View)));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
         Task<RpcResult<KvChangeSet>> waiting = ReadKeysAsync(_server.Raft.LastIndex, "");
         await Until.True(() => _server.Store.Watches.Sleeping == 1, "the request waits");
         await SetClusterIdAsync("second");
-        Assert.Equal("resync a/1=x", Of(await waiting));
+        Assert.Equal("resync a/1=x", Format(await waiting));
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
         ulong index = _server.Raft.LastIndex;
         await _server.PutAsync("/v1/kv/a/1", "y");
         RpcResult<KvChangeSet> result = await ReadKeysAsync(index, IChangeSet.FullView);
-        Assert.Equal(expected, Of(result));
+        Assert.Equal(expected, Format(result));
         Assert.Matches("^[0-9a-f]+$", result.Value.View);
         Assert.False(ChangeView.IsFiltered(result.Value.View));
     }
@@ -75,7 +75,7 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
         foreach (string view in new[] { IChangeSet.FullView, start.View })
         {
             RpcResult<KvChangeSet> result = await _server.Services.CallAsync(KvsMethods.Changes, Request("a/", start.Index, view));
-            Assert.Equal(("a/1=y", IChangeSet.FullView), (Of(result), result.Value.View));
+            Assert.Equal(("a/1=y", IChangeSet.FullView), (Format(result), result.Value.View));
         }
     }
 
@@ -102,7 +102,7 @@ public sealed class ChangeHistoryTests : IAsyncLifetime
     private async Task ElectAsync() =>
         Assert.Null(await new RestoreMarker(_server.Store, _server.Commands).StartAsync(CancellationToken.None));
 
-    private async Task SetClusterIdAsync(string id) => Assert.Null(ProposalError.Of(await _server.Commands.ProposeAsync(
+    private async Task SetClusterIdAsync(string id) => Assert.Null(ProposalError.Describe(await _server.Commands.ProposeAsync(
         new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(SystemMetadataEntry.ClusterId, id) })));
 
     private Task<RpcResult<KvChangeSet>> ReadKeysAsync(ulong index, string view) =>

@@ -17,13 +17,13 @@ internal static class ChangeText
         Token = token,
     };
 
-    public static string Of(DirEntry entry) => $"{Encoding.UTF8.GetString(entry.Key)}={Encoding.UTF8.GetString(entry.Value ?? [])}";
+    public static string Format(DirEntry entry) => $"{Encoding.UTF8.GetString(entry.Key)}={Encoding.UTF8.GetString(entry.Value ?? [])}";
 
-    public static string Of(KvCommit commit) =>
-        string.Join(' ', commit.Changes.Select(static change => change.Entry is null ? Encoding.UTF8.GetString(change.Key) : Of(change.Entry)));
+    public static string Format(KvCommit commit) =>
+        string.Join(' ', commit.Changes.Select(static change => change.Entry is null ? Encoding.UTF8.GetString(change.Key) : Format(change.Entry)));
 
     /// <summary>Returns the error, <c>resync</c> with the entries, or the commits separated by semicolons.</summary>
-    public static string Of(RpcResult<KvChangeSet> result) => result.Error ?? (result.Value.Resync
-        ? string.Join(' ', result.Value.Entries.Select(Of).Prepend("resync"))
-        : string.Join("; ", result.Value.Commits.Select(Of)));
+    public static string Format(RpcResult<KvChangeSet> result) => result.Error ?? (result.Value.Resync
+        ? string.Join(' ', result.Value.Entries.Select(Format).Prepend("resync"))
+        : string.Join("; ", result.Value.Commits.Select(Format)));
 }

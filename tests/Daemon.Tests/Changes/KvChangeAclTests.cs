@@ -28,13 +28,13 @@ public sealed class KvChangeAclTests : IAsyncLifetime
     {
         string token = await _agent.SecretAsync(Partial);
         RpcResult<KvChangeSet> first = await NextAsync(Request("a/", 0, token: token));
-        Assert.Equal(("resync a/open/1=x", true), (Of(first), first.Meta.FilteredByAcls));
+        Assert.Equal(("resync a/open/1=x", true), (Format(first), first.Meta.FilteredByAcls));
         Assert.NotEqual(IChangeSet.FullView, first.Value.View);
 
         Task<RpcResult<KvChangeSet>> waiting = await WaitAsync(first.Value, token);
         await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "y");
         await _agent.ManageAsync("DELETE", "/v1/kv/a/?recurse");
-        Assert.Equal(("a/open/1", true), (Of(await waiting), (await waiting).Meta.FilteredByAcls));
+        Assert.Equal(("a/open/1", true), (Format(await waiting), (await waiting).Meta.FilteredByAcls));
         Assert.Equal(403, (await _agent.SendAsync("GET", "/v1/kv/a/secret?changes&index=1", null, token)).Status);
     }
 
@@ -48,12 +48,12 @@ public sealed class KvChangeAclTests : IAsyncLifetime
         string token = await _agent.SecretAsync(before);
         KvChangeSet first = (await NextAsync(Request("a/", 0, token: token))).Value;
         Task<RpcResult<KvChangeSet>> waiting = await WaitAsync(first, token);
-        var policy = new AclPolicy { Id = TokenOf(token).Policies![0].Id, Name = "changed", Rules = after };
+        var policy = new AclPolicy { Id = GetToken(token).Policies![0].Id, Name = "changed", Rules = after };
         await _agent.ProposeAsync(CommandType.AclPolicySet, new AclPolicySetRequest([policy]), AclPolicySetRequestCodec.Write);
         await _agent.ManageAsync("PUT", "/v1/kv/a/open/1", "y");
 
-        Assert.Equal(expected, Of(await waiting));
-        Assert.Equal(expected, Of(await NextAsync(Request("a/", first.Index, first.View, token))));
+        Assert.Equal(expected, Format(await waiting));
+        Assert.Equal(expected, Format(await NextAsync(Request("a/", first.Index, first.View, token))));
     }
 
     [Fact]
@@ -64,12 +64,12 @@ public sealed class KvChangeAclTests : IAsyncLifetime
         Task<RpcResult<KvChangeSet>> waiting = await WaitAsync(first, token);
         await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "y");
         waiting = await WaitAsync((await waiting).Value, token);
-        var deletion = new AclTokenDeleteRequest([TokenOf(token).AccessorId]);
+        var deletion = new AclTokenDeleteRequest([GetToken(token).AccessorId]);
         await _agent.ProposeAsync(CommandType.AclTokenDelete, deletion, AclTokenDeleteRequestCodec.Write);
 
-        Assert.True(RpcErrors.IsTokenNotFound(Of(await NextAsync(Request("a/", first.Index, first.View, token)))));
+        Assert.True(RpcErrors.IsTokenNotFound(Format(await NextAsync(Request("a/", first.Index, first.View, token)))));
         await _agent.ManageAsync("PUT", "/v1/kv/a/secret", "z");
-        Assert.True(RpcErrors.IsTokenNotFound(Of(await waiting)));
+        Assert.True(RpcErrors.IsTokenNotFound(Format(await waiting)));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class KvChangeAclTests : IAsyncLifetime
         Assert.Equal(200, (await agent.SendAsync("GET", "/v1/kv/a/1?changes", null, token)).Status);
     }
 
-    private AclToken TokenOf(string secret) => _agent.Server.Store.Current.AclTokenBySecret(secret, null).Value!;
+    private AclToken GetToken(string secret) => _agent.Server.Store.Current.AclTokenBySecret(secret, null).Value!;
 
     private Task<RpcResult<KvChangeSet>> NextAsync(KvChangesRequest request) =>
         _agent.Server.Changes.NextAsync(request).AsTask().WaitAsync(Until.Deadline);

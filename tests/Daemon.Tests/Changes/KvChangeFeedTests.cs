@@ -50,7 +50,7 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
         Assert.Equal((1000, 1, 2), (_feeds.Waiting, _feeds.Count, _calls));
         await _server.PutAsync("/v1/kv/a/1", "x");
         RpcResult<KvChangeSet>[] results = await Task.WhenAll(waiting);
-        Assert.Equal("a/1=x", Of(results[0]));
+        Assert.Equal("a/1=x", Format(results[0]));
         Assert.All(results, result => Assert.Same(results[0].Value, result.Value));
         Assert.InRange(_calls, 2, 3);
     }
@@ -98,7 +98,7 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
     public async Task Index_beyond_the_subscription_is_checked_by_the_server()
     {
         await WaitAsync(1);
-        Assert.Equal("resync", Of(await NextAsync(1000)));
+        Assert.Equal("resync", Format(await NextAsync(1000)));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
             ? RpcResult<KvChangeSet>.Ok(new() { Index = request.MinQueryIndex, Behind = true }) : Unchanged;
         KvChangesRequest request = Request("a/", 1000);
         request.AllowStale = true;
-        Assert.Equal("resync", Of(await _feeds.NextAsync(request)));
+        Assert.Equal("resync", Format(await _feeds.NextAsync(request)));
     }
 
     [Fact]
@@ -119,13 +119,13 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
         _intercept = _ => Interlocked.Decrement(ref failures) >= 0 ? RpcResult<KvChangeSet>.Fail(RpcErrors.NoLeader) : Unchanged;
         await _server.PutAsync("/v1/kv/a/1", "x");
         await AdvanceAsync(waiting);
-        Assert.Equal("a/1=x", Of(await waiting));
+        Assert.Equal("a/1=x", Format(await waiting));
 
         waiting = await WaitAsync(2);
         failures = int.MaxValue;
         await _server.PutAsync("/v1/kv/a/1", "y");
         await AdvanceAsync(waiting);
-        Assert.Equal(RpcErrors.NoLeader, Of(await waiting));
+        Assert.Equal(RpcErrors.NoLeader, Format(await waiting));
         await Until.True(() => _feeds.Count == 0, "the subscription ends");
     }
 
@@ -153,7 +153,7 @@ public sealed class KvChangeFeedTests : IAsyncLifetime, IDisposable
     public async Task Server_without_the_method_causes_a_clear_error()
     {
         _intercept = static _ => RpcResult<KvChangeSet>.Fail("rpc error making call: rpc: can't find method KVS.Changes");
-        Assert.Equal(ChangeFetcher.NotSupported, Of(await NextAsync(0)));
+        Assert.Equal(ChangeFetcher.NotSupported, Format(await NextAsync(0)));
     }
 
     private async ValueTask<RpcResult<KvChangeSet>> ForwardAsync(KvChangesRequest request)

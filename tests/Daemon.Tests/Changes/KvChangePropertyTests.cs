@@ -145,7 +145,7 @@ public sealed class KvChangePropertyTests : IDisposable
             if (hasWholeLog) Assert.Equal(_index == 0 || wasRestored, set.Resync);
             if (set.Resync)
             {
-                Assert.Equal(last.Contents.Select(static pair => $"{pair.Key}={pair.Value}").Where(Selects), set.Entries.Select(ChangeText.Of));
+                Assert.Equal(last.Contents.Select(static pair => $"{pair.Key}={pair.Value}").Where(Selects), set.Entries.Select(ChangeText.Format));
                 Assert.DoesNotContain(passed, step => step.Index > set.Index && (step.IsRestore || step.Changes.Any(Selects)));
                 Resyncs++;
             }
@@ -154,7 +154,7 @@ public sealed class KvChangePropertyTests : IDisposable
                 Assert.False(wasRestored);
                 Assert.Equal(
                     passed.Where(step => step.Changes.Any(Selects)).Select(step => (step.Index, string.Join(' ', step.Changes.Where(Selects)))),
-                    set.Commits.Select(static commit => (commit.Index, ChangeText.Of(commit))));
+                    set.Commits.Select(static commit => (commit.Index, ChangeText.Format(commit))));
                 if (!set.IsEmpty) Deltas++;
             }
 

@@ -65,8 +65,8 @@ public sealed class KvChangesTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/a/1", "x");
         await _server.PutAsync("/v1/kv/a/2", "y");
         await _server.DeleteAsync("/v1/kv/a/1");
-        Assert.Equal("a/1=x; a/2=y; a/1", Of(RoundTrip(await CallAsync(Request("a/", 1)))));
-        Assert.Equal("resync a/2=y", Of(RoundTrip(await CallAsync(Request("a/", 0)))));
+        Assert.Equal("a/1=x; a/2=y; a/1", Format(RoundTrip(await CallAsync(Request("a/", 1)))));
+        Assert.Equal("resync a/2=y", Format(RoundTrip(await CallAsync(Request("a/", 0)))));
 
         static RpcResult<KvChangeSet> RoundTrip(RpcResult<KvChangeSet> reply)
         {
@@ -96,8 +96,8 @@ public sealed class KvChangesTests : IAsyncLifetime
         await Until.True(() => _server.Store.Watches.Sleeping == 1, "the request waits");
         for (int i = 0; i <= StateStore.DefaultKvLogBytes / LargeValue; i++) await _server.PutAsync($"/v1/kv/b/{i}", new byte[LargeValue]);
         await _server.PutAsync("/v1/kv/a/1", "x");
-        Assert.Equal("a/1=x", Of(await waiting));
-        Assert.Equal("resync a/1=x", Of(await CallAsync(Request("a/", 1))));
+        Assert.Equal("a/1=x", Format(await waiting));
+        Assert.Equal("resync a/1=x", Format(await CallAsync(Request("a/", 1))));
     }
 
     [Fact]
@@ -110,11 +110,11 @@ public sealed class KvChangesTests : IAsyncLifetime
         await Until.True(() => _server.Store.Watches.Sleeping == 1, "the request waits");
         Assert.Equal(200, (await _server.PutAsync("/v1/snapshot", archive)).Status);
 
-        Assert.Equal("resync a/1=x", Of(await waiting));
+        Assert.Equal("resync a/1=x", Format(await waiting));
         RpcResult<KvChangeSet> later = await CallAsync(Request("a/", 2));
-        Assert.Equal("resync a/1=x", Of(later));
+        Assert.Equal("resync a/1=x", Format(later));
         await _server.PutAsync("/v1/kv/a/2", "z");
-        Assert.Equal("a/2=z", Of(await CallAsync(Request("a/", later.Value.Index))));
+        Assert.Equal("a/2=z", Format(await CallAsync(Request("a/", later.Value.Index))));
     }
 
     /// <summary>A leader that crashes during a restore, or that runs Consul, does not record it.</summary>
@@ -128,16 +128,16 @@ public sealed class KvChangesTests : IAsyncLifetime
         _server.Store.Revert(earlier);
         _server.Raft.LastIndex++;
         await _server.PutAsync("/v1/kv/b", "z");
-        Assert.Equal("resync a/1=x", Of(await waiting));
+        Assert.Equal("resync a/1=x", Format(await waiting));
     }
 
     [Fact]
     public async Task Leader_answers_an_index_that_it_never_issued_with_a_resync()
     {
         RpcResult<KvChangeSet> result = await CallAsync(Request("a/", ulong.MaxValue));
-        Assert.Equal(("resync", 1UL), (Of(result), result.Value.Index));
+        Assert.Equal(("resync", 1UL), (Format(result), result.Value.Index));
         _server.Raft.VerifyError = RaftErrors.LeadershipLost;
-        Assert.Equal(RaftErrors.LeadershipLost, Of(await CallAsync(Request("a/", ulong.MaxValue))));
+        Assert.Equal(RaftErrors.LeadershipLost, Format(await CallAsync(Request("a/", ulong.MaxValue))));
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class KvChangesTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/a/1", "x");
         await _server.PutAsync("/v1/kv/a/2", "y");
         _server.Raft.Role = RaftRole.Follower;
-        Assert.Equal("a/2=y", Of(await CallAsync(request)));
+        Assert.Equal("a/2=y", Format(await CallAsync(request)));
     }
 
     private Task<RpcResult<KvChangeSet>> CallAsync(KvChangesRequest request) =>

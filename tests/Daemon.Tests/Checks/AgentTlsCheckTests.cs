@@ -14,8 +14,8 @@ namespace Consul.Fast.Daemon.Tests.Checks;
 /// <summary>HTTPS checks that use the agent's TLS certificates, against a server that requires a client certificate.</summary>
 public sealed class AgentTlsCheckTests : IDisposable
 {
-    private readonly TestAuthority _root = new("Root");
-    private readonly TestAuthority _authority;
+    private readonly TestCa _root = new("Root");
+    private readonly TestCa _ca;
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly SslServerAuthenticationOptions _options;
     private readonly string _folder = Directory.CreateTempSubdirectory("check-tls-").FullName;
@@ -24,10 +24,10 @@ public sealed class AgentTlsCheckTests : IDisposable
     public AgentTlsCheckTests()
     {
         // An intermediate CA: a configured CA is trusted even if it is not a root.
-        _authority = new TestAuthority("Authority", _root);
+        _ca = new TestCa("Authority", _root);
         _options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = SslStreamCertificateContext.Create(_authority.Issue("server", ["n1", "web.test"]), null, offline: true),
+            ServerCertificateContext = SslStreamCertificateContext.Create(_ca.Issue("server", ["n1", "web.test"]), null, offline: true),
             ClientCertificateRequired = true,
 #pragma warning disable CA5359 // What is shown is tested, not whether it is trusted.
             RemoteCertificateValidationCallback = (_, certificate, _, _) =>
@@ -44,7 +44,7 @@ public sealed class AgentTlsCheckTests : IDisposable
     public void Dispose()
     {
         _listener.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
         _root.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
@@ -79,10 +79,10 @@ public sealed class AgentTlsCheckTests : IDisposable
             return path;
         }
 
-        using X509Certificate2 own = _authority.Issue("agent", ["client.dc1.consul"]);
+        using X509Certificate2 own = _ca.Issue("agent", ["client.dc1.consul"]);
         var settings = new TlsSettings
         {
-            CaFile = Write("ca.pem", _authority.Pem),
+            CaFile = Write("ca.pem", _ca.Pem),
             CertFile = Write("cert.pem", own.ExportCertificatePem()),
             KeyFile = Write("key.pem", own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()),
         };
@@ -101,11 +101,11 @@ public sealed class AgentTlsCheckTests : IDisposable
                 await TestTlsServer.ReadHeadAsync(stream);
                 await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"u8.ToArray());
             }
-            catch (Exception fault) when (fault is IOException or AuthenticationException)
+            catch (Exception ex) when (ex is IOException or AuthenticationException)
             {
                 // The client rejected the certificate.
             }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
+            catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
             {
                 return;
             }

@@ -29,9 +29,9 @@ public sealed class CheckSetTests : IDisposable
         await Until.True(
             () =>
             {
-                _checks.DoubtAll();
+                _checks.MarkAllStale();
                 _checks.Start(check, "");
-                _checks.StopDoubtful();
+                _checks.StopStale();
                 return Count("c") > 0;
             },
             "25 failures in a row");
@@ -47,13 +47,13 @@ public sealed class CheckSetTests : IDisposable
         _checks.Start(Tcp("kept", open), "");
         _checks.Start(Tcp("gone", open), "");
         await Until.True(() => Count("kept") > 0 && Count("gone") > 0, "both checks run");
-        _checks.DoubtAll();
+        _checks.MarkAllStale();
         _checks.Start(Tcp("kept", open), "");
-        _checks.StopDoubtful();
+        _checks.StopStale();
         Assert.Equal(1, _checks.Monitors);
-        int gone = Count("gone"), kept = Count("kept");
-        await Until.True(() => Count("kept") > kept + 2, "the kept check runs on");
-        Assert.Equal(gone, Count("gone"));
+        int removed = Count("gone"), retained = Count("kept");
+        await Until.True(() => Count("kept") > retained + 2, "the kept check runs on");
+        Assert.Equal(removed, Count("gone"));
     }
 
     private static CheckType Tcp(string id, Socket target) =>

@@ -39,9 +39,9 @@ public sealed class DialerTests : IDisposable
     public async Task Refused_connection_falls_back_immediately_and_reports_the_first_error()
     {
         IPEndPoint first = Closed(IPAddress.Loopback), second = Closed(IPAddress.IPv6Loopback);
-        DialException fault = await Assert.ThrowsAsync<DialException>(
+        DialException ex = await Assert.ThrowsAsync<DialException>(
             () => Dialer.ConnectAsync([first, second], Deadline(TimeSpan.FromMinutes(5))));
-        Assert.Equal($"dial tcp {first}: connect: connection refused", fault.Message);
+        Assert.Equal($"dial tcp {first}: connect: connection refused", ex.Message);
     }
 
     [Fact]

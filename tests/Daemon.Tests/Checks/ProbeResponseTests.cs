@@ -43,17 +43,17 @@ public sealed class ProbeResponseTests
     {
         using var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionMode.Compress, leaveOpen: true)) gzip.Write("packed"u8);
-        byte[] answer = [.. Encoding.UTF8.GetBytes("HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n"), .. packed.ToArray()];
-        Assert.Equal(expected ?? "200 OK|" + Encoding.UTF8.GetString(packed.ToArray()), await ReadAsync(answer, accepted));
+        byte[] response = [.. Encoding.UTF8.GetBytes("HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n"), .. packed.ToArray()];
+        Assert.Equal(expected ?? "200 OK|" + Encoding.UTF8.GetString(packed.ToArray()), await ReadAsync(response, accepted));
     }
 
     [Fact]
     public async Task Endless_headers_are_an_error()
     {
         await using var endless = new Repeating("HTTP/1.1 200 OK\r\n"u8.ToArray(), "X: y\r\n"u8.ToArray());
-        IOException fault = await Assert.ThrowsAsync<IOException>(
+        IOException ex = await Assert.ThrowsAsync<IOException>(
             () => ProbeResponse.ReadAsync(Request(), endless, CancellationToken.None));
-        Assert.Equal("net/http: server response headers exceeded 10485760 bytes; aborted", fault.Message);
+        Assert.Equal("net/http: server response headers exceeded 10485760 bytes; aborted", ex.Message);
     }
 
     [Fact]
@@ -69,9 +69,9 @@ public sealed class ProbeResponseTests
         Assert.Equal("xxxxxxxx", tail.ToString());
     }
 
-    private static async Task<string> ReadAsync(byte[] answer, string acceptEncoding = "")
+    private static async Task<string> ReadAsync(byte[] reply, string acceptEncoding = "")
     {
-        using var source = new MemoryStream(answer);
+        using var source = new MemoryStream(reply);
         using ProbeResponse response = await ProbeResponse.ReadAsync(Request(acceptEncoding), source, CancellationToken.None);
         var body = new TailBuffer(1000);
         await body.FillAsync(response.Body, CancellationToken.None);

@@ -27,11 +27,11 @@ public sealed class RedirectTests
     [InlineData("http://a.test/x", "http://ba.test/y", false)]
     [InlineData("http://a.test/x", "http://a.test:81/y", false)]
     [InlineData("https://a.test/x", "http://a.test/y", false)]
-    public void Sensitive_headers_are_not_sent_to_other_hosts(string from, string location, bool kept)
+    public void Sensitive_headers_are_not_sent_to_other_hosts(string from, string location, bool retained)
     {
         ProbeRequest request = Follow(Request(from), 302, location);
-        Assert.Equal(kept ? "secret" : "", request.Header("Authorization"));
-        Assert.Equal(kept ? "a=b" : "", request.Header("cookie"));
+        Assert.Equal(retained ? "secret" : "", request.Header("Authorization"));
+        Assert.Equal(retained ? "a=b" : "", request.Header("cookie"));
         Assert.Equal("1", request.Header("X-Own"));
     }
 

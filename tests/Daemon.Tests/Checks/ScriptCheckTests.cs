@@ -158,7 +158,7 @@ public sealed class ScriptCheckTests : IDisposable
             // A killed orphan may remain a zombie until its new parent reaps it.
             return !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ", StringComparison.Ordinal);
         }
-        catch (Exception fault) when (fault is ArgumentException or IOException)
+        catch (Exception ex) when (ex is ArgumentException or IOException)
         {
             return false;
         }

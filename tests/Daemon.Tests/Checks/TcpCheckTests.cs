@@ -52,17 +52,17 @@ public sealed class TcpCheckTests : IDisposable
         listener.Start();
         TcpCheck check = Create(listener.LocalEndpoint.ToString()!);
         await _harness.RunOnceAsync(check);
-        int seen = ResultsOf("c");
+        int seen = GetResults("c");
         TcpCheck other = Create(listener.LocalEndpoint.ToString()!, "other");
         other.Start();
-        await Until.True(() => ResultsOf("other") > 4, "the other check has run five times");
+        await Until.True(() => GetResults("other") > 4, "the other check has run five times");
         other.Stop();
-        Assert.Equal(seen, ResultsOf("c"));
+        Assert.Equal(seen, GetResults("c"));
         Assert.Equal(0, _harness.Wheel.Scheduled);
         listener.Stop();
     }
 
-    private int ResultsOf(string check) => _harness.Results.Count(result => result.CheckId == check);
+    private int GetResults(string check) => _harness.Results.Count(result => result.CheckId == check);
 
     private TcpCheck Create(string target, string id = "c") =>
         new(_harness.Environment, new CheckType { CheckId = id, Tcp = target, IntervalNs = 20 * GoDuration.Millisecond });

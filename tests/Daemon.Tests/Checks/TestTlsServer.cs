@@ -57,14 +57,14 @@ internal sealed class TestTlsServer : IDisposable
         var issuer = new CertificateRequest("CN=unknown issuer", issuerKey, HashAlgorithmName.SHA256);
         issuer.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         (DateTimeOffset from, DateTimeOffset until) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        using X509Certificate2 authority = issuer.CreateSelfSigned(from, until);
+        using X509Certificate2 ca = issuer.CreateSelfSigned(from, until);
         var request = new CertificateRequest("CN=server", key, HashAlgorithmName.SHA256);
         if (issuerAddress is not null)
         {
             request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [issuerAddress]));
         }
 
-        using X509Certificate2 bare = request.Create(authority, from, until, [1, 2, 3]);
+        using X509Certificate2 bare = request.Create(ca, from, until, [1, 2, 3]);
         return bare.CopyWithPrivateKey(key);
     }
 
@@ -77,7 +77,7 @@ internal sealed class TestTlsServer : IDisposable
                 TcpClient client = await _listener.AcceptTcpClientAsync();
                 _ = ServeAndCloseAsync(client);
             }
-            catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
+            catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
             {
                 return;
             }
@@ -92,7 +92,7 @@ internal sealed class TestTlsServer : IDisposable
             {
                 await ServeAsync(client.GetStream());
             }
-            catch (Exception fault) when (fault is IOException or AuthenticationException)
+            catch (Exception ex) when (ex is IOException or AuthenticationException)
             {
                 // The client rejected the certificate.
             }

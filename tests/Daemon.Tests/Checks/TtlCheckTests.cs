@@ -53,8 +53,8 @@ public sealed class TtlCheckTests : IDisposable
     [InlineData("0123456é9", "0123456é9")]
     [InlineData("012345678é", "012345678 ... (captured 10 of 11 bytes)")]
     [InlineData("0123456😀", "0123456 ... (captured 10 of 11 bytes)")]
-    public void Long_output_keeps_its_head_up_to_a_whole_character(string output, string kept) =>
-        Assert.Equal(kept, Create("").SetStatus("passing", output));
+    public void Long_output_keeps_its_head_up_to_a_whole_character(string output, string retained) =>
+        Assert.Equal(retained, Create("").SetStatus("passing", output));
 
     private TtlCheck Create(string output) =>
         new(_harness.Environment, new CheckType { CheckId = "c", TtlNs = 30 * GoDuration.Second }, output);

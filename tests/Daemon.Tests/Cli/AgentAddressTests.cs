@@ -18,7 +18,7 @@ public sealed class AgentAddressTests
     [InlineData("127.0.0.1:1", "http://127.0.0.1:1", "dial tcp 127.0.0.1:1: connect: connection refused")]
     public async Task Unreachable_address_is_shown_in_the_error_as_given(string address, string shown, string reason)
     {
-        CliRun run = await CliRun.Of(["kv", "get", "x"], new() { ["CONSUL_HTTP_ADDR"] = address });
+        CliRun run = await CliRun.Create(["kv", "get", "x"], new() { ["CONSUL_HTTP_ADDR"] = address });
         Assert.Equal(new CliRun(1, "", $"Error querying Consul agent: Get \"{shown}/v1/kv/x\": {reason}{CliRun.AddressHint}\n"), run);
     }
 
@@ -35,7 +35,7 @@ public sealed class AgentAddressTests
             await client.ReceiveAsync(new byte[4096]);
             await client.SendAsync(Encoding.ASCII.GetBytes("HTTP/1.1 200 OK\r\nContent-Length: 7\r\nConnection: close\r\n\r\n[\"dc1\"]"));
         });
-        CliRun run = await CliRun.Of(
+        CliRun run = await CliRun.Create(
             ["catalog", "datacenters"], new() { ["CONSUL_HTTP_ADDR"] = $"::1:{((IPEndPoint)listener.LocalEndPoint!).Port}" });
         Assert.Equal(new CliRun(0, "dc1\n", ""), run);
         await serving;

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 
 public sealed class BenchCommandTests
 {
-    private static readonly byte[] s_answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray();
+    private static readonly byte[] s_response = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray();
 
     [Fact]
     public async Task Reads_are_measured_and_leave_nothing_behind()
@@ -34,11 +34,11 @@ public sealed class BenchCommandTests
     {
         using var agent = new StubAgent { Otherwise = (403, "Permission denied") };
 
-        CliRun refused = await agent.Run("bench", "-duration=100ms");
+        CliRun rejected = await agent.Run("bench", "-duration=100ms");
         CliRun failed = await agent.Run("bench", "-duration=200ms", "-connections=1", "-work=path", "-path=/v1/catalog/services?stale");
 
-        Assert.Equal((1, ""), (refused.Exit, refused.Out));
-        Assert.Contains("Permission denied", refused.Error, StringComparison.Ordinal);
+        Assert.Equal((1, ""), (rejected.Exit, rejected.Out));
+        Assert.Contains("Permission denied", rejected.Error, StringComparison.Ordinal);
         Assert.Equal(1, failed.Exit);
         Assert.Contains("times: status 403", failed.Out, StringComparison.Ordinal);
     }
@@ -77,7 +77,7 @@ public sealed class BenchCommandTests
         CliRun run = await agent.Run("bench", "-duration=100ms", "-format=json", $"-pid={server.Id},{server.Id}");
 
         using JsonDocument report = JsonDocument.Parse(run.Out);
-        Assert.Equal(ServerUse.Of([server.Id]).Memory, report.RootElement.GetProperty("ServerMemoryBytes").GetInt64());
+        Assert.Equal(ProcessUsage.Measure([server.Id]).Memory, report.RootElement.GetProperty("ServerMemoryBytes").GetInt64());
         server.StandardInput.Close();
         await server.WaitForExitAsync();
     }
@@ -90,13 +90,13 @@ public sealed class BenchCommandTests
         using var end = new CancellationTokenSource();
         using Process server = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true })!;
         string[] args = ["bench", $"-http-addr={listener.LocalEndpoint}", "-duration=1h", "-connections=1", "-work=path", "-path=/v1/kv/a"];
-        Task<CliRun> running = CliRun.Of([.. args, $"-pid={server.Id}"], [], cancellation: end.Token);
+        Task<CliRun> running = CliRun.Create([.. args, $"-pid={server.Id}"], [], cancellation: end.Token);
 
-        using TcpClient client = await AskedAsync(listener);
+        using TcpClient client = await GetRequestsAsync(listener);
         server.StandardInput.Close();
         await server.WaitForExitAsync();
         await end.CancelAsync();
-        await client.GetStream().WriteAsync(s_answer);
+        await client.GetStream().WriteAsync(s_response);
 
         CliRun run = await running;
         Assert.Equal((1, $"Error: a process exited during the run: there is no process {server.Id} on this machine\n"), (run.Exit, run.Error));
@@ -112,9 +112,9 @@ public sealed class BenchCommandTests
         BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
         Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
 
-        using TcpClient client = await AskedAsync(listener);
+        using TcpClient client = await GetRequestsAsync(listener);
         await end.CancelAsync();
-        await client.GetStream().WriteAsync(s_answer);
+        await client.GetStream().WriteAsync(s_response);
 
         Assert.Equal(1, (await running).Latencies.Count);
     }
@@ -128,7 +128,7 @@ public sealed class BenchCommandTests
         BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMilliseconds(10) };
         Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
 
-        using TcpClient client = await AskedAsync(listener);
+        using TcpClient client = await GetRequestsAsync(listener);
         await end.CancelAsync();
 
         Assert.Equal([new("no response by the end of the run", 1)], (await running).Failures);
@@ -141,9 +141,9 @@ public sealed class BenchCommandTests
         listener.Start();
         using var end = new CancellationTokenSource();
         string[] args = ["bench", $"-http-addr={listener.LocalEndpoint}", "-duration=1h", "-connections=1", "-work=path", "-path=/v1/kv/a"];
-        Task<CliRun> running = CliRun.Of(args, [], cancellation: end.Token);
+        Task<CliRun> running = CliRun.Create(args, [], cancellation: end.Token);
 
-        using TcpClient client = await AskedAsync(listener);
+        using TcpClient client = await GetRequestsAsync(listener);
         await end.CancelAsync();
         await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray());
 
@@ -160,8 +160,8 @@ public sealed class BenchCommandTests
         BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
         Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(end.Cancel, end.Token);
 
-        using TcpClient client = await AskedAsync(listener);
-        await client.GetStream().WriteAsync(s_answer);
+        using TcpClient client = await GetRequestsAsync(listener);
+        await client.GetStream().WriteAsync(s_response);
 
         Assert.Equal(1, (await running).Latencies.Count);
     }
@@ -245,7 +245,7 @@ public sealed class BenchCommandTests
 
             using var connection = new BenchConnection(new SlowStream(Encoding.ASCII.GetBytes(text.ToString()), step));
             for (int i = 0; i < lengths.Length; i++)
-                Assert.Equal(new BenchAnswer(200, (ulong)i, Closes: false), connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult());
+                Assert.Equal(new BenchResponse(200, (ulong)i, Closes: false), connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult());
         });
 
     private static BenchPlan PlanFor(TcpListener listener, TimeSpan duration) => new()
@@ -263,7 +263,7 @@ public sealed class BenchCommandTests
     };
 
     /// <summary>Accepts the next connection and waits until it has sent a request.</summary>
-    private static async Task<TcpClient> AskedAsync(TcpListener listener)
+    private static async Task<TcpClient> GetRequestsAsync(TcpListener listener)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         TcpClient client = await listener.AcceptTcpClientAsync(deadline.Token);
@@ -279,7 +279,7 @@ public sealed class BenchCommandTests
         for (int count = 0; await stream.ReadAsync(request) > 0; count++)
         {
             if (count == 20) await Task.Delay(pause);
-            await stream.WriteAsync(s_answer);
+            await stream.WriteAsync(s_response);
         }
     }
 

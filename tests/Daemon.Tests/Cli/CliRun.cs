@@ -10,10 +10,10 @@ internal sealed record CliRun(int Exit, string Out, string Error)
     /// <summary>The end of the error when the agent's address cannot be dialed.</summary>
     public const string AddressHint = " (check that the agent is running, or set its address with -http-addr or CONSUL_HTTP_ADDR)";
 
-    public static Task<CliRun> Of(params string[] args) => Of(args, []);
+    public static Task<CliRun> Create(params string[] args) => Create(args, []);
 
     /// <param name="commands">The available commands, or null for all of the binary's commands.</param>
-    public static async Task<CliRun> Of(
+    public static async Task<CliRun> Create(
         string[] args, Dictionary<string, string> environment, byte[]? input = null, IReadOnlyList<ICommand>? commands = null,
         bool isTerminal = false, CancellationToken cancellation = default)
     {

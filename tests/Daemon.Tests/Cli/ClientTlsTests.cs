@@ -15,15 +15,15 @@ public sealed class ClientTlsTests
     [Fact]
     public async Task Client_certificate_is_sent_with_its_chain()
     {
-        using var authority = new TestAuthority();
-        using var intermediate = new TestAuthority("Intermediate", authority);
+        using var ca = new TestCa();
+        using var intermediate = new TestCa("Intermediate", ca);
         using X509Certificate2 ours = intermediate.Client();
-        using X509Certificate2 theirs = authority.Server();
-        using TlsFiles client = TlsFiles.With(authority, ours, intermediate.Pem);
-        using TlsFiles server = TlsFiles.With(authority, theirs);
+        using X509Certificate2 theirs = ca.Server();
+        using TlsFiles client = TlsFiles.With(ca, ours, intermediate.Pem);
+        using TlsFiles server = TlsFiles.With(ca, theirs);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        Task<TlsFacts?> serving = ServeAsync(listener, server.Load(static settings => settings with { VerifyIncoming = true }));
+        Task<TlsConnectionInfo?> serving = ServeAsync(listener, server.Load(static settings => settings with { VerifyIncoming = true }));
         TlsSettings files = client.Settings();
         var settings = new ClientSettings
         {
@@ -58,17 +58,17 @@ public sealed class ClientTlsTests
 
         Assert.Equal(expected, (await owned.GetAsync("/v1/a").WaitAsync(s_limit)).Error);
         Assert.Equal(expected, (await owned.StreamAsync("/v1/a", new(), static _ => Task.CompletedTask).WaitAsync(s_limit)).Error);
-        IOException fault = await Assert.ThrowsAsync<IOException>(() => owned.OpenAsync(default).WaitAsync(s_limit));
-        Assert.Equal("net/http: TLS handshake timeout", fault.Message);
+        IOException ex = await Assert.ThrowsAsync<IOException>(() => owned.OpenAsync(default).WaitAsync(s_limit));
+        Assert.Equal("net/http: TLS handshake timeout", ex.Message);
     }
 
-    private static async Task<TlsFacts?> ServeAsync(TcpListener listener, TlsContext tls)
+    private static async Task<TlsConnectionInfo?> ServeAsync(TcpListener listener, TlsContext tls)
     {
         using Socket socket = await listener.AcceptSocketAsync();
         TlsOutcome outcome = await tls.ForUpgrade().RunAsync(new NetworkStream(socket), CancellationToken.None);
         Assert.Null(outcome.Failure);
         await outcome.Stream!.ReadExactlyAsync(new byte["GET /v1/status/leader HTTP/1.1\r\n".Length]);
         await outcome.Stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"u8.ToArray());
-        return outcome.Facts;
+        return outcome.Info;
     }
 }

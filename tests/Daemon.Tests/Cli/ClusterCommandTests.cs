@@ -5,7 +5,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Catalog_nodes_prints_a_table()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/catalog/nodes", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/catalog/nodes", """
             [{"ID":"8a301d9d-313a-1bdf-0d21-8ad8eb0355bf","Node":"n1","Address":"127.0.0.1","Datacenter":"dc1",
               "TaggedAddresses":{"wan":"127.0.0.1","lan":"127.0.0.1"},"Meta":{"consul-network-segment":""}}]
             """);
@@ -22,9 +22,9 @@ public sealed class ClusterCommandTests
     public async Task Catalog_commands_report_no_match_and_errors()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/catalog/service/web?near=_agent&node-meta=k%3Av", "[]")
-            .Answer("GET /v1/catalog/nodes?dc=zz", "No path to datacenter", 500)
-            .Answer("GET /v1/catalog/services", "{}");
+            .Respond("GET /v1/catalog/service/web?near=_agent&node-meta=k%3Av", "[]")
+            .Respond("GET /v1/catalog/nodes?dc=zz", "No path to datacenter", 500)
+            .Respond("GET /v1/catalog/services", "{}");
         Assert.Equal(new CliRun(0, "", "No nodes match the given query - try expanding your search.\n"),
             await agent.Run("catalog", "nodes", "-service=web", "-near=_agent", "-node-meta=k=v"));
         Assert.Equal(new CliRun(1, "", "Error listing nodes: Unexpected response code: 500 (No path to datacenter)\n"),
@@ -37,8 +37,8 @@ public sealed class ClusterCommandTests
     public async Task Catalog_services_lists_names_and_tags()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/catalog/services", """{"web":["b","a"],"consul":[]}""")
-            .Answer("GET /v1/catalog/node/n1", """{"Services":{"web1":{"Service":"web","Tags":["a"]}}}""");
+            .Respond("GET /v1/catalog/services", """{"web":["b","a"],"consul":[]}""")
+            .Respond("GET /v1/catalog/node/n1", """{"Services":{"web1":{"Service":"web","Tags":["a"]}}}""");
         Assert.Equal("consul\nweb\n", (await agent.Run("catalog", "services")).Out);
         Assert.Equal("consul      \nweb         a,b\n", (await agent.Run("catalog", "services", "-tags")).Out);
         Assert.Equal("web\n", (await agent.Run("catalog", "services", "-node=n1")).Out);
@@ -47,7 +47,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Info_prints_sections()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/agent/self", """{"Stats":{"raft":{"term":"2"},"agent":{"checks":"0","b":""}}}""");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", """{"Stats":{"raft":{"term":"2"},"agent":{"checks":"0","b":""}}}""");
         Assert.Equal("agent:\n\tb = \n\tchecks = 0\nraft:\n\tterm = 2\n", (await agent.Run("info")).Out);
     }
 
@@ -58,7 +58,7 @@ public sealed class ClusterCommandTests
             [{"Name":"n1","Addr":"127.0.0.1","Port":8301,"Tags":{"role":"consul","vsn":"2","segment":""},"Status":1},
              {"Name":"n2","Addr":"127.0.0.1","Port":8302,"Tags":{"role":"other","dc":"dc1"},"Status":1}]
             """;
-        using StubAgent agent = new StubAgent().Answer("GET /v1/agent/members?segment=_all", List).Answer("GET /v1/agent/members?segment=", List);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/members?segment=_all", List).Respond("GET /v1/agent/members?segment=", List);
         Assert.Equal("""
             Node  Address         Status  Tags
             n1    127.0.0.1:8301  alive   role=consul,segment=<all>,vsn=2
@@ -72,7 +72,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Members_prints_columns_sorted_by_segment_and_name()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/agent/members?segment=_all", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/members?segment=_all", """
             [{"Name":"n2","Addr":"10.0.0.2","Port":8301,"Tags":{"role":"node","build":"1.10.12:","vsn":"2","dc":"dc1"},"Status":4},
              {"Name":"n1","Addr":"127.0.0.1","Port":8301,"Tags":{"role":"consul","build":"1.10.12:","vsn":"2","dc":"dc1"},"Status":1}]
             """);
@@ -91,11 +91,11 @@ public sealed class ClusterCommandTests
     public async Task Maint_enables_disables_and_lists()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("PUT /v1/agent/maintenance?enable=true&reason=disk%20swap", "")
-            .Answer("PUT /v1/agent/service/maintenance/web1?enable=false", "")
-            .Answer("PUT /v1/agent/service/maintenance/zz?enable=true&reason=", "No service registered with ID \"zz\"", 404)
-            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
-            .Answer("GET /v1/agent/checks", """
+            .Respond("PUT /v1/agent/maintenance?enable=true&reason=disk%20swap", "")
+            .Respond("PUT /v1/agent/service/maintenance/web1?enable=false", "")
+            .Respond("PUT /v1/agent/service/maintenance/zz?enable=true&reason=", "No service registered with ID \"zz\"", 404)
+            .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
+            .Respond("GET /v1/agent/checks", """
                 {"_service_maintenance:web1":{"CheckID":"_service_maintenance:web1","ServiceID":"web1","Notes":"why"},
                  "_node_maintenance":{"CheckID":"_node_maintenance","Notes":"disk swap"},"other":{"CheckID":"other"}}
                 """);
@@ -112,7 +112,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Raft_peers_are_listed()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/raft/configuration?stale=", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/raft/configuration?stale=", """
             {"Servers":[{"ID":"id1","Node":"n1","Address":"127.0.0.1:8300","Leader":true,"ProtocolVersion":"3","Voter":true}]}
             """);
         Assert.Equal("Node  ID   Address         State   Voter  RaftProtocol\nn1    id1  127.0.0.1:8300  leader  true   3\n",
@@ -124,7 +124,7 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Leave_and_reload_print_their_result()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/leave", "").Answer("PUT /v1/agent/reload", "");
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/agent/leave", "").Respond("PUT /v1/agent/reload", "");
         Assert.Equal(new CliRun(0, "Graceful leave complete\n", ""), await agent.Run("leave"));
         Assert.Equal(new CliRun(0, "Configuration reload triggered\n", ""), await agent.Run("reload"));
         CliRun wrong = await agent.Run("leave", "x");
@@ -136,13 +136,13 @@ public sealed class ClusterCommandTests
     public async Task Unreachable_agent_and_invalid_settings_are_reported()
     {
         Assert.Equal("Error listing datacenters: Get \"http://127.0.0.1:1/v1/catalog/datacenters\": "
-            + $"dial tcp 127.0.0.1:1: connect: connection refused{CliRun.AddressHint}\n", (await CliRun.Of("catalog", "datacenters", "-http-addr=127.0.0.1:1")).Error);
-        Assert.Equal("Error connecting to Consul agent: Unknown protocol scheme: zz\n", (await CliRun.Of("info", "-http-addr=zz://x")).Error);
+            + $"dial tcp 127.0.0.1:1: connect: connection refused{CliRun.AddressHint}\n", (await CliRun.Create("catalog", "datacenters", "-http-addr=127.0.0.1:1")).Error);
+        Assert.Equal("Error connecting to Consul agent: Unknown protocol scheme: zz\n", (await CliRun.Create("info", "-http-addr=zz://x")).Error);
         Assert.Equal("Error connecting to Consul agent: Error loading token file: open /no/f: no such file or directory\n",
-            (await CliRun.Of("info", "-token-file=/no/f")).Error);
+            (await CliRun.Create("info", "-token-file=/no/f")).Error);
         Assert.Equal("Error connecting to Consul agent: Error loading CA File: open /no/f: no such file or directory (correct -ca-file or CONSUL_CACERT)\n",
-            (await CliRun.Of("info", "-ca-file=/no/f")).Error);
+            (await CliRun.Create("info", "-ca-file=/no/f")).Error);
         Assert.Equal("Error initializing client: Unknown protocol scheme: zz\n",
-            (await CliRun.Of(["operator", "raft", "list-peers"], new() { ["CONSUL_HTTP_ADDR"] = "zz://x" })).Error);
+            (await CliRun.Create(["operator", "raft", "list-peers"], new() { ["CONSUL_HTTP_ADDR"] = "zz://x" })).Error);
     }
 }

@@ -8,7 +8,7 @@ public sealed class CommandDispatcherTests
     [InlineData("-flag x kv", 127)]
     public async Task An_unknown_command_lists_the_commands_on_stderr(string line, int exit)
     {
-        CliRun run = await CliRun.Of(Words(line));
+        CliRun run = await CliRun.Create(Words(line));
         Assert.Equal(exit, run.Exit);
         Assert.StartsWith("Usage: consul-fast [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n", run.Error);
         Assert.Contains("\n\n", run.Error[run.Error.IndexOf("    version", StringComparison.Ordinal)..]);
@@ -21,7 +21,7 @@ public sealed class CommandDispatcherTests
     [InlineData("--help")]
     public async Task Top_level_help_goes_to_stdout(string line)
     {
-        CliRun run = await CliRun.Of(Words(line));
+        CliRun run = await CliRun.Create(Words(line));
         Assert.Equal(0, run.Exit);
         Assert.StartsWith("Usage: consul-fast [--version]", run.Out);
     }
@@ -34,7 +34,7 @@ public sealed class CommandDispatcherTests
     [InlineData("operator raft list-peers -h", "Usage: consul-fast operator raft list-peers")]
     public async Task Help_of_a_command_goes_to_stdout(string line, string start)
     {
-        CliRun run = await CliRun.Of(Words(line));
+        CliRun run = await CliRun.Create(Words(line));
         Assert.Equal(0, run.Exit);
         Assert.StartsWith(start, run.Out);
         Assert.False(run.Out.EndsWith("\n\n", StringComparison.Ordinal));
@@ -45,7 +45,7 @@ public sealed class CommandDispatcherTests
     [InlineData("kv nosuch")]
     public async Task A_group_alone_prints_its_help_and_fails(string line)
     {
-        CliRun run = await CliRun.Of(Words(line));
+        CliRun run = await CliRun.Create(Words(line));
         Assert.Equal(1, run.Exit);
         Assert.Contains("Subcommands:\n    delete      Removes", run.Error);
     }
@@ -65,7 +65,7 @@ public sealed class CommandDispatcherTests
     [InlineData("join 10.0.0.1 -wan", "Flags must come before the arguments, but -wan comes after them")]
     public async Task Typo_is_reported_last_with_a_suggestion(string line, string last)
     {
-        CliRun run = await CliRun.Of(Words(line));
+        CliRun run = await CliRun.Create(Words(line));
         Assert.NotEqual(0, run.Exit);
         Assert.Equal(last, run.Error.TrimEnd('\n').Split('\n')[^1]);
     }
@@ -73,7 +73,7 @@ public sealed class CommandDispatcherTests
     [Fact]
     public async Task Flags_before_the_command_are_rejected()
     {
-        CliRun run = await CliRun.Of("-stale=1", "info");
+        CliRun run = await CliRun.Create("-stale=1", "info");
         Assert.Equal(1, run.Exit);
         Assert.StartsWith("Invalid flags before the subcommand. If these flags are for\n"
             + "the subcommand, please put them after the subcommand.\n\nUsage: consul-fast info", run.Error);
@@ -82,7 +82,7 @@ public sealed class CommandDispatcherTests
     [Fact]
     public async Task An_unknown_flag_prints_the_flag_usage()
     {
-        CliRun run = await CliRun.Of("reload", "-bogus");
+        CliRun run = await CliRun.Create("reload", "-bogus");
         Assert.Equal(1, run.Exit);
         Assert.StartsWith("flag provided but not defined: -bogus\nUsage:\n  -ca-file value\n    \t", run.Error);
     }
@@ -92,7 +92,7 @@ public sealed class CommandDispatcherTests
     {
         foreach (Daemon.Cli.ICommand command in Daemon.Host.CommandList.All())
         {
-            CliRun run = await CliRun.Of([.. command.Name.Split(' '), "-h"]);
+            CliRun run = await CliRun.Create([.. command.Name.Split(' '), "-h"]);
             Assert.Equal(0, run.Exit);
             Assert.StartsWith($"Usage: consul-fast {command.Name}", run.Out);
             Assert.All(run.Out.Split('\n').Where(line => line.StartsWith("     ", StringComparison.Ordinal)), line => Assert.True(line.Length <= 80, line));

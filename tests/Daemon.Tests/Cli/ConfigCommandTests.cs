@@ -67,7 +67,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
         Assert.Equal(31, made);
     }
 
-    private Task<CliRun> RunAsync(string[] args, string input) => CliRun.Of(
+    private Task<CliRun> RunAsync(string[] args, string input) => CliRun.Create(
         [.. args.Select(word => File.Exists(Path.Combine(_directory, word)) || word == "nofile" ? Path.Combine(_directory, word) : word)],
         new() { ["CONSUL_HTTP_ADDR"] = _server.Http.Client.BaseAddress!.ToString() }, Encoding.UTF8.GetBytes(input));
 

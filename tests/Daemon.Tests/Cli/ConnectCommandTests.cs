@@ -7,7 +7,7 @@ public sealed class ConnectCommandTests
     [Fact]
     public async Task Get_config_prints_tab_indented_json()
     {
-        using StubAgent agent = new StubAgent().Answer(
+        using StubAgent agent = new StubAgent().Respond(
             "GET " + Path, """{"Provider":"consul","Config":{"LeafCertTTL":"50h"},"State":null,"ForceWithoutCrossSigning":false,"CreateIndex":5,"ModifyIndex":21}""");
         Assert.Equal(
             new CliRun(
@@ -25,15 +25,15 @@ public sealed class ConnectCommandTests
         try
         {
             await File.WriteAllTextAsync(file, """{"Provider":"consul","Config":{"LeafCertTTL":"49h"},"Novelty":1}""");
-            using StubAgent agent = new StubAgent().Answer("PUT " + Path, "");
+            using StubAgent agent = new StubAgent().Respond("PUT " + Path, "");
             Assert.Equal(new CliRun(0, "Configuration updated!\n", ""), await agent.Run("connect", "ca", "set-config", "-config-file", file));
             Assert.Equal(
                 $$"""PUT {{Path}} {"Provider":"consul","Config":{"LeafCertTTL":"49h"},"State":null,"ForceWithoutCrossSigning":false,"CreateIndex":0,"ModifyIndex":0}""",
                 agent.Requests[0]);
-            using StubAgent refusing = new StubAgent { Otherwise = (500, "could not initialize provider: unknown CA provider \"zz\"") };
+            using StubAgent rejecting = new StubAgent { Otherwise = (500, "could not initialize provider: unknown CA provider \"zz\"") };
             Assert.Equal(
                 new CliRun(1, "", "Error setting CA configuration: Unexpected response code: 500 (could not initialize provider: unknown CA provider \"zz\")\n"),
-                await refusing.Run("connect", "ca", "set-config", "-config-file", file));
+                await rejecting.Run("connect", "ca", "set-config", "-config-file", file));
         }
         finally
         {

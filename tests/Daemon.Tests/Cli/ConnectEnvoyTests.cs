@@ -17,13 +17,13 @@ public sealed class ConnectEnvoyTests : IDisposable
     public ConnectEnvoyTests()
     {
         string ingress = Gateway("ingress", "ing1", "ing"), mesh = Gateway("mesh", "mg1", "mesh-gateway");
-        _agent.Answer("GET /v1/agent/services", $$"""{"web1-sidecar-proxy":{{Sidecar}},"ing1":{{ingress}},"mg1":{{mesh}}}""")
-            .Answer("GET /v1/agent/service/web1-sidecar-proxy", Sidecar)
-            .Answer("GET /v1/agent/service/ing1", ingress)
-            .Answer("GET /v1/agent/service/mg1", mesh)
-            .Answer("GET /v1/agent/service/ing", Gateway("ingress", "ing", "ing"))
-            .Answer("GET /v1/agent/service/gw", Gateway("mesh", "gw", "gw"))
-            .Answer("PUT /v1/agent/service/register", "");
+        _agent.Respond("GET /v1/agent/services", $$"""{"web1-sidecar-proxy":{{Sidecar}},"ing1":{{ingress}},"mg1":{{mesh}}}""")
+            .Respond("GET /v1/agent/service/web1-sidecar-proxy", Sidecar)
+            .Respond("GET /v1/agent/service/ing1", ingress)
+            .Respond("GET /v1/agent/service/mg1", mesh)
+            .Respond("GET /v1/agent/service/ing", Gateway("ingress", "ing", "ing"))
+            .Respond("GET /v1/agent/service/gw", Gateway("mesh", "gw", "gw"))
+            .Respond("PUT /v1/agent/service/register", "");
     }
 
     [Fact]
@@ -46,8 +46,8 @@ public sealed class ConnectEnvoyTests : IDisposable
     [Fact]
     public async Task Nomad_gets_its_relative_socket_path_and_no_ready_listener()
     {
-        _agent.Answer("GET /v1/agent/self?ns=default", "Permission denied", 403)
-            .Answer("GET /v1/agent/service/web1-sidecar-proxy?ns=default", Sidecar);
+        _agent.Respond("GET /v1/agent/self?ns=default", "Permission denied", 403)
+            .Respond("GET /v1/agent/service/web1-sidecar-proxy?ns=default", Sidecar);
         CliRun run = await RunAsync(
             "-grpc-addr", "unix://alloc/tmp/consul_grpc.sock", "-http-addr", _agent.Address, "-admin-bind", "127.0.0.2:19001",
             "-address", "127.0.0.1:19101", "-proxy-id", "web1-sidecar-proxy", "-bootstrap", "-token", "secret", "-namespace", "default");
@@ -69,7 +69,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     [InlineData("unix:///s", -1, 2, "/s", true)]
     public async Task Scheme_or_the_ports_of_the_agent_select_TLS(string address, int plaintext, int tls, string target, bool usesTls)
     {
-        _agent.Answer("GET /v1/agent/self", $$"""{"xDS":{"Ports":{"Plaintext":{{plaintext}},"TLS":{{tls}} } } }""");
+        _agent.Respond("GET /v1/agent/self", $$"""{"xDS":{"Ports":{"Plaintext":{{plaintext}},"TLS":{{tls}} } } }""");
         CliRun run = await RunAsync("-bootstrap", "-sidecar-for", "web1", "-grpc-addr", address);
         Assert.Equal((target, usesTls ? "" : null), ReadAgent(JsonNode.Parse(run.Out)!));
         Assert.Equal(usesTls, run.Error.Contains("will not verify the agent's certificate", StringComparison.Ordinal));
@@ -81,7 +81,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     [InlineData("Permission denied", 403, 8502, "403 (Permission denied)")]
     public async Task Port_falls_back_to_the_debug_configuration_and_the_default(string self, int status, int port, string warning)
     {
-        _agent.Answer("GET /v1/agent/self", self, status);
+        _agent.Respond("GET /v1/agent/self", self, status);
         CliRun run = await RunAsync("-bootstrap", "-sidecar-for", "web1");
         Assert.Equal(($"127.0.0.1:{port}", null), ReadAgent(JsonNode.Parse(run.Out)!));
         Assert.Contains(warning, run.Error, StringComparison.Ordinal);
@@ -138,7 +138,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     [Fact]
     public async Task Proxy_configuration_applies_unless_it_is_disabled()
     {
-        _agent.Answer("GET /v1/agent/service/p", """{"Kind":"connect-proxy","Proxy":{"Config":{"envoy_stats_flush_interval":"7s"}}}""");
+        _agent.Respond("GET /v1/agent/service/p", """{"Kind":"connect-proxy","Proxy":{"Config":{"envoy_stats_flush_interval":"7s"}}}""");
         Assert.Contains("\"7s\"", (await RunAsync("-bootstrap", "-proxy-id=p")).Out, StringComparison.Ordinal);
         Assert.DoesNotContain("\"7s\"", (await RunAsync("-bootstrap", "-proxy-id=p", "-no-central-config")).Out, StringComparison.Ordinal);
     }
@@ -146,7 +146,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     [Fact]
     public async Task Flags_of_newer_Consul_versions_take_effect()
     {
-        _agent.Answer("GET /v1/catalog/node-services/n1?merge-central-config=", """
+        _agent.Respond("GET /v1/catalog/node-services/n1?merge-central-config=", """
             {"Node":{"Datacenter":"dc7"},"Services":[{"ID":"other"},
              {"ID":"p","Kind":"connect-proxy","Proxy":{"Config":{"envoy_prometheus_bind_addr":"127.0.0.1:9102"}}}]}
             """);
@@ -167,7 +167,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     [Fact]
     public async Task Partition_tags_follow_the_API_version()
     {
-        CliRun run = await CliRun.Of(
+        CliRun run = await CliRun.Create(
             ["connect", "envoy", "-bootstrap", "-sidecar-for=web1"],
             new() { ["CONSUL_HTTP_ADDR"] = _agent.Address, ["CONSUL_FAST_API_VERSION"] = "1.21" });
         Assert.Equal(
@@ -188,7 +188,8 @@ public sealed class ConnectEnvoyTests : IDisposable
     }
 
     private Task<CliRun> RunAsync(params string[] args) =>
-        CliRun.Of(["connect", "envoy", .. args], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new ConnectEnvoyCommand()]);
+        CliRun.Create(
+            ["connect", "envoy", .. args], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new ConnectEnvoyCommand()]);
 
     private static string Gateway(string kind, string id, string service) =>
         $$"""{"Kind":"{{kind}}-gateway","ID":"{{id}}","Service":"{{service}}","Datacenter":"dc1","Proxy":{} }""";

@@ -57,7 +57,7 @@ public sealed class ConnectExposeTests : IAsyncLifetime
 
     private async Task<string> RunAsync(string flags)
     {
-        CliRun run = await CliRun.Of(["connect", "expose", .. flags.Split(' ')], new() { ["CONSUL_HTTP_ADDR"] = _server.Http.Client.BaseAddress!.ToString() }, []);
+        CliRun run = await CliRun.Create(["connect", "expose", .. flags.Split(' ')], new() { ["CONSUL_HTTP_ADDR"] = _server.Http.Client.BaseAddress!.ToString() }, []);
         return $"{run.Exit} {run.Out}{run.Error}";
     }
 }

@@ -10,11 +10,11 @@ public sealed class DebugCommandTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("debug").FullName;
     private readonly StubAgent _agent = new StubAgent { Otherwise = (404, "not here") }
-        .Answer("GET /v1/agent/self", """{"Member":{"Name":"n"},"Config":{"Version":"1.10.12","Revision":"r"}}""")
-        .Answer("GET /v1/agent/host", """{"Host":{"uptime":1,"hostname":"h"},"CollectionTime":1798111378602177500}""")
-        .Answer("GET /v1/agent/members?wan=1", """[{"Name":"n","Addr":"127.0.0.1"}]""")
-        .Answer("GET /v1/agent/metrics", """{"Timestamp":"t","Gauges":[]}""")
-        .Answer("GET /v1/agent/monitor?loglevel=DEBUG", "one\ntwo\n");
+        .Respond("GET /v1/agent/self", """{"Member":{"Name":"n"},"Config":{"Version":"1.10.12","Revision":"r"}}""")
+        .Respond("GET /v1/agent/host", """{"Host":{"uptime":1,"hostname":"h"},"CollectionTime":1798111378602177500}""")
+        .Respond("GET /v1/agent/members?wan=1", """[{"Name":"n","Addr":"127.0.0.1"}]""")
+        .Respond("GET /v1/agent/metrics", """{"Timestamp":"t","Gauges":[]}""")
+        .Respond("GET /v1/agent/monitor?loglevel=DEBUG", "one\ntwo\n");
 
     public void Dispose()
     {
@@ -29,10 +29,10 @@ public sealed class DebugCommandTests : IDisposable
         Assert.Equal(0, run.Exit);
         Assert.Contains("==> Capture successful ", run.Out, StringComparison.Ordinal);
         Assert.EndsWith($"    Saved debug archive: {Output}.tar.gz\n", run.Out, StringComparison.Ordinal);
-        string[] refused = ["heap profile", "goroutine profile", "cpu profile", "trace"];
-        IEnumerable<string> faults = refused.Select(static what =>
+        string[] rejection = ["heap profile", "goroutine profile", "cpu profile", "trace"];
+        IEnumerable<string> errors = rejection.Select(static what =>
             $"==> Error encountered during collection: failed to collect {what}: Unexpected response code: 404 (not here)");
-        Assert.Equal(faults.Order(), run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
+        Assert.Equal(errors.Order(), run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order());
         Assert.Equal([Output + ".tar.gz"], Directory.GetFileSystemEntries(_folder));
         SortedDictionary<string, string> files = await ReadArchiveAsync();
         Assert.Equal("{\n\t\"CollectionTime\": 1798111378602177500,\n\t\"Host\": {\n\t\t\"hostname\": \"h\",\n\t\t\"uptime\": 1\n\t}\n}",
@@ -63,16 +63,16 @@ public sealed class DebugCommandTests : IDisposable
     [InlineData("Capture validation failed: target not found: zz", "-capture=zz")]
     [InlineData("Capture validation failed: output directory already exists: /", "-output=/")]
     [InlineData("debug: Too many arguments provided, expected 0", "word")]
-    public async Task Invalid_arguments_are_rejected_before_capturing(string fault, string argument)
+    public async Task Invalid_arguments_are_rejected_before_capturing(string error, string argument)
     {
         CliRun run = await _agent.Run("debug", argument);
-        Assert.Equal(new CliRun(1, "", $"==> {fault}\n"), run);
+        Assert.Equal(new CliRun(1, "", $"==> {error}\n"), run);
     }
 
     private string Output => _folder + "/out";
 
     private Task<CliRun> Run(params string[] flags) =>
-        CliRun.Of(["debug", .. flags], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new DebugCommand(Quick)]);
+        CliRun.Create(["debug", .. flags], new() { ["CONSUL_HTTP_ADDR"] = _agent.Address }, commands: [new DebugCommand(Quick)]);
 
     private async Task<SortedDictionary<string, string>> ReadArchiveAsync()
     {

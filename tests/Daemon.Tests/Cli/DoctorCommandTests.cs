@@ -70,7 +70,7 @@ public sealed class DoctorCommandTests
     public async Task Removed_server_is_found_through_bootstrap_expect(int[] expectations, string expected)
     {
         using StubAgent agent = CreateAgent([.. expectations.Select(static (expect, i) => Server($"s{i}", expect))])
-            .Answer("GET /v1/agent/members", """
+            .Respond("GET /v1/agent/members", """
                 [{"Name":"s0","Status":1,"Tags":{"role":"consul"}},{"Name":"gone","Status":3,"Tags":{"role":"consul"}},
                 {"Name":"client","Status":4,"Tags":{"role":"node"}}]
                 """);
@@ -83,7 +83,7 @@ public sealed class DoctorCommandTests
         string[] names = ["s1", "s2", "s3"];
         IEnumerable<string> members = names.Select(static name => $$$"""{"Name":"{{{name}}}","Status":1,"Tags":{"role":"consul"}}""");
         using StubAgent agent = CreateAgent([.. names.Select(static name => Server(name, expect: 5))])
-            .Answer("GET /v1/agent/members", $"[{string.Join(',', members)}]");
+            .Respond("GET /v1/agent/members", $"[{string.Join(',', members)}]");
         CliRun run = await agent.Run("doctor", "-only=cluster");
         Assert.Equal(0, run.Exit);
         Assert.StartsWith("ADVISORY  quorum: the cluster has 3 of the 5 servers", run.Out, StringComparison.Ordinal);
@@ -94,7 +94,7 @@ public sealed class DoctorCommandTests
     [InlineData("Member 's2' part of wrong cluster 'a' (expected 'b')", 2, "WARNING  ")]
     public async Task Single_leader_gets_a_warning_only_if_a_peer_rejects_it(string error, int exit, string severity)
     {
-        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(stats: $$""" "join":{"last_error":"{{error}}"} """));
+        using StubAgent agent = CreateAgent(Server("s1")).Respond("GET /v1/agent/self", Self(stats: $$""" "join":{"last_error":"{{error}}"} """));
         CliRun run = await agent.Run("doctor", "-only=cluster");
         Assert.Equal(exit, run.Exit);
         Assert.StartsWith($"{severity} membership: s1 has not joined another agent", run.Out, StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class DoctorCommandTests
     public async Task Gossip_key_problems_are_reported_without_the_keys()
     {
         using StubAgent agent = CreateAgent(Server("s1"))
-            .Answer("GET /v1/operator/keyring", """[{"WAN":false,"Datacenter":"dc1","NumNodes":3,"Keys":{"x=":3,"secret=":2},"PrimaryKeys":{"x=":2,"secret=":1}}]""");
+            .Respond("GET /v1/operator/keyring", """[{"WAN":false,"Datacenter":"dc1","NumNodes":3,"Keys":{"x=":3,"secret=":2},"PrimaryKeys":{"x=":2,"secret=":1}}]""");
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
         Assert.Contains("CRITICAL  gossip keys: a key is installed on only 2 of 3 members of the dc1 LAN pool", run.Out, StringComparison.Ordinal);
@@ -123,13 +123,13 @@ public sealed class DoctorCommandTests
     [Fact]
     public async Task Unhealthy_services_are_reported_without_advice_to_delete_them()
     {
-        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/internal/ui/nodes?stale=", FailingService[..^1] + """
+        using StubAgent agent = CreateAgent(Server("s1")).Respond("GET /v1/internal/ui/nodes?stale=", FailingService[..^1] + """
             ,{"Node":"n1","Services":[{"ID":"web"},{"ID":"db"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
             {"Node":"n3","Services":[{"ID":"postgres"}],"Checks":[]},
             {"Node":"n4","Meta":{"external-node":"true"},"Services":[{"ID":"cloud"}],"Checks":[]},
             {"Node":"s1","Services":[{"ID":"a"}],"Checks":[{"CheckID":"_service_maintenance:a","Status":"critical","ServiceID":"a","Notes":"disk"}]}]
             """);
-        CliRun run = await CliRun.Of("doctor", "-only=services", $"-http-addr={agent.Address}");
+        CliRun run = await CliRun.Create("doctor", "-only=services", $"-http-addr={agent.Address}");
         Assert.Equal(
             $"""
             CRITICAL  services: the agent on n1 has failed, so its 2 services are excluded from DNS and health queries. Restart the agent, or restore the network to it
@@ -169,7 +169,7 @@ public sealed class DoctorCommandTests
     [Fact]
     public async Task Disabled_protections_are_advisories_and_not_listed_as_healthy()
     {
-        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(config: "", stats: """ "serf_lan":{"encrypted":"false"} """));
+        using StubAgent agent = CreateAgent(Server("s1")).Respond("GET /v1/agent/self", Self(config: "", stats: """ "serf_lan":{"encrypted":"false"} """));
         CliRun run = await agent.Run("doctor");
         Assert.Equal(0, run.Exit);
         Assert.Contains("ADVISORY  certificates: s1 does not use TLS for RPCs", run.Out, StringComparison.Ordinal);
@@ -185,7 +185,7 @@ public sealed class DoctorCommandTests
     [InlineData("deny", "allow", "acls: s1 allows requests that match no rule")]
     public async Task Partly_enabled_protection_is_an_advisory(string secure, string insecure, string finding)
     {
-        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/agent/self", Self(Secured.Replace(secure, insecure, StringComparison.Ordinal)));
+        using StubAgent agent = CreateAgent(Server("s1")).Respond("GET /v1/agent/self", Self(Secured.Replace(secure, insecure, StringComparison.Ordinal)));
         Assert.StartsWith($"ADVISORY  {finding}", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
     }
 
@@ -201,7 +201,7 @@ public sealed class DoctorCommandTests
     [InlineData("", "", "Set retry_join")]
     public async Task Client_without_servers_is_told_the_cause(string stats, string config, string cause)
     {
-        using StubAgent agent = new StubAgent { Otherwise = (500, "No known Consul servers") }.Answer("GET /v1/agent/self", Self(config, stats));
+        using StubAgent agent = new StubAgent { Otherwise = (500, "No known Consul servers") }.Respond("GET /v1/agent/self", Self(config, stats));
         CliRun run = await agent.Run("doctor", "-only=cluster");
         Assert.Equal(2, run.Exit);
         Assert.StartsWith("CRITICAL  membership: ", run.Out, StringComparison.Ordinal);
@@ -213,7 +213,7 @@ public sealed class DoctorCommandTests
     [InlineData("rpc error making call: EOF", "the agent cannot send RPCs to the servers")]
     public async Task Client_that_cannot_resolve_the_token_is_still_diagnosed(string error, string finding)
     {
-        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Answer("GET /v1/status/leader", error, status: 500);
+        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Respond("GET /v1/status/leader", error, status: 500);
         Assert.StartsWith($"CRITICAL  membership: {finding}", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
     }
 
@@ -226,7 +226,7 @@ public sealed class DoctorCommandTests
     public async Task Dns_token_without_access_is_reported(string token, string isValid, string nodes, string services, int exit, string finding)
     {
         using StubAgent agent = CreateAgent(Server("s1"))
-            .Answer("GET /v1/internal/dns/access", $$"""{"Token":"{{token}}","IsValid":{{isValid}},"Nodes":"{{nodes}}","Services":"{{services}}"}""");
+            .Respond("GET /v1/internal/dns/access", $$"""{"Token":"{{token}}","IsValid":{{isValid}},"Nodes":"{{nodes}}","Services":"{{services}}"}""");
         CliRun run = await agent.Run("doctor");
         Assert.Equal(exit, run.Exit);
         Assert.StartsWith(finding, run.Out, StringComparison.Ordinal);
@@ -235,9 +235,9 @@ public sealed class DoctorCommandTests
     [Fact]
     public async Task Consul_servers_are_checked_through_autopilot_state()
     {
-        using StubAgent agent = CreateAgent().Answer("GET /v1/operator/servers", "", status: 404)
-            .Answer("GET /v1/agent/members", """[{"Name":"s1","Status":1,"Tags":{"role":"consul","expect":"3"}}]""")
-            .Answer("GET /v1/operator/autopilot/state", """
+        using StubAgent agent = CreateAgent().Respond("GET /v1/operator/servers", "", status: 404)
+            .Respond("GET /v1/agent/members", """[{"Name":"s1","Status":1,"Tags":{"role":"consul","expect":"3"}}]""")
+            .Respond("GET /v1/operator/autopilot/state", """
                 {"Servers":{"a":{"Name":"s1","Healthy":true,"NodeStatus":"alive","Version":"1.10.12"},
                 "b":{"Name":"s2","Healthy":false,"NodeStatus":"failed","Version":"1.10.12"}}}
                 """);
@@ -254,7 +254,7 @@ public sealed class DoctorCommandTests
         string consul = $$"""
             {"ID":"s2","Node":"s2","Status":"alive","InRaft":true,"Voter":true,"Answers":true,"Error":"{{RpcErrors.UnknownMethod("Operator.ServerReport")}}"}
             """;
-        using StubAgent agent = CreateAgent(Server("s1"), consul).Answer("GET /v1/operator/autopilot/state", """
+        using StubAgent agent = CreateAgent(Server("s1"), consul).Respond("GET /v1/operator/autopilot/state", """
             {"Servers":{"a":{"Name":"s1","Healthy":true,"Status":"leader"},"b":{"Name":"s2","Healthy":true,"Status":"voter"}}}
             """);
         Assert.Equal(new CliRun(0, "OK        membership, quorum\n", ""), await agent.Run("doctor", "-only=cluster"));
@@ -264,7 +264,7 @@ public sealed class DoctorCommandTests
     public async Task Checks_denied_by_acls_are_reported_and_affect_the_exit_code()
     {
         using StubAgent agent = new StubAgent { Otherwise = (403, "Permission denied") }
-            .Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"").Answer("GET /v1/internal/ui/nodes?stale=", "[]");
+            .Respond("GET /v1/status/leader", "\"10.0.0.1:8300\"").Respond("GET /v1/internal/ui/nodes?stale=", "[]");
         agent.Headers["X-Consul-Default-Acl-Policy"] = "deny";
         CliRun run = await agent.Run("doctor");
         Assert.Equal(1, run.Exit);
@@ -277,8 +277,8 @@ public sealed class DoctorCommandTests
     [Fact]
     public async Task Cluster_check_ignores_failing_services_and_needs_only_operator_read()
     {
-        using StubAgent agent = CreateAgent(Server("s1")).Answer("GET /v1/internal/ui/nodes?stale=", FailingService)
-            .Answer("GET /v1/agent/self", "Permission denied", status: 403);
+        using StubAgent agent = CreateAgent(Server("s1")).Respond("GET /v1/internal/ui/nodes?stale=", FailingService)
+            .Respond("GET /v1/agent/self", "Permission denied", status: 403);
         Assert.Equal(2, (await agent.Run("doctor")).Exit);
         Assert.Equal(new CliRun(0, "OK        membership, quorum\n", ""), await agent.Run("doctor", "-wait", "-only=cluster"));
     }
@@ -286,10 +286,10 @@ public sealed class DoctorCommandTests
     [Fact]
     public async Task Wait_retries_until_the_problem_is_gone()
     {
-        using StubAgent agent = CreateAgent(Server("s1", 2)).Answer("GET /v1/agent/members", "[]");
+        using StubAgent agent = CreateAgent(Server("s1", 2)).Respond("GET /v1/agent/members", "[]");
         Task<CliRun> waiting = agent.Run("doctor", "-wait", "-only=cluster", "-format=json");
         await Until.True(() => agent.Requests.Count > 3, () => "the first attempt has listed the servers");
-        agent.Answer("GET /v1/operator/servers", $"[{Server("s1", 2)},{Server("s2", 2)}]");
+        agent.Respond("GET /v1/operator/servers", $"[{Server("s1", 2)},{Server("s2", 2)}]");
         CliRun run = await waiting.WaitAsync(Until.Deadline);
         Assert.Equal(0, run.Exit);
         Assert.StartsWith("Waiting: the cluster has 1 of the 2 servers", run.Error, StringComparison.Ordinal);
@@ -326,14 +326,14 @@ public sealed class DoctorCommandTests
 
     /// <summary>Creates a secured agent that has no problems apart from those of the given servers.</summary>
     private static StubAgent CreateAgent(params string[] servers) => new StubAgent()
-        .Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"")
-        .Answer("GET /v1/operator/servers", $"[{string.Join(',', servers)}]")
-        .Answer("GET /v1/operator/raft/configuration", """
+        .Respond("GET /v1/status/leader", "\"10.0.0.1:8300\"")
+        .Respond("GET /v1/operator/servers", $"[{string.Join(',', servers)}]")
+        .Respond("GET /v1/operator/raft/configuration", """
             {"Servers":[{"ID":"s0","Voter":true},{"ID":"s1","Voter":true},{"ID":"s2","Voter":true},{"ID":"s3","Voter":true},{"ID":"back"}]}
             """)
-        .Answer("GET /v1/operator/keyring", "[]")
-        .Answer("GET /v1/agent/self", Self())
-        .Answer("GET /v1/agent/metrics", """{"Gauges":[]}""")
-        .Answer("GET /v1/internal/dns/access", """{"Token":"dns","IsValid":true,"Nodes":"all","Services":"all"}""")
-        .Answer("GET /v1/internal/ui/nodes?stale=", "[]");
+        .Respond("GET /v1/operator/keyring", "[]")
+        .Respond("GET /v1/agent/self", Self())
+        .Respond("GET /v1/agent/metrics", """{"Gauges":[]}""")
+        .Respond("GET /v1/internal/dns/access", """{"Token":"dns","IsValid":true,"Nodes":"all","Services":"all"}""")
+        .Respond("GET /v1/internal/ui/nodes?stale=", "[]");
 }

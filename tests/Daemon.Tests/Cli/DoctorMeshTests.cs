@@ -6,7 +6,7 @@ public sealed class DoctorMeshTests
     [Fact]
     public async Task Proxy_that_rejects_its_configuration_is_critical()
     {
-        using StubAgent agent = CreateAgent().Answer("GET /v1/agent/metrics", """
+        using StubAgent agent = CreateAgent().Respond("GET /v1/agent/metrics", """
             {"Gauges":[{"Name":"consul.xds.server.rejected_resources","Value":1,"Labels":{"proxy":"db-proxy"}},
                        {"Name":"consul.xds.server.rejected_resources","Value":0,"Labels":{"proxy":"web-proxy"}}]}
             """);
@@ -18,7 +18,7 @@ public sealed class DoctorMeshTests
     [Fact]
     public async Task Stored_value_that_Envoy_rejects_is_a_warning()
     {
-        using StubAgent agent = CreateAgent().Answer("GET /v1/config/service-intentions?stale=", """
+        using StubAgent agent = CreateAgent().Respond("GET /v1/config/service-intentions?stale=", """
             [{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"web","Permissions":[{"Action":"allow","HTTP":{"PathRegex":"*"}}]}]}]
             """);
         Assert.Contains(
@@ -27,6 +27,6 @@ public sealed class DoctorMeshTests
     }
 
     private static StubAgent CreateAgent() => new StubAgent { Otherwise = (200, "[]") }
-        .Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"")
-        .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"s1","Server":true},"DebugConfig":{},"Stats":{}}""");
+        .Respond("GET /v1/status/leader", "\"10.0.0.1:8300\"")
+        .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"s1","Server":true},"DebugConfig":{},"Stats":{}}""");
 }

@@ -20,7 +20,7 @@ public sealed class ExecCommandTests
     [InlineData("exec -")]
     public async Task Nothing_to_execute_shows_the_help(string line)
     {
-        CliRun run = await CliRun.Of(line.Split(' '));
+        CliRun run = await CliRun.Create(line.Split(' '));
         Assert.Equal((1, ""), (run.Exit, run.Out));
         Assert.StartsWith("Must specify a command to execute\n\nUsage: consul-fast exec ", run.Error);
     }
@@ -29,10 +29,10 @@ public sealed class ExecCommandTests
     public async Task Results_of_all_nodes_are_shown()
     {
         using StubAgent agent = Agent("n1/ack", "n1/exit", "n1/out/00000", "n1/out/00001", "n2/ack", "n2/exit", "n2/odd")
-            .Answer($"GET {Folder}/n1/out/00000", """[{"Key":"k","Value":"YQoKYgo="}]""")
-            .Answer($"GET {Folder}/n1/out/00001", """[{"Key":"k","Value":null}]""")
-            .Answer($"GET {Folder}/n1/exit", """[{"Key":"k","Value":"MA=="}]""")
-            .Answer($"GET {Folder}/n2/exit", """[{"Key":"k","Value":"LTE="}]""");
+            .Respond($"GET {Folder}/n1/out/00000", """[{"Key":"k","Value":"YQoKYgo="}]""")
+            .Respond($"GET {Folder}/n1/out/00001", """[{"Key":"k","Value":null}]""")
+            .Respond($"GET {Folder}/n1/exit", """[{"Key":"k","Value":"MA=="}]""")
+            .Respond($"GET {Folder}/n2/exit", """[{"Key":"k","Value":"LTE="}]""");
         CliRun run = await agent.Run("exec", "-verbose", "-wait=2s", "-wait-repl=0", "-node=n", "echo", "-n", "x");
         Assert.Equal((2, "Unknown key 'n2/odd', ignoring.\n"), (run.Exit, run.Error));
         Assert.StartsWith("""
@@ -76,8 +76,8 @@ public sealed class ExecCommandTests
     public async Task Session_in_a_remote_datacenter_uses_a_server_node_there()
     {
         using var agent = new StubAgent { Otherwise = (500, "no") };
-        agent.Answer("GET /v1/agent/self?dc=dc2", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")
-            .Answer("GET /v1/health/service/consul?dc=dc2&passing=1", """[{"Node":{"Node":"far"}}]""");
+        agent.Respond("GET /v1/agent/self?dc=dc2", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")
+            .Respond("GET /v1/health/service/consul?dc=dc2&passing=1", """[{"Node":{"Node":"far"}}]""");
         CliRun run = await agent.Run("exec", "-datacenter=dc2", "true");
         Assert.Equal(new CliRun(1, "", "Failed to create session: Unexpected response code: 500 (no)\n"), run);
         Assert.Equal(
@@ -90,12 +90,12 @@ public sealed class ExecCommandTests
     {
         string keys = string.Join(',', results.Prepend("job").Select(static name => $"\"_rexec/s1/{name}\""));
         return new StubAgent { Otherwise = (200, "true") }
-            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")
-            .Answer($"GET {Folder}/?keys=&wait=2000ms", $"[{keys}]", index: 1)
-            .Answer($"GET {Folder}/?index=1&keys=&wait=2000ms", "", status: 0)
-            .Answer("PUT /v1/session/create", """{"ID":"s1"}""")
-            .Answer($"PUT {Folder}/job?acquire=s1", "true")
-            .Answer("PUT /v1/event/fire/_rexec", """{"ID":"e1"}""")
-            .Answer("PUT /v1/event/fire/_rexec?node=n", """{"ID":"e1"}""");
+            .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")
+            .Respond($"GET {Folder}/?keys=&wait=2000ms", $"[{keys}]", index: 1)
+            .Respond($"GET {Folder}/?index=1&keys=&wait=2000ms", "", status: 0)
+            .Respond("PUT /v1/session/create", """{"ID":"s1"}""")
+            .Respond($"PUT {Folder}/job?acquire=s1", "true")
+            .Respond("PUT /v1/event/fire/_rexec", """{"ID":"e1"}""")
+            .Respond("PUT /v1/event/fire/_rexec?node=n", """{"ID":"e1"}""");
     }
 }

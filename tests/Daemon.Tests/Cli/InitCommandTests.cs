@@ -42,7 +42,7 @@ public sealed class InitCommandTests : IDisposable
             Assert.True(config.Tls is { VerifyIncomingRpc: true, VerifyOutgoing: true, VerifyServerHostname: true });
             Assert.Equal("127.0.0.1:8500", Assert.Single(config.Addresses.Http).EndPoint!.ToString());
             Assert.NotNull(AgentTls.Load(config, NullLogger.Instance));
-            Assert.Empty(ConfigPreflight.Of(config).Errors);
+            Assert.Empty(ConfigPreflight.Run(config).Errors);
         });
     }
 
@@ -103,12 +103,12 @@ public sealed class InitCommandTests : IDisposable
     [Fact]
     public async Task Failed_write_removes_only_what_was_created()
     {
-        string obstacle = Path.Combine(Directory.CreateDirectory(Root).FullName, "hosts");
-        File.WriteAllText(obstacle, "mine");
+        string blocker = Path.Combine(Directory.CreateDirectory(Root).FullName, "hosts");
+        File.WriteAllText(blocker, "mine");
         CliRun run = await RunAsync("init", Hosts);
         Assert.Equal(1, run.Exit);
         Assert.EndsWith("Nothing was written.\n", run.Error, StringComparison.Ordinal);
-        Assert.Equal([obstacle], Directory.GetFileSystemEntries(Root));
+        Assert.Equal([blocker], Directory.GetFileSystemEntries(Root));
     }
 
     [Theory]
@@ -138,7 +138,8 @@ public sealed class InitCommandTests : IDisposable
         return loaded.Config;
     }
 
-    private Task<CliRun> RunAsync(string command, string flags) => CliRun.Of([.. command.Split(' '), $"-dir={Root}", .. flags.Split(' ')]);
+    private Task<CliRun> RunAsync(string command, string flags) =>
+        CliRun.Create([.. command.Split(' '), $"-dir={Root}", .. flags.Split(' ')]);
 
     private string[] FindFiles(string text) =>
     [

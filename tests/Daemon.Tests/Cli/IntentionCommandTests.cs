@@ -41,9 +41,9 @@ public sealed partial class IntentionCommandTests
             string[] args = [.. recorded.GetProperty("args").EnumerateArray().Select(arg => arg.GetString()!.Replace("i.json", file))];
             // The row in `Later` is stripped from the actual output, because the recording created that intention later.
             string expected = Text(recorded, "stdout") + Text(recorded, "stderr") + recorded.GetProperty("exit").GetInt32();
-            CliRun run = await CliRun.Of(args, environment);
-            string given = Lasting(run.Out).Replace(Later, "") + Lasting(run.Error) + run.Exit;
-            if (given != expected) wrong.Add($"{string.Join(' ', args)}:\n{given}\ninstead of\n{expected}");
+            CliRun run = await CliRun.Create(args, environment);
+            string actual = Lasting(run.Out).Replace(Later, "") + Lasting(run.Error) + run.Exit;
+            if (actual != expected) wrong.Add($"{string.Join(' ', args)}:\n{actual}\ninstead of\n{expected}");
         }
 
         File.Delete(file);
@@ -54,8 +54,8 @@ public sealed partial class IntentionCommandTests
 
     private static string Text(JsonElement recorded, string name) => Lasting(recorded.GetProperty(name).GetString()!);
 
-    private static string Lasting(string text) => OfTheMoment().Replace(text, "…");
+    private static string Lasting(string text) => IsTransient().Replace(text, "…");
 
     [GeneratedRegex("""[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\w+day, (?!01-Jan-01)[\w-]+ [\d:]+""")]
-    private static partial Regex OfTheMoment();
+    private static partial Regex IsTransient();
 }

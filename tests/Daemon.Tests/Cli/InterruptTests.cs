@@ -18,11 +18,11 @@ public sealed class InterruptTests
     private static async Task GivesUpAsync(string beginning, params string[] args)
     {
         using StubAgent agent = new StubAgent { Otherwise = (0, "") }
-            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n","Datacenter":"dc1"}}""");
+            .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"n","Datacenter":"dc1"}}""");
         using var interrupt = new CancellationTokenSource();
         agent.Hanging += interrupt.Cancel;
 
-        CliRun run = await CliRun.Of(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, cancellation: interrupt.Token).WaitAsync(s_limit);
+        CliRun run = await CliRun.Create(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, cancellation: interrupt.Token).WaitAsync(s_limit);
 
         Assert.Equal(1, run.Exit);
         Assert.StartsWith(beginning, run.Error, StringComparison.Ordinal);

@@ -11,7 +11,7 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Get_prints_the_value()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/kv/a/b", Entry);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/kv/a/b", Entry);
         CliRun run = await agent.Run("kv", "get", "/a/b");
         Assert.Equal(new CliRun(0, "hello\n", ""), run);
     }
@@ -19,7 +19,7 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Get_writes_binary_values()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/kv/k", """[{"Key":"k","Value":"/wD+"}]""");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/kv/k", """[{"Key":"k","Value":"/wD+"}]""");
         Assert.Equal("\u00ff\u0000\u00fe\n", (await agent.Run("kv", "get", "k")).Out);
         Assert.Equal("/wD+\n", (await agent.Run("kv", "get", "-base64", "k")).Out);
     }
@@ -27,7 +27,7 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Get_detailed_prints_all_fields()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/kv/a/b", Entry);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/kv/a/b", Entry);
         CliRun run = await agent.Run("kv", "get", "-detailed", "a/b");
         Assert.Equal("CreateIndex      26\nFlags            0\nKey              a/b\nLockIndex        0\n"
             + "ModifyIndex      26\nSession          -\nValue            hello\n", run.Out);
@@ -37,8 +37,8 @@ public sealed class KvCommandTests
     public async Task Get_recursive_and_keys_print_lines()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/kv/?recurse=", """[{"Key":"a","Value":"MQ=="},{"Key":"b","Value":null}]""")
-            .Answer("GET /v1/kv/?keys=&separator=%2F", """["a","b/"]""");
+            .Respond("GET /v1/kv/?recurse=", """[{"Key":"a","Value":"MQ=="},{"Key":"b","Value":null}]""")
+            .Respond("GET /v1/kv/?keys=&separator=%2F", """["a","b/"]""");
         Assert.Equal("a:1\nb:\n", (await agent.Run("kv", "get", "-recurse")).Out);
         Assert.Equal("a\nb/\n", (await agent.Run("kv", "get", "-keys")).Out);
     }
@@ -67,7 +67,7 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Put_lets_the_agent_reject_an_empty_key()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/kv/", "Missing key name", 400);
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/kv/", "Missing key name", 400);
         Assert.Equal(
             new CliRun(1, "", "Error! Failed writing data: Unexpected response code: 400 (Missing key name)\n"), await agent.Run("kv", "put", "", "x"));
     }
@@ -76,8 +76,9 @@ public sealed class KvCommandTests
     public async Task Put_sends_data_and_flags_and_prints_the_result()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("PUT /v1/kv/k%20%3F?flags=42", "true").Answer("PUT /v1/kv/k?acquire=s", "false")
-            .Answer("PUT /v1/kv/k?cas=0", "false").Answer("PUT /v1/kv/k?cas=9", "false").Answer("PUT /v1/kv/k", "Permission denied", 403);
+            .Respond("PUT /v1/kv/k%20%3F?flags=42", "true").Respond("PUT /v1/kv/k?acquire=s", "false")
+            .Respond("PUT /v1/kv/k?cas=0", "false").Respond("PUT /v1/kv/k?cas=9", "false").Respond(
+                "PUT /v1/kv/k", "Permission denied", 403);
         Assert.Equal(new CliRun(0, "Success! Data written to: k ?\n", ""), await agent.Run("kv", "put", "-flags=42", "k ?", "v"));
         Assert.Equal("PUT /v1/kv/k%20%3F?flags=42 v", agent.Requests[0]);
         Assert.Equal("Error! Did not acquire lock\n", (await agent.Run("kv", "put", "-acquire", "-session=s", "k", "v")).Error);
@@ -93,8 +94,8 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Put_reads_standard_input_and_base64()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/kv/k", "true");
-        await CliRun.Of(["kv", "put", "-http-addr=" + agent.Address, "k", "-"], [], Encoding.UTF8.GetBytes("piped"));
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/kv/k", "true");
+        await CliRun.Create(["kv", "put", "-http-addr=" + agent.Address, "k", "-"], [], Encoding.UTF8.GetBytes("piped"));
         await agent.Run("kv", "put", "-base64", "k", "aGVsbG8=");
         await agent.Run("kv", "put", "k", "-literal");
         Assert.Equal(["PUT /v1/kv/k piped", "PUT /v1/kv/k hello", "PUT /v1/kv/k -literal"], agent.Requests);
@@ -113,7 +114,7 @@ public sealed class KvCommandTests
     public async Task Delete_prints_the_result(string line, string expectedOut, string expectedError)
     {
         using StubAgent agent = new StubAgent()
-            .Answer("DELETE /v1/kv/k", "true").Answer("DELETE /v1/kv/k?recurse=", "true").Answer("DELETE /v1/kv/k?cas=3", "false");
+            .Respond("DELETE /v1/kv/k", "true").Respond("DELETE /v1/kv/k?recurse=", "true").Respond("DELETE /v1/kv/k?cas=3", "false");
         CliRun run = await agent.Run(["kv", "delete", .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         Assert.Equal(new CliRun(expectedError.Length == 0 ? 0 : 1, expectedOut, expectedError), run);
     }
@@ -121,7 +122,7 @@ public sealed class KvCommandTests
     [Fact]
     public async Task Export_prints_what_import_reads()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/kv/a?recurse=", Entry).Answer("PUT /v1/kv/p/a/b", "true");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/kv/a?recurse=", Entry).Respond("PUT /v1/kv/p/a/b", "true");
         CliRun export = await agent.Run("kv", "export", "a");
         Assert.Equal("[\n\t{\n\t\t\"key\": \"a/b\",\n\t\t\"flags\": 0,\n\t\t\"value\": \"aGVsbG8=\"\n\t}\n]\n", export.Out);
         CliRun import = await agent.Run("kv", "import", "-prefix=p/", export.Out);

@@ -14,9 +14,9 @@ public sealed class KvWatchCommandTests
     public async Task Changes_are_printed_until_the_token_is_denied(string flag, string output)
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/kv/a/?changes=&recurse=&wait=1ms", Resync)
-            .Answer("GET /v1/kv/a/?changes=&index=5&recurse=&view=ab", Delta)
-            .Answer("GET /v1/kv/a/?changes=&index=8&recurse=&view=ab", "ACL not found", 403);
+            .Respond("GET /v1/kv/a/?changes=&recurse=&wait=1ms", Resync)
+            .Respond("GET /v1/kv/a/?changes=&index=5&recurse=&view=ab", Delta)
+            .Respond("GET /v1/kv/a/?changes=&index=8&recurse=&view=ab", "ACL not found", 403);
         CliRun run = await agent.Run("kv", "watch", "-recurse", flag, "a/");
         Assert.Equal((1, output), (run.Exit, run.Out));
         Assert.Contains("403 (ACL not found)", run.Error, StringComparison.Ordinal);
@@ -36,7 +36,7 @@ public sealed class KvWatchCommandTests
     [Fact]
     public async Task Terminal_controls_are_escaped_in_redirected_output()
     {
-        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Answer(
+        using StubAgent agent = new StubAgent { Otherwise = (403, "ACL not found") }.Respond(
             "GET /v1/kv/a?changes=&wait=1ms", """{"Index":5,"View":"all","Resync":true,"Entries":[{"Key":"a\u202e","Value":"G8Kb"}]}""");
         Assert.Equal("5 resync\n5 set \"a\\u202e\" \"\\x1b\\u009b\"\n", (await agent.Run("kv", "watch", "a")).Out);
     }

@@ -30,11 +30,11 @@ public sealed class LockCommandTests
     public async Task Lock_is_acquired_released_and_deleted()
     {
         using StubAgent agent = Agent()
-            .Answer($"PUT /v1/kv/p/.lock?acquire=s1&flags={LockFlags}", "true")
-            .Answer("GET /v1/kv/p/.lock?consistent=", $$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"Session":"s1"}]""")
-            .Answer($"PUT /v1/kv/p/.lock?flags={LockFlags}&release=s1", "true")
-            .Answer("GET /v1/kv/p/.lock", $$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"ModifyIndex":7}]""")
-            .Answer("DELETE /v1/kv/p/.lock?cas=7", "true");
+            .Respond($"PUT /v1/kv/p/.lock?acquire=s1&flags={LockFlags}", "true")
+            .Respond("GET /v1/kv/p/.lock?consistent=", $$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"Session":"s1"}]""")
+            .Respond($"PUT /v1/kv/p/.lock?flags={LockFlags}&release=s1", "true")
+            .Respond("GET /v1/kv/p/.lock", $$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"ModifyIndex":7}]""")
+            .Respond("DELETE /v1/kv/p/.lock?cas=7", "true");
         CliRun run = await agent.Run("lock", "-verbose", "-child-exit-code", "/p", "exit", "3");
         Assert.Equal((2, "Error running handler: exit status 3\n"), (run.Exit, run.Error));
         Assert.Equal("""
@@ -64,13 +64,13 @@ public sealed class LockCommandTests
     {
         const string entry = """{"Limit":2,"Holders":{"dead":true,"s0":true}}""";
         using StubAgent agent = Agent()
-            .Answer($"PUT /v1/kv/p/s1?acquire=s1&flags={SemaphoreFlags}", "true")
-            .Answer("GET /v1/kv/p?recurse=&wait=15000ms", Pairs(entry))
-            .Answer($"PUT /v1/kv/p/.lock?cas=5&flags={SemaphoreFlags}", "true")
-            .Answer("GET /v1/kv/p?consistent=&recurse=", Pairs("""{"Limit":2,"Holders":{"s1":true}}"""))
-            .Answer("GET /v1/kv/p/.lock", "[]")
-            .Answer("DELETE /v1/kv/p/s1", "true")
-            .Answer("GET /v1/kv/p?recurse=", Pairs(entry));
+            .Respond($"PUT /v1/kv/p/s1?acquire=s1&flags={SemaphoreFlags}", "true")
+            .Respond("GET /v1/kv/p?recurse=&wait=15000ms", Pairs(entry))
+            .Respond($"PUT /v1/kv/p/.lock?cas=5&flags={SemaphoreFlags}", "true")
+            .Respond("GET /v1/kv/p?consistent=&recurse=", Pairs("""{"Limit":2,"Holders":{"s1":true}}"""))
+            .Respond("GET /v1/kv/p/.lock", "[]")
+            .Respond("DELETE /v1/kv/p/s1", "true")
+            .Respond("GET /v1/kv/p?recurse=", Pairs(entry));
         CliRun run = await agent.Run("lock", "-verbose", "-n=2", "-name=me", "p", "true");
         Assert.Equal((0, ""), (run.Exit, run.Error));
         Assert.EndsWith("Cleanup aborted, lock in use\n", run.Out);
@@ -86,8 +86,8 @@ public sealed class LockCommandTests
     public async Task Semaphore_with_conflicting_settings_is_rejected(string entry, string flags, string expected)
     {
         using StubAgent agent = Agent()
-            .Answer($"PUT /v1/kv/p/s1?acquire=s1&flags={SemaphoreFlags}", "true")
-            .Answer("GET /v1/kv/p?recurse=&wait=15000ms", Pairs(entry, flags));
+            .Respond($"PUT /v1/kv/p/s1?acquire=s1&flags={SemaphoreFlags}", "true")
+            .Respond("GET /v1/kv/p?recurse=&wait=15000ms", Pairs(entry, flags));
         Assert.Equal(new CliRun(1, "", $"Lock acquisition failed: {expected}\n"), await agent.Run("lock", "-n=2", "p", "true"));
         Assert.Equal("PUT /v1/session/destroy/s1", agent.Requests[^1]);
     }
@@ -103,10 +103,10 @@ public sealed class LockCommandTests
 
     /// <param name="otherwise">The response body for requests that have no canned response.</param>
     private static StubAgent Agent(string? otherwise = null) => new StubAgent { Otherwise = (otherwise is null ? 404 : 200, otherwise ?? "") }
-        .Answer(Self, SelfBody)
-        .Answer("PUT /v1/session/create", """{"ID":"s1"}""")
-        .Answer(Renew, """[{"ID":"s1"}]""")
-        .Answer("PUT /v1/session/destroy/s1", "true");
+        .Respond(Self, SelfBody)
+        .Respond("PUT /v1/session/create", """{"ID":"s1"}""")
+        .Respond(Renew, """[{"ID":"s1"}]""")
+        .Respond("PUT /v1/session/destroy/s1", "true");
 
     private static string Pairs(string entry, string flags = SemaphoreFlags) => $$"""
         [{"Key":"p/.lock","Flags":{{flags}},"Value":"{{Convert.ToBase64String(Encoding.UTF8.GetBytes(entry))}}","ModifyIndex":5},

@@ -26,7 +26,7 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Auth_method_is_shown()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/acl/auth-method/m1", Method);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/acl/auth-method/m1", Method);
         Assert.Equal(
             """
             Name:          m1
@@ -53,18 +53,18 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Auth_methods_are_listed()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/acl/auth-methods", $"[{Method}]");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/acl/auth-methods", $"[{Method}]");
         Assert.Equal(
             "m1:\n   Type:         jwt\n   DisplayName:  disp\n   Description:  \n   Create Index: 23\n   Modify Index: 24\n\n",
             (await agent.Run("acl", "auth-method", "list", "-meta")).Out);
-        using StubAgent empty = new StubAgent().Answer("GET /v1/acl/auth-methods", "[]");
+        using StubAgent empty = new StubAgent().Respond("GET /v1/acl/auth-methods", "[]");
         Assert.Equal(new CliRun(0, "", ""), await empty.Run("acl", "auth-method", "list"));
     }
 
     [Fact]
     public async Task Auth_method_is_created()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/acl/auth-method", Method);
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/acl/auth-method", Method);
         CliRun run = await agent.Run(
             "acl", "auth-method", "create", "-name=m1", "-type=jwt", "-max-token-ttl=90s", "-config={\"BoundIssuer\":\"i\"}");
         Assert.Equal(0, run.Exit);
@@ -97,7 +97,7 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Update_preserves_omitted_fields()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/acl/auth-method/k", Kubernetes).Answer("PUT /v1/acl/auth-method/k", Kubernetes);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/acl/auth-method/k", Kubernetes).Respond("PUT /v1/acl/auth-method/k", Kubernetes);
         Assert.Equal(0, (await agent.Run("acl", "auth-method", "update", "-name=k", "-kubernetes-host=new")).Exit);
         Assert.Equal(
             """PUT /v1/acl/auth-method/k {"Name":"k","Type":"kubernetes","Description":"d","Config":{"CACert":"c","Host":"new","ServiceAccountJWT":"t"},"CreateIndex":1,"ModifyIndex":1}""",
@@ -109,7 +109,7 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Auth_method_is_deleted()
     {
-        using StubAgent agent = new StubAgent().Answer("DELETE /v1/acl/auth-method/m1", "true");
+        using StubAgent agent = new StubAgent().Respond("DELETE /v1/acl/auth-method/m1", "true");
         Assert.Equal(new CliRun(0, "Auth method \"m1\" deleted successfully\n", ""), await agent.Run("acl", "auth-method", "delete", "-name=m1"));
     }
 
@@ -117,7 +117,7 @@ public sealed class LoginCommandTests : IDisposable
     public async Task Binding_rules_are_found_by_id_prefix()
     {
         string other = Rule.Replace(Id, "8a6" + Id[3..], StringComparison.Ordinal);
-        using StubAgent agent = new StubAgent().Answer("GET /v1/acl/binding-rules", $"[{Rule},{other}]").Answer($"GET /v1/acl/binding-rule/{Id}", Rule);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/acl/binding-rules", $"[{Rule},{other}]").Respond($"GET /v1/acl/binding-rule/{Id}", Rule);
         Assert.Equal(
             $"""
             ID:           {Id}
@@ -142,7 +142,7 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Binding_rule_is_changed()
     {
-        using StubAgent agent = new StubAgent().Answer($"GET /v1/acl/binding-rule/{Id}", Rule).Answer($"PUT /v1/acl/binding-rule/{Id}", Rule);
+        using StubAgent agent = new StubAgent().Respond($"GET /v1/acl/binding-rule/{Id}", Rule).Respond($"PUT /v1/acl/binding-rule/{Id}", Rule);
         Assert.Equal(0, (await agent.Run("acl", "binding-rule", "update", "-id=" + Id, "-selector=")).Exit);
         Assert.Equal(
             $$"""PUT /v1/acl/binding-rule/{{Id}} {"ID":"{{Id}}","Description":"d","AuthMethod":"m1","Selector":"","BindType":"role","BindName":"web","CreateIndex":3,"ModifyIndex":4}""",
@@ -168,7 +168,7 @@ public sealed class LoginCommandTests : IDisposable
     public async Task Login_writes_the_secret_and_nothing_else()
     {
         await File.WriteAllTextAsync(Bearer, " abc\n");
-        using StubAgent agent = new StubAgent().Answer("POST /v1/acl/login", """{"AccessorID":"a","SecretID":"s3cret"}""");
+        using StubAgent agent = new StubAgent().Respond("POST /v1/acl/login", """{"AccessorID":"a","SecretID":"s3cret"}""");
         Assert.Equal(
             new CliRun(0, "", ""),
             await agent.Run("login", "-method=m", "-bearer-token-file=" + Bearer, "-token-sink-file=" + Sink, "-token-file=" + Sink, "-meta=pod=a"));
@@ -197,7 +197,7 @@ public sealed class LoginCommandTests : IDisposable
     [Fact]
     public async Task Logout_prints_nothing_on_success()
     {
-        using StubAgent agent = new StubAgent().Answer("POST /v1/acl/logout", "true");
+        using StubAgent agent = new StubAgent().Respond("POST /v1/acl/logout", "true");
         Assert.Equal(new CliRun(0, "", ""), await agent.Run("logout", "-token=x"));
         using var other = new StubAgent { Otherwise = (403, "Permission denied") };
         Assert.Equal(

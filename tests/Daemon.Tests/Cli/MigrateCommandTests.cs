@@ -134,7 +134,7 @@ public sealed class MigrateCommandTests : IDisposable
     [Fact]
     public async Task Status_lists_products_without_the_raft_configuration()
     {
-        using StubAgent agent = CreateAgent("a 1 leader 1.9.3,b 1 voter fast").Answer("GET /v1/operator/raft/configuration", "Permission denied", 403);
+        using StubAgent agent = CreateAgent("a 1 leader 1.9.3,b 1 voter fast").Respond("GET /v1/operator/raft/configuration", "Permission denied", 403);
         CliRun run = await agent.Run("migrate", "status", "-format=json");
         Assert.Contains("operator:read", run.Error, StringComparison.Ordinal);
         using var status = JsonDocument.Parse(run.Out);
@@ -148,7 +148,7 @@ public sealed class MigrateCommandTests : IDisposable
     [InlineData("""[{"Name":"c","Status":1,"Tags":{"role":"node","consul_fast":"0.4.2"}}]""")]
     public async Task Status_fails_if_no_server_is_visible(string members)
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/agent/members", members);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/agent/members", members);
         CliRun run = await agent.Run("migrate", "status");
         Assert.Equal(1, run.Exit);
         Assert.Contains("node:read", run.Error, StringComparison.Ordinal);
@@ -164,16 +164,16 @@ public sealed class MigrateCommandTests : IDisposable
         });
         var peers = rows.Where(static row => row[2] is not ("client" or "none"))
             .Select(static row => new { ID = row[0], Leader = row[2] == "leader", Voter = row[2] != "non-voter" });
-        return new StubAgent().Answer("GET /v1/agent/members", $"[{string.Join(',', members)}]")
-            .Answer("GET /v1/operator/raft/configuration", JsonSerializer.Serialize(new { Servers = peers }));
+        return new StubAgent().Respond("GET /v1/agent/members", $"[{string.Join(',', members)}]")
+            .Respond("GET /v1/operator/raft/configuration", JsonSerializer.Serialize(new { Servers = peers }));
     }
 
     private Task<CliRun> CheckAsync(string config, string? copyTo, string? snapshot = null)
     {
         Write("etc/consul.hcl", $"bind_addr = \"127.0.0.1\"\n{config}");
         string[] copy = copyTo is null ? [] : [$"-copy-to={_folder}/{copyTo}"];
-        string[] state = snapshot is null ? [] : [$"-snapshot={NewerRecording.PathOf(snapshot)}"];
-        return CliRun.Of(["migrate", "check", $"-config-dir={_folder}/etc", $"-data-dir={_folder}/old", .. copy, .. state]);
+        string[] state = snapshot is null ? [] : [$"-snapshot={NewerRecording.GetPath(snapshot)}"];
+        return CliRun.Create(["migrate", "check", $"-config-dir={_folder}/etc", $"-data-dir={_folder}/old", .. copy, .. state]);
     }
 
     private void Write(string name, string text)

@@ -21,7 +21,7 @@ public sealed class OperatorCommandTests
     [Fact]
     public async Task Get_config_prints_the_settings()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/autopilot/configuration?stale=", Configuration);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/autopilot/configuration?stale=", Configuration);
         Assert.Equal(
             """
             CleanupDeadServers = true
@@ -41,8 +41,8 @@ public sealed class OperatorCommandTests
     public async Task Set_config_changes_only_the_given_settings()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/operator/autopilot/configuration", Configuration)
-            .Answer("PUT /v1/operator/autopilot/configuration?cas=17", "true\n");
+            .Respond("GET /v1/operator/autopilot/configuration", Configuration)
+            .Respond("PUT /v1/operator/autopilot/configuration?cas=17", "true\n");
         Assert.Equal(
             new CliRun(0, "Configuration updated!\n", ""),
             await agent.Run(
@@ -61,13 +61,13 @@ public sealed class OperatorCommandTests
     public async Task Set_config_reports_cas_failures_and_errors()
     {
         using StubAgent lost = new StubAgent()
-            .Answer("GET /v1/operator/autopilot/configuration", Configuration)
-            .Answer("PUT /v1/operator/autopilot/configuration?cas=17", "false\n");
+            .Respond("GET /v1/operator/autopilot/configuration", Configuration)
+            .Respond("PUT /v1/operator/autopilot/configuration?cas=17", "false\n");
         Assert.Equal(
             new CliRun(1, "Configuration could not be atomically updated, please try again\n", ""),
             await lost.Run("operator", "autopilot", "set-config"));
         using StubAgent unwritable = new StubAgent { Otherwise = (500, "No cluster leader") }
-            .Answer("GET /v1/operator/autopilot/configuration", Configuration);
+            .Respond("GET /v1/operator/autopilot/configuration", Configuration);
         Assert.Equal(
             new CliRun(1, "", "Error setting Autopilot configuration: Unexpected response code: 500 (No cluster leader)\n"),
             await unwritable.Run("operator", "autopilot", "set-config"));
@@ -93,7 +93,7 @@ public sealed class OperatorCommandTests
     [InlineData("-bad", "flag provided but not defined: -bad")]
     public async Task Set_config_explains_invalid_values(string flag, string error)
     {
-        CliRun run = await CliRun.Of(["operator", "autopilot", "set-config", flag], []);
+        CliRun run = await CliRun.Create(["operator", "autopilot", "set-config", flag], []);
         Assert.Equal(1, run.Exit);
         Assert.StartsWith(error + "\nUsage:\n", run.Error, StringComparison.Ordinal);
         Assert.EndsWith($"\nFailed to parse args: {error}\n", run.Error, StringComparison.Ordinal);
@@ -102,7 +102,7 @@ public sealed class OperatorCommandTests
     [Fact]
     public async Task State_prints_servers_by_id()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/autopilot/state", State);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/autopilot/state", State);
         Assert.Equal(
             """
             Healthy:                      true
@@ -150,7 +150,7 @@ public sealed class OperatorCommandTests
     [Fact]
     public async Task State_names_the_product_of_each_server()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/autopilot/state", State).Answer("GET /v1/agent/members", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/autopilot/state", State).Respond("GET /v1/agent/members", """
             [{"Status":1,"Tags":{"id":"a","build":"1.10.12:","consul_fast":"0.4.2"}},{"Status":3,"Tags":{"id":"b","build":"1.9.3:f55da930"}}]
             """);
         string[] lines = (await agent.Run("operator", "autopilot", "state")).Out.Split('\n');
@@ -163,8 +163,8 @@ public sealed class OperatorCommandTests
     public async Task Remove_peer_takes_an_address_or_an_id()
     {
         using StubAgent agent = new StubAgent { Otherwise = (500, "id \"zz\" was not found in the Raft configuration") }
-            .Answer("DELETE /v1/operator/raft/peer?address=10.0.0.1%3A8300", "")
-            .Answer("DELETE /v1/operator/raft/peer?id=a", "");
+            .Respond("DELETE /v1/operator/raft/peer?address=10.0.0.1%3A8300", "")
+            .Respond("DELETE /v1/operator/raft/peer?id=a", "");
         Assert.Equal("Removed peer with address \"10.0.0.1:8300\"\n", (await agent.Run("operator", "raft", "remove-peer", "-address=10.0.0.1:8300")).Out);
         Assert.Equal("Removed peer with id \"a\"\n", (await agent.Run("operator", "raft", "remove-peer", "-id=a")).Out);
         Assert.Equal(

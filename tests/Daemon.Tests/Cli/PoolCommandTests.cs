@@ -8,9 +8,9 @@ public sealed class PoolCommandTests
     public async Task Event_is_fired_with_its_filters_and_payload()
     {
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
-            .Answer("PUT /v1/event/fire/a/b%3Fc?node=n.%2A&service=web&tag=v1", """{"ID":"8b5d45f0-99cd","LTime":0}""")
-            .Answer("PUT /v1/event/fire/e", """{"ID":"x"}""");
+            .Respond("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
+            .Respond("PUT /v1/event/fire/a/b%3Fc?node=n.%2A&service=web&tag=v1", """{"ID":"8b5d45f0-99cd","LTime":0}""")
+            .Respond("PUT /v1/event/fire/e", """{"ID":"x"}""");
         Assert.Equal(new CliRun(0, "Event ID: 8b5d45f0-99cd\n", ""),
             await agent.Run("event", "-name=a/b?c", "-node=n.*", "-service=web", "-tag=v1", "some payload"));
         Assert.Equal(new CliRun(0, "Event ID: x\n", ""), await agent.Run("event", "-name", "e"));
@@ -46,14 +46,14 @@ public sealed class PoolCommandTests
     [Fact]
     public async Task Event_reports_agent_errors()
     {
-        using (StubAgent agent = new StubAgent().Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
-            .Answer("PUT /v1/event/fire/e", "No path to datacenter", 500))
+        using (StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
+            .Respond("PUT /v1/event/fire/e", "No path to datacenter", 500))
         {
             Assert.Equal(new CliRun(1, "", "Error firing event: Unexpected response code: 500 (No path to datacenter)\n"),
                 await agent.Run("event", "-name=e"));
         }
 
-        using (StubAgent agent = new StubAgent().Answer("GET /v1/agent/self", "no", 403))
+        using (StubAgent agent = new StubAgent().Respond("GET /v1/agent/self", "no", 403))
         {
             Assert.Equal(new CliRun(1, "", "Error querying Consul agent: Unexpected response code: 403 (no)\n"), await agent.Run("event", "-name=e"));
         }
@@ -68,8 +68,8 @@ public sealed class PoolCommandTests
              {"WAN":false,"Datacenter":"dc1","Segment":"s","Keys":{},"PrimaryKeys":{},"NumNodes":0}]
             """;
         using StubAgent agent = new StubAgent()
-            .Answer("GET /v1/operator/keyring?local-only=true&relay-factor=3", Pools)
-            .Answer("GET /v1/operator/keyring", Pools);
+            .Respond("GET /v1/operator/keyring?local-only=true&relay-factor=3", Pools)
+            .Respond("GET /v1/operator/keyring", Pools);
         Assert.Equal(new CliRun(0, """
             ==> Gathering installed encryption keys...
 
@@ -105,13 +105,13 @@ public sealed class PoolCommandTests
     [InlineData("-remove", "DELETE", "==> Removing gossip encryption key...\n")]
     public async Task Keyring_changes_keys(string flag, string method, string first)
     {
-        using (StubAgent agent = new StubAgent().Answer($"{method} /v1/operator/keyring?relay-factor=2", ""))
+        using (StubAgent agent = new StubAgent().Respond($"{method} /v1/operator/keyring?relay-factor=2", ""))
         {
             Assert.Equal(new CliRun(0, first, ""), await agent.Run("keyring", $"{flag}={Key}", "-relay-factor=2"));
             Assert.Equal([$"{method} /v1/operator/keyring?relay-factor=2 {{\"Key\":\"{Key}\"}}"], agent.Requests);
         }
 
-        using (StubAgent agent = new StubAgent().Answer($"{method} /v1/operator/keyring", "1 error occurred:\n\t* x\n\n", 500))
+        using (StubAgent agent = new StubAgent().Respond($"{method} /v1/operator/keyring", "1 error occurred:\n\t* x\n\n", 500))
         {
             Assert.Equal(new CliRun(1, first, "error: Unexpected response code: 500 (1 error occurred:\n\t* x\n\n)\n"),
                 await agent.Run("keyring", $"{flag}={Key}"));
@@ -135,7 +135,7 @@ public sealed class PoolCommandTests
     [Fact]
     public async Task Keyring_without_an_action_shows_its_help()
     {
-        CliRun run = await CliRun.Of("keyring");
+        CliRun run = await CliRun.Create("keyring");
         Assert.Equal((1, ""), (run.Exit, run.Out));
         Assert.StartsWith("Usage: consul-fast keyring", run.Error);
     }

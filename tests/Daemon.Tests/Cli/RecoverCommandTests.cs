@@ -22,9 +22,9 @@ public sealed class RecoverCommandTests
     [InlineData("", false)]
     public async Task Lost_server_names_must_be_typed_to_confirm(string typed, bool works)
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/servers", Servers)
-            .Answer("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "\"s1\"").Answer("PUT /v1/operator/raft/recover?give-up=c&give-up=b", "\"s1\"");
-        CliRun run = await CliRun.Of(
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/servers", Servers)
+            .Respond("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "\"s1\"").Respond("PUT /v1/operator/raft/recover?give-up=c&give-up=b", "\"s1\"");
+        CliRun run = await CliRun.Create(
             ["operator", "raft", "recover"], new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, Encoding.UTF8.GetBytes(typed));
         Assert.Equal(works ? 0 : 1, run.Exit);
         Assert.Equal(works ? 2 : 1, agent.Requests.Count);
@@ -35,8 +35,8 @@ public sealed class RecoverCommandTests
     [Fact]
     public async Task Server_error_is_printed()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/servers", Servers)
-            .Answer("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "s2 is alive in the gossip pool", status: 500);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/servers", Servers)
+            .Respond("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "s2 is alive in the gossip pool", status: 500);
         CliRun run = await agent.Run("operator", "raft", "recover", "-give-up=s2,s3");
         Assert.Equal(1, run.Exit);
         Assert.Contains("s2 is alive in the gossip pool", run.Error, StringComparison.Ordinal);

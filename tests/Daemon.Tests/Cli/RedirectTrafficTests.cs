@@ -15,7 +15,7 @@ public sealed class RedirectTrafficTests
     public async Task Invalid_input_is_reported(string flags, string error)
     {
         using var agent = new StubAgent();
-        agent.Answer("GET /v1/agent/service/web", """{"ID":"web"}""").Answer("GET /v1/agent/service/socket", """{"Kind":"connect-proxy"}""");
+        agent.Respond("GET /v1/agent/service/web", """{"ID":"web"}""").Respond("GET /v1/agent/service/socket", """{"Kind":"connect-proxy"}""");
         CliRun run = await agent.Run(["connect", "redirect-traffic", "-netns=/none/net", .. flags.Split(' ')]);
         Assert.Equal((1, ""), (run.Exit, run.Out));
         Assert.Contains(error, run.Error, StringComparison.Ordinal);

@@ -63,7 +63,7 @@ public sealed class RemedyMessageTests : IDisposable
             cert_file = "{_folder}/no.pem"
             key_file = "{_folder}/no-key.pem"
             """);
-        CliRun run = await CliRun.Of("validate", file);
+        CliRun run = await CliRun.Create("validate", file);
         Assert.Equal((0, "Configuration is valid!\n"), (run.Exit, run.Out));
         Assert.Contains($"open {_folder}/no.pem: no such file or directory (correct cert_file)", run.Error, StringComparison.Ordinal);
     }
@@ -96,7 +96,7 @@ public sealed class RemedyMessageTests : IDisposable
         string file = Path.Combine(_folder, "backup.snap");
         await File.WriteAllTextAsync(file, "snapshot");
         using StubAgent agent = new StubAgent { Otherwise = (status, body) }
-            .Answer("POST /v1/internal/acl/authorize", isAllowed ? """[{"Allow":true}]""" : """[{"Allow":false}]""");
+            .Respond("POST /v1/internal/acl/authorize", isAllowed ? """[{"Allow":true}]""" : """[{"Allow":false}]""");
         string[] lines = (await agent.Run("snapshot", "restore", file)).Error.Split('\n');
         Assert.Equal(!isAllowed, lines[0].Contains("Permission denied", StringComparison.Ordinal));
         Assert.StartsWith(hint, lines[1], StringComparison.Ordinal);

@@ -7,7 +7,7 @@ public sealed class ServicesCommandTests
     [Fact]
     public async Task Register_builds_the_request_from_flags()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/service/register", "");
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/agent/service/register", "");
         CliRun run = await agent.Run("services", "register", "-name=web", "-id=web1", "-port=80", "-tag=a", "-tag=b", "-meta=k=v",
             "-tagged-address=lan=10.0.0.1:80");
         Assert.Equal(new CliRun(0, "Registered service: web\n", ""), run);
@@ -18,7 +18,7 @@ public sealed class ServicesCommandTests
     [Fact]
     public async Task Register_reads_files()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/service/register", "").Answer("PUT /v1/agent/service/deregister/web", "");
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/agent/service/register", "").Respond("PUT /v1/agent/service/deregister/web", "");
         string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "web.hcl");
         await File.WriteAllTextAsync(file, """
             service {
@@ -49,12 +49,12 @@ public sealed class ServicesCommandTests
     [InlineData("services deregister", "Service deregistration requires at least one argument or -id.\n")]
     [InlineData("services deregister -id=a file", "Service deregistration requires arguments or -id, not both.\n")]
     public async Task Invalid_usage_is_explained(string line, string error) =>
-        Assert.Equal(new CliRun(1, "", error), await CliRun.Of(line.Split(' ')));
+        Assert.Equal(new CliRun(1, "", error), await CliRun.Create(line.Split(' ')));
 
     [Fact]
     public async Task Agent_and_file_errors_are_printed()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/service/register", "Missing service name", 400);
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/agent/service/register", "Missing service name", 400);
         Assert.Equal("Error registering service \"x\": Unexpected response code: 400 (Missing service name)\n",
             (await agent.Run("services", "register", "-name=x")).Error);
         string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "f.json");

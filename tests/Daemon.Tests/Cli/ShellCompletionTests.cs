@@ -23,7 +23,7 @@ public sealed class ShellCompletionTests : IDisposable
     {
         var environment = new Dictionary<string, string> { ["COMP_LINE"] = line };
         if (point is { } end) environment["COMP_POINT"] = $"{end}";
-        CliRun run = await CliRun.Of([], environment);
+        CliRun run = await CliRun.Create([], environment);
         Assert.Equal((0, expected), (run.Exit, run.Out.TrimEnd('\n').Replace('\n', ' ')));
     }
 

@@ -14,7 +14,7 @@ public sealed class SnapshotCommandTests
     public async Task Inspect_prints_types_by_size()
     {
         string file = await Archive();
-        CliRun run = await CliRun.Of("snapshot", "inspect", "-kvdetails", file);
+        CliRun run = await CliRun.Create("snapshot", "inspect", "-kvdetails", file);
         Assert.Equal("""
              ID           2-56-1795403247716
              Size         120
@@ -43,18 +43,18 @@ public sealed class SnapshotCommandTests
     public async Task Inspect_truncates_and_filters_keys()
     {
         string file = await Archive();
-        Assert.Contains("\n a             2          90B\n", (await CliRun.Of("snapshot", "inspect", "-kvdetails", "-kvdepth=1", file)).Out);
-        Assert.DoesNotContain("\n z ", (await CliRun.Of("snapshot", "inspect", "-kvdetails", "-kvfilter=a", file)).Out);
-        Assert.DoesNotContain("Key Name", (await CliRun.Of("snapshot", "inspect", file)).Out);
-        Assert.DoesNotContain("Key Name", (await CliRun.Of("snapshot", "inspect", "-kvdetails", "-kvfilter=none", file)).Out);
+        Assert.Contains("\n a             2          90B\n", (await CliRun.Create("snapshot", "inspect", "-kvdetails", "-kvdepth=1", file)).Out);
+        Assert.DoesNotContain("\n z ", (await CliRun.Create("snapshot", "inspect", "-kvdetails", "-kvfilter=a", file)).Out);
+        Assert.DoesNotContain("Key Name", (await CliRun.Create("snapshot", "inspect", file)).Out);
+        Assert.DoesNotContain("Key Name", (await CliRun.Create("snapshot", "inspect", "-kvdetails", "-kvfilter=none", file)).Out);
         Assert.Contains(
-            "\"StatsKV\": null,", (await CliRun.Of("snapshot", "inspect", "-format=json", "-kvdetails", "-kvfilter=none", file)).Out, StringComparison.Ordinal);
+            "\"StatsKV\": null,", (await CliRun.Create("snapshot", "inspect", "-format=json", "-kvdetails", "-kvfilter=none", file)).Out, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Inspect_prints_json()
     {
-        string json = (await CliRun.Of("snapshot", "inspect", "-format=json", await Archive())).Out;
+        string json = (await CliRun.Create("snapshot", "inspect", "-format=json", await Archive())).Out;
         Assert.StartsWith("{\n   \"Meta\": {\n      \"ID\": \"2-56-1795403247716\",\n", json);
         Assert.Contains("\"StatsKV\": null,\n   \"TotalSize\": 120,\n   \"TotalSizeKV\": 0\n}\n", json);
     }
@@ -76,7 +76,7 @@ public sealed class SnapshotCommandTests
     [InlineData("debug state-diff -limit=-1 a b", "Invalid limit: it must not be negative\n")]
     [InlineData("debug state-diff a b", "Error opening snapshot: open a: no such file or directory\n")]
     public async Task Invalid_usage_is_explained(string line, string error) =>
-        Assert.Equal(new CliRun(1, "", error), await CliRun.Of(line.Split(' ')));
+        Assert.Equal(new CliRun(1, "", error), await CliRun.Create(line.Split(' ')));
 
     [Fact]
     public async Task Verify_reports_snapshot_contents_and_warnings()
@@ -92,8 +92,8 @@ public sealed class SnapshotCommandTests
 
             The snapshot is intact and can be restored
 
-            """, ""), await CliRun.Of("snapshot", "verify", await Archive()));
-        CliRun run = await CliRun.Of("snapshot", "verify", await Archive([.. State(), 35, 0x80]));
+            """, ""), await CliRun.Create("snapshot", "verify", await Archive()));
+        CliRun run = await CliRun.Create("snapshot", "verify", await Archive([.. State(), 35, 0x80]));
         Assert.Equal(2, run.Exit);
         Assert.Contains("\nWarning: skipped 1 cluster peerings: not supported\n", run.Out, StringComparison.Ordinal);
     }
@@ -105,8 +105,8 @@ public sealed class SnapshotCommandTests
         state[12] = 44;
         Assert.Equal(
             new CliRun(1, "", "Error verifying snapshot: Unrecognized msg type 44 (record at byte 12 of the state stream)\n"),
-            await CliRun.Of("snapshot", "verify", await Archive(state)));
-        Assert.StartsWith("Error verifying snapshot: the state stream ends inside", (await CliRun.Of("snapshot", "verify", await Archive(State()[..^3]))).Error);
+            await CliRun.Create("snapshot", "verify", await Archive(state)));
+        Assert.StartsWith("Error verifying snapshot: the state stream ends inside", (await CliRun.Create("snapshot", "verify", await Archive(State()[..^3]))).Error);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class SnapshotCommandTests
     {
         byte[] entry = [22, 0xb0, 0xa4, .. "mesh"u8, 0x81, 0xa5, .. "Entry"u8, 0xa3, 0x81, 0xa0, 0xc3];
         byte[] unknown = [44, 0x82, 0xa1, (byte)'T', 0xaf, 1, .. new byte[12], 0xff, 0xff, 0xa1, (byte)'B', 0x92, 0xa1, 0xff, 0xc0];
-        CliRun run = await CliRun.Of("snapshot", "decode", await Archive([.. State(), .. entry, .. unknown]));
+        CliRun run = await CliRun.Create("snapshot", "decode", await Archive([.. State(), .. entry, .. unknown]));
         Assert.Equal((0, ""), (run.Exit, run.Error));
         string[] lines = run.Out.Split('\n');
         Assert.Matches("""^{"Data":{"Version":1,"ID":"2-56-1795403247716","Index":56,.*},"Type":"SnapshotHeader"}$""", lines[0]);
@@ -126,24 +126,24 @@ public sealed class SnapshotCommandTests
             ],
             lines[3..]);
         Assert.StartsWith(
-            "Error reading snapshot: the state stream ends inside", (await CliRun.Of("snapshot", "decode", await Archive(State()[..^3]))).Error);
+            "Error reading snapshot: the state stream ends inside", (await CliRun.Create("snapshot", "decode", await Archive(State()[..^3]))).Error);
     }
 
     [Fact]
     public async Task State_diff_lists_the_differences()
     {
         string one = await Archive(), other = await Archive(State("changed"));
-        Assert.Equal(new CliRun(0, "The states are the same\n", ""), await CliRun.Of("debug", "state-diff", one, one));
+        Assert.Equal(new CliRun(0, "The states are the same\n", ""), await CliRun.Create("debug", "state-diff", one, one));
         Assert.Equal(
-            new CliRun(2, $"key \"changed\": only in {other}\nkey \"z\": only in {one}\n", ""), await CliRun.Of("debug", "state-diff", one, other));
+            new CliRun(2, $"key \"changed\": only in {other}\nkey \"z\": only in {one}\n", ""), await CliRun.Create("debug", "state-diff", one, other));
         Assert.Equal(
-            new CliRun(2, $"key \"changed\": only in {other}\n1 more\n", ""), await CliRun.Of("debug", "state-diff", "-limit=1", one, other));
+            new CliRun(2, $"key \"changed\": only in {other}\n1 more\n", ""), await CliRun.Create("debug", "state-diff", "-limit=1", one, other));
     }
 
     [Fact]
     public async Task Restore_reports_skipped_records()
     {
-        using StubAgent agent = new StubAgent().Answer("PUT /v1/snapshot", "skipped 2 of a\nskipped 1 of b\n");
+        using StubAgent agent = new StubAgent().Respond("PUT /v1/snapshot", "skipped 2 of a\nskipped 1 of b\n");
         Assert.Equal(
             new CliRun(0, "Restored snapshot\n", "Warning: skipped 2 of a\nWarning: skipped 1 of b\n"),
             await agent.Run("snapshot", "restore", await Archive()));
@@ -152,7 +152,7 @@ public sealed class SnapshotCommandTests
     [Fact]
     public async Task Save_deletes_a_snapshot_that_fails_verification()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/snapshot", "no archive");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/snapshot", "no archive");
         string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "x.snap");
         CliRun run = await agent.Run("snapshot", "save", file);
         Assert.Equal(1, run.Exit);
@@ -163,7 +163,7 @@ public sealed class SnapshotCommandTests
     [Fact]
     public async Task Save_names_the_file_that_it_cannot_write()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/snapshot", "archive");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/snapshot", "archive");
         CliRun run = await agent.Run("snapshot", "save", "/nonexistent/x.snap");
         Assert.Matches(
             "^Error writing unverified snapshot file: open /nonexistent/x\\.snap\\.unverified\\.tmp[0-9]+: no such file or directory\n$", run.Error);

@@ -9,11 +9,11 @@ public sealed class StatusLineTests
     {
         using StringWriter terminal = new(), file = new();
         var work = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        int looks = 0;
-        Task<int> unseen = ContextOf(file, isTerminal: false).ShowAsync(work.Task, static () => "Working");
-        Task<int> seen = ContextOf(terminal, isTerminal: true).ShowAsync(work.Task, () =>
+        int polls = 0;
+        Task<int> unseen = CreateContext(file, isTerminal: false).ShowAsync(work.Task, static () => "Working");
+        Task<int> seen = CreateContext(terminal, isTerminal: true).ShowAsync(work.Task, () =>
         {
-            if (++looks == 2) work.SetResult(7);
+            if (++polls == 2) work.SetResult(7);
             return "Working";
         });
         Assert.Equal((7, 7), (await seen.WaitAsync(TimeSpan.FromMinutes(1)), await unseen));
@@ -21,7 +21,7 @@ public sealed class StatusLineTests
         Assert.Equal("", file.ToString());
     }
 
-    private static CommandContext ContextOf(TextWriter error, bool isTerminal) => new()
+    private static CommandContext CreateContext(TextWriter error, bool isTerminal) => new()
     {
         Out = TextWriter.Null,
         RawOut = Stream.Null,

@@ -12,7 +12,7 @@ internal sealed class StubAgent : IDisposable
     public const int Broken = -1;
 
     private readonly HttpListener _listener = new();
-    private readonly ConcurrentDictionary<string, (int Status, string Body)> _answers = [];
+    private readonly ConcurrentDictionary<string, (int Status, string Body)> _responses = [];
     private readonly ConcurrentDictionary<string, ulong> _indexes = [];
 
     public StubAgent()
@@ -41,14 +41,14 @@ internal sealed class StubAgent : IDisposable
     public Dictionary<string, string> Headers { get; } = [];
 
     /// <param name="status">The HTTP status code, or 0 to make the request hang.</param>
-    public StubAgent Answer(string call, string body, int status = 200, ulong index = 0)
+    public StubAgent Respond(string call, string body, int status = 200, ulong index = 0)
     {
-        _answers[call] = (status, body);
+        _responses[call] = (status, body);
         _indexes[call] = index;
         return this;
     }
 
-    public Task<CliRun> Run(params string[] args) => CliRun.Of(args, new() { ["CONSUL_HTTP_ADDR"] = Address });
+    public Task<CliRun> Run(params string[] args) => CliRun.Create(args, new() { ["CONSUL_HTTP_ADDR"] = Address });
 
     public void Dispose() => _listener.Close();
 
@@ -62,7 +62,7 @@ internal sealed class StubAgent : IDisposable
                 string call = $"{context.Request.HttpMethod} {context.Request.RawUrl}";
                 using var reader = new StreamReader(context.Request.InputStream);
                 Requests.Add($"{call} {await reader.ReadToEndAsync()}".TrimEnd());
-                (int status, string body) = _answers.GetValueOrDefault(call, Otherwise);
+                (int status, string body) = _responses.GetValueOrDefault(call, Otherwise);
                 if (status == Broken)
                 {
                     // A response that ends before its declared length.

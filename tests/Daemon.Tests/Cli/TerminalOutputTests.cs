@@ -11,7 +11,7 @@ public sealed class TerminalOutputTests
     public async Task Exported_keys_are_escaped_on_a_terminal(bool isTerminal, string expected)
     {
         using var agent = new StubAgent { Otherwise = (200, """[{"Key":"a\u009b\u202e"}]""") };
-        CliRun run = await CliRun.Of(["kv", "export"], new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, isTerminal: isTerminal);
+        CliRun run = await CliRun.Create(["kv", "export"], new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, isTerminal: isTerminal);
         Assert.Contains(expected, Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(run.Out)), StringComparison.Ordinal);
     }
 

@@ -13,10 +13,10 @@ public sealed class TroubleshootCommandTests
     {
         using Socket open = Bind(), closed = Bind();
         open.Listen();
-        CliRun run = await CliRun.Of(
-            ["troubleshoot", "ports", flag, $"-ports={PortOf(closed)},{PortOf(open)}"], new() { ["CONSUL_HTTP_ADDR"] = variable });
-        string expected = $"TCP: Port {PortOf(closed)} on 127.0.0.1 is closed, unreachable, or the connection timed out.\n"
-            + $"TCP: Port {PortOf(open)} on 127.0.0.1 is open.\n";
+        CliRun run = await CliRun.Create(
+            ["troubleshoot", "ports", flag, $"-ports={GetPort(closed)},{GetPort(open)}"], new() { ["CONSUL_HTTP_ADDR"] = variable });
+        string expected = $"TCP: Port {GetPort(closed)} on 127.0.0.1 is closed, unreachable, or the connection timed out.\n"
+            + $"TCP: Port {GetPort(open)} on 127.0.0.1 is open.\n";
         Assert.Equal(new CliRun(0, expected, ""), run);
     }
 
@@ -25,7 +25,7 @@ public sealed class TroubleshootCommandTests
     [InlineData("a b", "x", "Invalid -host: \"a b\" is not a host name or an IP address")]
     [InlineData("127.0.0.1", "70000", "Invalid -ports: \"70000\" is not a number from 1 to 65535")]
     public async Task Invalid_input_is_named(string host, string ports, string error) =>
-        Assert.Equal(new CliRun(1, "", error + "\n"), await CliRun.Of("troubleshoot", "ports", $"-host={host}", $"-ports={ports}"));
+        Assert.Equal(new CliRun(1, "", error + "\n"), await CliRun.Create("troubleshoot", "ports", $"-host={host}", $"-ports={ports}"));
 
     private static Socket Bind()
     {
@@ -34,5 +34,5 @@ public sealed class TroubleshootCommandTests
         return socket;
     }
 
-    private static int PortOf(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
+    private static int GetPort(Socket socket) => ((IPEndPoint)socket.LocalEndPoint!).Port;
 }

@@ -61,7 +61,7 @@ public sealed class UnexpectedReplyTests
     [Fact]
     public async Task Unknown_node_has_no_services()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/catalog/node/nope", "null");
+        using StubAgent agent = new StubAgent().Respond("GET /v1/catalog/node/nope", "null");
         CliRun run = await agent.Run("catalog", "services", "-node=nope");
         Assert.Equal(new CliRun(0, "", "No services match the given query - try expanding your search.\n"), run);
     }

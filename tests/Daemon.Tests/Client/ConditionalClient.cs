@@ -27,7 +27,7 @@ internal sealed class ConditionalClient : IMethodBinder, IAsyncDisposable
         Server = server;
         _pool = new RpcPool(new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
         Services = new RpcServices(this, snapshots: null!);
-        _cache = Caches.Of(Services);
+        _cache = Caches.Create(Services);
     }
 
     public IPEndPoint Server { get; set; }

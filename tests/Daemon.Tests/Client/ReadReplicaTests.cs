@@ -94,7 +94,7 @@ public sealed class ReadReplicaTests
     [InlineData("bootstrap_expect = 1")]
     [InlineData("restore = \"backup.snap\"")]
     public void A_replica_cannot_start_a_cluster(string setting) =>
-        Assert.Contains("mutually exclusive", ConfigSetup.Refusal("non_voting_server = true", setting), StringComparison.Ordinal);
+        Assert.Contains("mutually exclusive", ConfigSetup.AssertRejected("non_voting_server = true", setting), StringComparison.Ordinal);
 
     /// <summary>Adds a server, which is a replica if its name starts with "r".</summary>
     private void Add(string node, TimeSpan? lag)

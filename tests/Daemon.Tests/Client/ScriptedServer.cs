@@ -18,13 +18,13 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
     private readonly TcpAcceptor _acceptor;
     private int _calls;
 
-    /// <param name="answer">Maps the 1-based RPC number to the leader's address or an error.</param>
-    public ScriptedServer(string node, Func<int, RpcResult<string>> answer)
+    /// <param name="handler">Maps the 1-based RPC number to the leader's address or an error.</param>
+    public ScriptedServer(string node, Func<int, RpcResult<string>> handler)
     {
         RpcRegistry registry = new MethodTable()
-            .Serve(StatusMethods.Leader, _ => new(answer(Interlocked.Increment(ref _calls))))
-            .Serve(KvsMethods.Apply, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
-            .Serve(InternalMethods.EventFire, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
+            .Serve(StatusMethods.Leader, _ => new(handler(Interlocked.Increment(ref _calls))))
+            .Serve(KvsMethods.Apply, _ => new(Verdict(handler(Interlocked.Increment(ref _calls)))))
+            .Serve(InternalMethods.EventFire, _ => new(Verdict(handler(Interlocked.Increment(ref _calls)))))
             .Serve(HealthMethods.NodeChecks, _ => new(RpcResult<IReadOnlyList<HealthCheck>>.Ok([], Meta)))
             .AsRegistry();
         _server = new RpcServer(registry, new RpcServerSettings(), _timers, NullLogger.Instance, NoMetrics.Instance);
@@ -55,6 +55,6 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
         _timers.Dispose();
     }
 
-    private static RpcResult<bool> Verdict(RpcResult<string> answer) =>
-        answer.Error is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
+    private static RpcResult<bool> Verdict(RpcResult<string> result) =>
+        result.Error is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
 }

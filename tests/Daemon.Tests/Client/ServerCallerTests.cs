@@ -112,8 +112,8 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_that_cannot_connect_is_retried_on_the_next_server_immediately()
     {
-        _servers.Add(Gone("a"));
-        _servers.Add(Gone("b"));
+        _servers.Add(CreateUnreachable("a"));
+        _servers.Add(CreateUnreachable("b"));
         await using var well = new ScriptedServer("c", static _ => "x");
         _servers.Add(well.Address);
         var time = new JumpingTime();
@@ -124,9 +124,9 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_that_cannot_connect_waits_until_a_server_appears()
     {
-        _servers.Add(Gone("a"));
-        RpcResult<bool> refused = await Write();
-        Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", refused.Error, StringComparison.Ordinal);
+        _servers.Add(CreateUnreachable("a"));
+        RpcResult<bool> rejected = await Write();
+        Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", rejected.Error, StringComparison.Ordinal);
         ValueTask<RpcResult<bool>> write = Write(Caller(hold: Until.Deadline, time: TimeProvider.System));
         await using var late = new ScriptedServer("a", static _ => "x");
         _servers.Add(late.Address);
@@ -137,8 +137,8 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Urgent_read_fails_without_backoff_when_no_server_accepts_a_connection()
     {
-        _servers.Add(Gone("a"));
-        _servers.Add(Gone("b"));
+        _servers.Add(CreateUnreachable("a"));
+        _servers.Add(CreateUnreachable("b"));
         var time = new JumpingTime();
         RpcResult<string> result = await Caller(time: time).CallAsync(StatusMethods.Leader, new DcSpecificRequest { IsUrgent = true });
         Assert.StartsWith("rpc error getting client: ", result.Error, StringComparison.Ordinal);
@@ -180,7 +180,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_is_not_retried_during_shutdown()
     {
-        _servers.Add(Gone("a"));
+        _servers.Add(CreateUnreachable("a"));
         await _pool.DisposeAsync();
         var time = new JumpingTime();
         Assert.EndsWith("rpc error: shutdown", (await Write(Caller(time: time))).Error, StringComparison.Ordinal);
@@ -188,7 +188,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     /// <summary>Returns the address of a server that refuses connections.</summary>
-    private static RpcServerAddress Gone(string node) => new("dc1", node, Loopback.ClosedPort(), 2);
+    private static RpcServerAddress CreateUnreachable(string node) => new("dc1", node, Loopback.ClosedPort(), 2);
 
     [Fact]
     public async Task Hold_timeout_returns_the_last_error()

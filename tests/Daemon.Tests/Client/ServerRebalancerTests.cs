@@ -49,7 +49,7 @@ public sealed class ServerRebalancerTests
     [InlineData(64_000, 5, 0.5, 200)]
     [InlineData(64_000, 0, 0.5, 1000)]
     public void Large_clusters_rebalance_less_often(int nodes, int servers, double chance, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), ServerRebalancer.Pause(nodes, servers, chance));
+        Assert.Equal(TimeSpan.FromSeconds(seconds), ServerRebalancer.GetInterval(nodes, servers, chance));
 
     private static RpcServerAddress Server(string name) => new("dc1", name, new IPEndPoint(IPAddress.Loopback, 8300), 2);
 }

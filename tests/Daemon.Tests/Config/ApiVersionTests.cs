@@ -38,16 +38,16 @@ public sealed class ApiVersionTests
 
     [Fact]
     public void Unknown_version_is_rejected() =>
-        Assert.Equal("api_version must be \"1.10\" or \"1.21\", not \"1.15\"", ConfigSetup.Refusal("api_version = \"1.15\""));
+        Assert.Equal("api_version must be \"1.10\" or \"1.21\", not \"1.15\"", ConfigSetup.AssertRejected("api_version = \"1.15\""));
 
     [Fact]
     public async Task Variable_selects_the_version_of_the_agent_and_of_the_version_command()
     {
         var setup = new ConfigSetup { Variables = { ["CONSUL_FAST_API_VERSION"] = "1.21" } };
         Assert.Same(ApiVersion.V121, setup.Load(ConfigSetup.ServerFlags).Config.ApiVersion);
-        CliRun run = await CliRun.Of(["version", "-format=json"], setup.Variables);
+        CliRun run = await CliRun.Create(["version", "-format=json"], setup.Variables);
         Assert.Contains("\"Version\": \"1.21.4\"", run.Out, StringComparison.Ordinal);
-        run = await CliRun.Of(["version"], new() { ["CONSUL_FAST_API_VERSION"] = "2" });
+        run = await CliRun.Create(["version"], new() { ["CONSUL_FAST_API_VERSION"] = "2" });
         Assert.Equal((1, "CONSUL_FAST_API_VERSION must be \"1.10\" or \"1.21\", not \"2\"\n"), (run.Exit, run.Error));
     }
 

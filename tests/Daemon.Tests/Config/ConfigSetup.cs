@@ -46,9 +46,10 @@ internal sealed class ConfigSetup : INetworkInterfaces
     public static readonly string[] ServerFlags = ["-server", "-data-dir=/tmp/consul-fast-none", "-bind=127.0.0.1"];
 
     /// <summary>Asserts that the configuration is rejected and returns the error message.</summary>
-    public static string Refusal(params string[] hcl) => Assert.Throws<ConfigException>(() => Server(hcl)).Message;
+    public static string AssertRejected(params string[] hcl) => Assert.Throws<ConfigException>(() => Server(hcl)).Message;
 
     public static ConfigObject Parse(string text, bool json = false) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json, "source");
 
-    public static string ParseRefusal(string text, bool json = false) => Assert.Throws<ConfigException>(() => Parse(text, json)).Message;
+    public static string AssertParseFails(string text, bool json = false) =>
+        Assert.Throws<ConfigException>(() => Parse(text, json)).Message;
 }

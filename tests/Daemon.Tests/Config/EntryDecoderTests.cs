@@ -35,7 +35,7 @@ public sealed class EntryDecoderTests
         static (written, changes) =>
         {
             JsonNode body = JsonNode.Parse(written)!;
-            foreach ((int place, string value) in changes) Replace(body, place, JsonNode.Parse(value));
+            foreach ((int index, string value) in changes) Replace(body, index, JsonNode.Parse(value));
             if (!ConfigEntryInput.TryRead(Encoding.UTF8.GetBytes(body.ToJsonString()), out IConfigEntry? entry, out string error))
             {
                 Assert.NotEmpty(error);
@@ -94,9 +94,9 @@ public sealed class EntryDecoderTests
     }
 
     /// <summary>Replaces the value at the given breadth-first position in the tree.</summary>
-    private static void Replace(JsonNode tree, int place, JsonNode? value)
+    private static void Replace(JsonNode tree, int position, JsonNode? value)
     {
-        var places = new List<(JsonNode Holder, string? Key, int Index)>();
+        var locations = new List<(JsonNode Holder, string? Key, int Index)>();
         var open = new Queue<JsonNode?>([tree]);
         while (open.TryDequeue(out JsonNode? next))
         {
@@ -104,19 +104,19 @@ public sealed class EntryDecoderTests
             {
                 foreach ((string key, JsonNode? item) in map)
                 {
-                    if (key != "Kind") places.Add((map, key, 0));
+                    if (key != "Kind") locations.Add((map, key, 0));
                     open.Enqueue(item);
                 }
             }
             else if (next is JsonArray list)
             {
-                for (int i = 0; i < list.Count; i++) places.Add((list, null, i));
+                for (int i = 0; i < list.Count; i++) locations.Add((list, null, i));
                 foreach (JsonNode? item in list) open.Enqueue(item);
             }
         }
 
-        if (places.Count == 0) return;
-        (JsonNode holder, string? name, int index) = places[place % places.Count];
+        if (locations.Count == 0) return;
+        (JsonNode holder, string? name, int index) = locations[position % locations.Count];
         if (name is not null) holder[name] = value;
         else holder[index] = value;
     }

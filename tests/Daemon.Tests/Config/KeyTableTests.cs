@@ -114,7 +114,7 @@ public sealed class KeyTableTests
             // Watch fields are passed through unchanged to the watch subsystem.
             if (path.Length == 0 || path.StartsWith("watches[]", StringComparison.Ordinal)) continue;
             Assert.True(keys.TryGetValue(path, out ConfigKey? key), path);
-            Assert.Equal((path, TypeOf(type, unit), reloadable), (key.Path, key.Type, key.Reloadable));
+            Assert.Equal((path, GetType(type, unit), reloadable), (key.Path, key.Type, key.Reloadable));
             rows++;
         }
 
@@ -136,8 +136,8 @@ public sealed class KeyTableTests
     {
         ConfigKey key = KeyTable.All().First(key => key.Path == path);
         if (key.Type == KeyType.Block) return;
-        string[] values = Samples.TryGetValue(path, out string? sample) ? [sample] : SamplesOf(key);
-        if (key.Effect == KeyEffect.Refused)
+        string[] values = Samples.TryGetValue(path, out string? sample) ? [sample] : GetSamples(key);
+        if (key.Effect == KeyEffect.Rejected)
         {
             Assert.Throws<ConfigException>(() => Load(path, values[0]));
             return;
@@ -170,7 +170,7 @@ public sealed class KeyTableTests
     {
         ConfigKey key = KeyTable.All().First(key => key.Path == path);
         if (key.Type == KeyType.Block || path.Contains("[]", StringComparison.Ordinal) || path.Contains('<', StringComparison.Ordinal)) return;
-        string value = (Samples.TryGetValue(path, out string? sample) ? sample : SamplesOf(key)[0]).Trim('"');
+        string value = (Samples.TryGetValue(path, out string? sample) ? sample : GetSamples(key)[0]).Trim('"');
         string variable = EnvironmentSource.KeyVariable(path);
         ConfigObject source = new EnvironmentSource(new Dictionary<string, string> { [variable] = value }).Read();
         Assert.NotEmpty(SourceDecoder.Decode(source, "environment").Pairs);
@@ -182,9 +182,9 @@ public sealed class KeyTableTests
     public void Reload_applies_a_key_only_if_it_is_reloadable(string path)
     {
         ConfigKey key = KeyTable.All().First(key => key.Path == path);
-        if (key.Type == KeyType.Block || key.Effect is KeyEffect.Refused or KeyEffect.MissingGuard) return;
+        if (key.Type == KeyType.Block || key.Effect is KeyEffect.Rejected or KeyEffect.MissingGuard) return;
         LoadedConfig unset = Load(path, null);
-        foreach (string value in Samples.TryGetValue(path, out string? sample) ? [sample] : SamplesOf(key))
+        foreach (string value in Samples.TryGetValue(path, out string? sample) ? [sample] : GetSamples(key))
         {
             LoadedConfig set = Load(path, value);
             AssertReload(key, unset, set);
@@ -221,7 +221,7 @@ public sealed class KeyTableTests
         return setup.Load([.. ConfigSetup.ServerFlags, .. role, .. gateway, .. switches, .. extra]);
     }
 
-    private static string[] SamplesOf(ConfigKey key) => key.Type switch
+    private static string[] GetSamples(ConfigKey key) => key.Type switch
     {
         KeyType.Bool => ["true", "false"],
         KeyType.Int or KeyType.UInt => ["7"],
@@ -236,7 +236,7 @@ public sealed class KeyTableTests
         _ => ["\"zz\""],
     };
 
-    private static KeyType TypeOf(string type, string unit) => type switch
+    private static KeyType GetType(string type, string unit) => type switch
     {
         "block" => KeyType.Block,
         "bool" => KeyType.Bool,

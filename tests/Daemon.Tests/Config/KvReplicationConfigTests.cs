@@ -21,5 +21,5 @@ public sealed class KvReplicationConfigTests
     [InlineData("source_datacenter = \"dc3\" prefix = \"b/\" excludes = [\"c/\"]", "the exclude \"c/\" must start with the prefix")]
     [InlineData("source_datacenter = \"dc3\" prefix = \"b/\" destination_prefix = \"a/b/\"", "the destination \"a/b/\" overlaps \"a/\"")]
     public void Invalid_rule_is_rejected(string keys, string error) =>
-        Assert.Contains($"kv_replication[1]: {error}", ConfigSetup.Refusal(Valid, $"kv_replication {{ {keys} }}"), StringComparison.Ordinal);
+        Assert.Contains($"kv_replication[1]: {error}", ConfigSetup.AssertRejected(Valid, $"kv_replication {{ {keys} }}"), StringComparison.Ordinal);
 }

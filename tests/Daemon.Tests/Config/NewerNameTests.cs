@@ -46,13 +46,14 @@ public sealed class NewerNameTests
         "tls.grpc.verify_outgoing (verify_outgoing is not valid in the tls.grpc stanza)")]
     [InlineData("tls { http = true }", "tls.http (this looks like a configuration of Nomad)")]
     public void Invalid_tls_key_is_explained(string hcl, string expected) =>
-        Assert.Contains($"invalid config key {expected}", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
+        Assert.Contains($"invalid config key {expected}", ConfigSetup.AssertParseFails(hcl), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("tls { https { tls_min_version = \"TLSv1_3\", tls_cipher_suites = \"TLS_RSA_WITH_AES_128_CBC_SHA\" } }", "tls.https")]
     [InlineData("tls { defaults { tls_min_version = \"TLSv1_3\" } internal_rpc { tls_cipher_suites = \"x\" } }", "tls.internal_rpc")]
     public void Cipher_suites_are_not_configurable_for_tls_1_3(string hcl, string block) => Assert.Contains(
-        $"{block}.tls_cipher_suites: TLS 1.3 cipher suites are not configurable", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
+        $"{block}.tls_cipher_suites: TLS 1.3 cipher suites are not configurable", ConfigSetup.AssertParseFails(hcl),
+        StringComparison.Ordinal);
 
     /// <summary>Consul 1.10 config files are allowed to set both.</summary>
     [Fact]
@@ -85,7 +86,7 @@ public sealed class NewerNameTests
     [InlineData("locality { zone = \"a\" }", "locality is invalid: zone cannot be set without region")]
     [InlineData("snapshot_schedule { interval = \"1h\" }", "snapshot_schedule.path cannot be empty")]
     public void Values_are_validated_even_when_they_have_no_effect(string hcl, string expected) =>
-        Assert.Contains(expected, ConfigSetup.Refusal(hcl), StringComparison.Ordinal);
+        Assert.Contains(expected, ConfigSetup.AssertRejected(hcl), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("ports { grpc = 8502 https = 8501 } cert_file = \"c\" key_file = \"k\"", true)]

@@ -25,7 +25,7 @@ public sealed class PartitionTests
     public void Agent_files_accept_only_the_default_partition(string hcl)
     {
         Assert.Equal(ConfigSetup.Server().Warnings, ConfigSetup.Server(In("default", hcl)).Warnings);
-        Assert.Contains(Rejection, ConfigSetup.Refusal(In("blue", hcl)), StringComparison.Ordinal);
+        Assert.Contains(Rejection, ConfigSetup.AssertRejected(In("blue", hcl)), StringComparison.Ordinal);
     }
 
     [Theory]

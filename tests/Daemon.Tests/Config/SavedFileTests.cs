@@ -45,14 +45,14 @@ public sealed class SavedFileTests
     [InlineData("{\"a\":\"\\ud800\"}", "a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs")]
     [InlineData("{\"a\":True}", "line 1, column 6: invalid character 'T' looking for beginning of value")]
     public void Json_typo_is_reported_with_its_position(string text, string expected) =>
-        Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text, json: true));
+        Assert.Equal($"failed to parse source: {expected}", ConfigSetup.AssertParseFails(text, json: true));
 
     [Theory]
     [InlineData("a = “x”", "At 1:5: strings must use straight double quotes (\"), not “")]
     [InlineData("a =\u00a01", "At 1:4: special whitespace (U+00A0); use a regular space")]
     [InlineData("data_dir = \"x\",,", "At 1:16: object expected: IDENT | STRING got: COMMA")]
     public void Hcl_typo_is_reported_with_its_position(string text, string expected) =>
-        Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text));
+        Assert.Equal($"failed to parse source: {expected}", ConfigSetup.AssertParseFails(text));
 
     [Fact]
     public void Text_is_decoded_from_every_detectable_encoding()
@@ -76,7 +76,7 @@ public sealed class SavedFileTests
     [InlineData("script", "\"script\" is gone, use \"args\"")]
     [InlineData("intervall", "did you mean interval?")]
     public void Unknown_key_of_a_check_is_explained(string key, string expected) =>
-        Assert.Contains($"check.{key} ({expected}", ConfigSetup.ParseRefusal($"check {{ {key} = \"x\" }}"), StringComparison.Ordinal);
+        Assert.Contains($"check.{key} ({expected}", ConfigSetup.AssertParseFails($"check {{ {key} = \"x\" }}"), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("datadir = \"/x\"", "datadir (did you mean data_dir?)")]
@@ -86,5 +86,5 @@ public sealed class SavedFileTests
     [InlineData("service \"web\" { port = 1 }", "service.web (write name = \"web\" inside the block instead)")]
     [InlineData("something_else = 1", "something_else (not known here; it may belong to a newer Consul)\n")]
     public void Unknown_key_is_explained(string hcl, string expected) =>
-        Assert.Contains($"invalid config key {expected}", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
+        Assert.Contains($"invalid config key {expected}", ConfigSetup.AssertParseFails(hcl), StringComparison.Ordinal);
 }

@@ -17,7 +17,7 @@ public sealed class SourceTests
     [InlineData("api_version = 1.10", "failed to parse source: 1 error(s) decoding:\n\n* 'api_version' expected type 'string', got unconvertible type 'float64', value: '1.1' (write the value in quotes)")]
     [InlineData("datacenter = true", "failed to parse source: 1 error(s) decoding:\n\n* 'datacenter' expected type 'string', got unconvertible type 'bool', value: 'true' (write \"true\", in quotes)")]
     public void Hcl_error_uses_Consul_wording(string text, string expected) =>
-        Assert.Equal(expected, ConfigSetup.ParseRefusal(text));
+        Assert.Equal(expected, ConfigSetup.AssertParseFails(text));
 
     [Theory]
     [InlineData("""{"node_meta":{"a":1}}""", "failed to parse source: 1 error(s) decoding:\n\n* 'node_meta[a]' expected type 'string', got unconvertible type 'float64', value: '1' (write \"1\", in quotes)")]
@@ -25,7 +25,7 @@ public sealed class SourceTests
     [InlineData(" \n", "failed to parse source: unexpected end of JSON input")]
     [InlineData("{\"service\":\n", "failed to parse source: unexpected end of JSON input")]
     public void Json_error_uses_Consul_wording(string text, string expected) =>
-        Assert.Equal(expected, ConfigSetup.ParseRefusal(text, json: true));
+        Assert.Equal(expected, ConfigSetup.AssertParseFails(text, json: true));
 
     [Theory]
     [InlineData("""{"a":1,}""")]
@@ -33,7 +33,7 @@ public sealed class SourceTests
     [InlineData("""{"server":true} x""")]
     [InlineData("""[1]""")]
     [InlineData("""{/* c */}""")]
-    public void Json_syntax_is_strict(string text) => Assert.StartsWith("failed to parse source: ", ConfigSetup.ParseRefusal(text, json: true), StringComparison.Ordinal);
+    public void Json_syntax_is_strict(string text) => Assert.StartsWith("failed to parse source: ", ConfigSetup.AssertParseFails(text, json: true), StringComparison.Ordinal);
 
     [Fact]
     public void Json_keys_are_case_insensitive_and_null_is_unset()

@@ -84,7 +84,7 @@ public sealed class TemplateTests
         Assert.Equal(["10.1.2.3:8500", "127.0.0.1:8500"], loaded.Config.Addresses.Http.Select(static a => a.ToString()));
         Assert.Equal(
             "1 error occurred:\n\t* client_addr: error parsing \"{{ Nope }}\": function \"Nope\" not defined\n\n",
-            ConfigSetup.Refusal("client_addr = \"{{ Nope }}\""));
+            ConfigSetup.AssertRejected("client_addr = \"{{ Nope }}\""));
     }
 
     private static ConfigSetup Make()

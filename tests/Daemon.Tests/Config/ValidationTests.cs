@@ -56,7 +56,7 @@ public sealed class ValidationTests
     [InlineData("server = true, connect { enabled = true, ca_provider = \"vault\" }", "connect.ca_provider = \"vault\" is not supported: only \"consul\" is")]
     [InlineData("auto_encrypt { tls = true }", "auto_encrypt.tls can only be used on a client.")]
     [InlineData("advertise_reconnect_timeout = \"1h\"", "advertise_reconnect_timeout can only be used on a client")]
-    public void Invalid_value_is_rejected(string hcl, string expected) => Assert.Equal(expected, ConfigSetup.Refusal(hcl));
+    public void Invalid_value_is_rejected(string hcl, string expected) => Assert.Equal(expected, ConfigSetup.AssertRejected(hcl));
 
     [Theory]
     [InlineData("session_ttl_min = \"zz\"", "session_ttl_min: invalid duration: \"zz\": time: invalid duration \"zz\"")]
@@ -76,7 +76,7 @@ public sealed class ValidationTests
     [InlineData("service { name = \"w\", weights { passing = -1 } }", "Invalid weight definition for service w: Passing must be greater than 0")]
     [InlineData("service { name = \"w\", socket_path = \"/s\", port = 1 }", "service w cannot have both socket path /s and address/port")]
     public void Malformed_value_is_collected(string hcl, string expected) =>
-        Assert.Equal($"1 error occurred:\n\t* {expected}\n\n", ConfigSetup.Refusal(hcl));
+        Assert.Equal($"1 error occurred:\n\t* {expected}\n\n", ConfigSetup.AssertRejected(hcl));
 
     [Theory]
     [InlineData("start_join")]
@@ -84,7 +84,7 @@ public sealed class ValidationTests
     [InlineData("retry_join")]
     [InlineData("retry_join_wan")]
     public void Invalid_template_in_join_addresses_is_rejected(string key) => Assert.StartsWith(
-        $"1 error occurred:\n\t* {key}: error parsing \"{{{{ Nonsense }}}}\": ", ConfigSetup.Refusal($"{key} = [\"{{{{ Nonsense }}}}\"]"), StringComparison.Ordinal);
+        $"1 error occurred:\n\t* {key}: error parsing \"{{{{ Nonsense }}}}\": ", ConfigSetup.AssertRejected($"{key} = [\"{{{{ Nonsense }}}}\"]"), StringComparison.Ordinal);
 
     [Fact]
     public void Https_port_without_a_certificate_is_a_warning_also_with_watches_and_no_http_port()
@@ -102,17 +102,17 @@ public sealed class ValidationTests
     public void Malformed_values_are_reported_together() => Assert.Equal(
         "2 errors occurred:\n\t* session_ttl_min: invalid duration: \"a\": time: invalid duration \"a\"\n"
         + "\t* retry_interval: invalid duration: \"b\": time: invalid duration \"b\"\n\n",
-        ConfigSetup.Refusal("session_ttl_min = \"a\"", "retry_interval = \"b\""));
+        ConfigSetup.AssertRejected("session_ttl_min = \"a\"", "retry_interval = \"b\""));
 
     [Fact]
     public void Allowed_cidr_errors_form_a_nested_list() => Assert.Equal(
         "1 error occurred:\n\t* serf_lan_allowed_cidrs: 1 error occurred:\n\t* invalid cidr: zz\n\n\n\n",
-        ConfigSetup.Refusal("serf_lan_allowed_cidrs = [\"zz\"]"));
+        ConfigSetup.AssertRejected("serf_lan_allowed_cidrs = [\"zz\"]"));
 
     [Fact]
     public void Proxy_without_destination_is_rejected() => Assert.StartsWith(
         "service \"p\": 1 error occurred:\n\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n",
-        ConfigSetup.Refusal("service { name = \"p\", kind = \"connect-proxy\", port = 1 }"), StringComparison.Ordinal);
+        ConfigSetup.AssertRejected("service { name = \"p\", kind = \"connect-proxy\", port = 1 }"), StringComparison.Ordinal);
 
     [Fact]
     public void Bootstrap_expect_in_dev_mode_is_rejected() => Assert.Equal(

@@ -116,7 +116,7 @@ public sealed class DatacenterRouteTests
         _route.Put(Server("s4"), _now);
         _route.EndCheck([], _now);
         Assert.False(_route.IsOffline);
-        Assert.Equal(DatacenterRoute.OfflinePauseMin, _route.CheckDue - _now);
+        Assert.Equal(DatacenterRoute.OfflineBackoffMin, _route.CheckDue - _now);
     }
 
     /// <summary>Load is spread across nearby servers, and distant servers are used last.</summary>
@@ -164,8 +164,8 @@ public sealed class DatacenterRouteTests
         var random = new Random(seed);
         var up = new HashSet<RpcServerAddress> { S1, S2, S3 };
         TimeSpan changed = _now;
-        IReadOnlyList<RpcServerAddress> asked = [];
-        TimeSpan answerDue = TimeSpan.MaxValue;
+        IReadOnlyList<RpcServerAddress> requested = [];
+        TimeSpan responseDue = TimeSpan.MaxValue;
         for (int step = 0; step < 200_000; step++, _now += TimeSpan.FromMilliseconds(50))
         {
             if (random.Next(400) == 0)
@@ -175,14 +175,14 @@ public sealed class DatacenterRouteTests
                 changed = _now;
             }
 
-            if (_now >= answerDue)
+            if (_now >= responseDue)
             {
-                _route.EndCheck([.. asked.Where(up.Contains).Select(server => (server, 0.01))], _now);
-                answerDue = TimeSpan.MaxValue;
+                _route.EndCheck([.. requested.Where(up.Contains).Select(server => (server, 0.01))], _now);
+                responseDue = TimeSpan.MaxValue;
             }
 
-            if (answerDue == TimeSpan.MaxValue && _route.StartCheck(_now) is { Count: > 0 } servers)
-                (asked, answerDue) = (servers, _now + TimeSpan.FromMilliseconds(random.Next(200)));
+            if (responseDue == TimeSpan.MaxValue && _route.StartCheck(_now) is { Count: > 0 } servers)
+                (requested, responseDue) = (servers, _now + TimeSpan.FromMilliseconds(random.Next(200)));
             Assert.Equal(["s1", "s2", "s3"], _route.Servers.Select(static server => server.Node).Order());
             bool isServed = !_route.IsOffline && up.Contains(_route.Servers[0]);
             if (!_route.IsOffline && !isServed) _route.Fail(_route.Servers[0], _now);
@@ -191,11 +191,11 @@ public sealed class DatacenterRouteTests
         }
     }
 
-    private void Check(params RpcServerAddress[] answered)
+    private void Check(params RpcServerAddress[] responsive)
     {
         _now = _route.CheckDue;
         Assert.NotEmpty(_route.StartCheck(_now));
-        _route.EndCheck([.. answered.Select(static server => (server, double.PositiveInfinity))], _now);
+        _route.EndCheck([.. responsive.Select(static server => (server, double.PositiveInfinity))], _now);
     }
 
     private static RpcServerAddress Server(string name) => new("dc2", name, new IPEndPoint(IPAddress.Loopback, 8300), 2);

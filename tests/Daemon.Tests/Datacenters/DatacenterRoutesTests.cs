@@ -23,17 +23,17 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     public void Datacenter_has_a_route_while_it_has_a_server()
     {
         Assert.Equal(RpcErrors.NoPathToDatacenter, _routes.Next("dc2").Error);
-        Tell(MemberEventKind.Join, "s1", "dc2");
-        Tell(MemberEventKind.Join, "s2", "dc2");
-        Tell(MemberEventKind.Join, "s3", "dc1");
-        Assert.Equal(("s1", 2, null), NextOf("dc2"));
+        Notify(MemberEventKind.Join, "s1", "dc2");
+        Notify(MemberEventKind.Join, "s2", "dc2");
+        Notify(MemberEventKind.Join, "s3", "dc1");
+        Assert.Equal(("s1", 2, null), GetNext("dc2"));
         Assert.Equal("dc2", _routes.Next("dc2").Server!.Datacenter);
-        Tell(MemberEventKind.Failed, "s1", "dc2");
-        Assert.Equal(("s2", 2, null), NextOf("dc2"));
-        Tell(MemberEventKind.Leave, "s2", "dc2");
-        Assert.Equal(("s1", 1, null), NextOf("dc2"));
-        Tell(MemberEventKind.Reap, "s1", "dc2");
-        Assert.Equal((null, 0, RpcErrors.NoPathToDatacenter), NextOf("dc2"));
+        Notify(MemberEventKind.Failed, "s1", "dc2");
+        Assert.Equal(("s2", 2, null), GetNext("dc2"));
+        Notify(MemberEventKind.Leave, "s2", "dc2");
+        Assert.Equal(("s1", 1, null), GetNext("dc2"));
+        Notify(MemberEventKind.Reap, "s1", "dc2");
+        Assert.Equal((null, 0, RpcErrors.NoPathToDatacenter), GetNext("dc2"));
         Assert.Equal(RpcErrors.NoPathToDatacenter, _routes.Next("dc1").Error);
         Assert.Equal(RpcErrors.NoPathToDatacenter, _routes.Next("DC2").Error);
     }
@@ -41,13 +41,13 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     [Fact]
     public async Task Route_goes_offline_when_no_server_replies_and_recovers()
     {
-        Tell(MemberEventKind.Join, "s1", "dc2");
-        Tell(MemberEventKind.Join, "s2", "dc2");
+        Notify(MemberEventKind.Join, "s1", "dc2");
+        Notify(MemberEventKind.Join, "s2", "dc2");
         _dead.UnionWith(["s1", "s2"]);
         _routes.NotifyFailed(_routes.Next("dc2").Server!);
-        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => NextOf("dc2") == (null, 2, RpcErrors.DatacenterUnreachable));
+        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => GetNext("dc2") == (null, 2, RpcErrors.DatacenterUnreachable));
         _dead.Remove("s2");
-        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => NextOf("dc2") == ("s2", 2, null));
+        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => GetNext("dc2") == ("s2", 2, null));
         Assert.InRange(_time.GetUtcNow() - _time.Start, TimeSpan.Zero, TimeSpan.FromSeconds(10));
     }
 
@@ -58,24 +58,24 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
         {
             Members =
             [
-                MemberOf("s1", "dc2"),
-                MemberOf("s1", "dc3") with { Status = MemberStatus.Failed },
-                MemberOf("s1", "dc4") with { Status = MemberStatus.Left },
+                GetMember("s1", "dc2"),
+                GetMember("s1", "dc3") with { Status = MemberStatus.Failed },
+                GetMember("s1", "dc4") with { Status = MemberStatus.Left },
             ],
         });
         Assert.Equal(["s1", "s1", null], new[] { "dc2", "dc3", "dc4" }.Select(datacenter => _routes.Next(datacenter).Server?.Node));
     }
 
-    private (string? Node, int Servers, string? Error) NextOf(string datacenter)
+    private (string? Node, int Servers, string? Error) GetNext(string datacenter)
     {
         RouteChoice choice = _routes.Next(datacenter);
         return (choice.Server?.Node, choice.Servers, choice.Error);
     }
 
-    private void Tell(MemberEventKind kind, string node, string datacenter) =>
-        _routes.OnMemberEvent(new MemberEvent(kind, MemberOf(node, datacenter)));
+    private void Notify(MemberEventKind kind, string node, string datacenter) =>
+        _routes.OnMemberEvent(new MemberEvent(kind, GetMember(node, datacenter)));
 
-    private static Member MemberOf(string node, string datacenter) => TestMembers.ServerMember($"{node}.{datacenter}", ("dc", datacenter));
+    private static Member GetMember(string node, string datacenter) => TestMembers.ServerMember($"{node}.{datacenter}", ("dc", datacenter));
 
     private ValueTask<string?> PingAsync(RpcServerAddress server, CancellationToken cancellation) =>
         new(_dead.Contains(server.Node) ? "connection refused" : null);

@@ -111,7 +111,7 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
         IntentionsQuery intentions => IntentionList.Sorted(
             new[] { intentions.Service, ConfigEntryKinds.Wildcard }
                 .SelectMany(name => FindEntries(ConfigEntryKinds.ServiceIntentions, name))
-                .Cast<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Of)),
+                .Cast<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Flatten)),
         ChainQuery chain => _store.Current.DiscoveryChain(
             new DiscoveryChainQuery(chain.Service, chain.Datacenter, Agent.Datacenter, TrustDomain)
             {

@@ -22,7 +22,7 @@ internal static partial class RecordedMesh
             """{"Kind":"proxy-defaults","Name":"global","Config":{"local_connect_timeout_ms":3000},"MeshGateway":{"Mode":"local"}}""",
             """{"Kind":"service-defaults","Name":"api","Protocol":"http"}""");
         snapshot.Write(
-            from line in File.ReadLines(PathOf("xds-0-setup.jsonl"))
+            from line in File.ReadLines(GetPath("xds-0-setup.jsonl"))
             let request = JsonNode.Parse(line)!["request"]!
             where (string?)request["path"] == "/v1/config"
             select (string)request["body"]!);
@@ -58,7 +58,7 @@ internal static partial class RecordedMesh
     /// <summary>Returns the last version of each recorded resource, with the trust domain and certificates of the fake snapshot.</summary>
     public static SortedDictionary<string, JsonObject> Read(string recording, ResourceType type)
     {
-        string text = TrustDomain().Replace(File.ReadAllText(PathOf(recording)), "td.consul");
+        string text = TrustDomain().Replace(File.ReadAllText(GetPath(recording)), "td.consul");
         text = Secret().Replace(
             text, static match => match.Value.Contains("KEY", StringComparison.Ordinal) ? "\"KEY\\n\"" : "\"CERTIFICATE\\n\"");
         var resources = new SortedDictionary<string, JsonObject>(StringComparer.Ordinal);
@@ -73,7 +73,7 @@ internal static partial class RecordedMesh
 
     private static CheckServiceNode Critical(long port) => FakeSnapshot.Instance(Address, port, CheckStatus.Critical);
 
-    private static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "mesh", name);
+    private static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "mesh", name);
 
     [GeneratedRegex(@"[0-9a-f-]{36}\.consul")]
     private static partial Regex TrustDomain();

@@ -11,7 +11,7 @@ public sealed class RegexEngineTests
     {
         // Groups are never repeated, because engines differ in how they capture an empty iteration.
         string[] parts = ["a", "b", "ab", "abc", "c", "|", "|", "(", ")", "(?:", "a*", "b+?", "[ab]{1,2}", "c?", ".", "^", "$", @"\b", "[^a]", " "];
-        Gen<string> texts = Gen.Int[0, 3].List[0, 8].Select(static places => string.Concat(places.Select(static i => "abc "[i])));
+        Gen<string> texts = Gen.Int[0, 3].List[0, 8].Select(static positions => string.Concat(positions.Select(static i => "abc "[i])));
         Gen.Int[0, parts.Length - 1].Select(i => parts[i]).List[0, 12].Select(texts, static (chosen, text) => (chosen, text)).Holds(
             input =>
             {

@@ -30,9 +30,9 @@ public sealed class AgentHealthEndpointTests
             await api.GetAsync(Target);
             return TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(4);
         });
-        RawAnswer answer = await api.GetAsync(Target);
-        Assert.Equal(503, answer.Status);
-        using JsonDocument list = JsonDocument.Parse(answer.Body);
+        RawResponse response = await api.GetAsync(Target);
+        Assert.Equal(503, response.Status);
+        using JsonDocument list = JsonDocument.Parse(response.Body);
         Assert.Equal(Instances, list.RootElement.GetArrayLength());
         foreach (JsonElement instance in list.RootElement.EnumerateArray())
         {

@@ -33,11 +33,11 @@ public sealed class BodyLimitTests : IAsyncLifetime
         await SendHeadAsync(socket, "/v1/small", length, chunked);
         await SendPartAsync(socket, length, chunked);
         if (chunked) await socket.SendAsync("0\r\n\r\n"u8.ToArray());
-        Assert.Equal((status, text), await ReadAnswerAsync(socket));
+        Assert.Equal((status, text), await ReadResponseAsync(socket));
         // The connection stays usable for the next request.
         await SendHeadAsync(socket, "/v1/small", 3, chunked: false);
         await SendPartAsync(socket, 3, chunked: false);
-        Assert.Equal((200, "3"), await ReadAnswerAsync(socket));
+        Assert.Equal((200, "3"), await ReadResponseAsync(socket));
     }
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class BodyLimitTests : IAsyncLifetime
         int length = (int)BodyLimit.Definition.Bytes + 1;
         await SendHeadAsync(socket, "/v1/any", length, chunked);
         await SendPartAsync(socket, length, chunked);
-        (int status, string text) = await ReadAnswerAsync(socket);
+        (int status, string text) = await ReadResponseAsync(socket);
         Assert.Equal(413, status);
         Assert.Contains("too large, max size: 4194304 bytes.", text, StringComparison.Ordinal);
     }
@@ -71,10 +71,10 @@ public sealed class BodyLimitTests : IAsyncLifetime
         }
 
         if (chunked) await socket.SendAsync("0\r\n\r\n"u8.ToArray());
-        Assert.Equal(413, (await ReadAnswerAsync(socket)).Status);
+        Assert.Equal(413, (await ReadResponseAsync(socket)).Status);
         await SendHeadAsync(socket, "/v1/small", 3, chunked: false);
         await SendPartAsync(socket, 3, chunked: false);
-        Assert.Equal((200, "3"), await ReadAnswerAsync(socket));
+        Assert.Equal((200, "3"), await ReadResponseAsync(socket));
     }
 
     private static async ValueTask CountAsync(HttpExchange exchange, BodyLimit limit)
@@ -96,7 +96,7 @@ public sealed class BodyLimitTests : IAsyncLifetime
         if (chunked) await socket.SendAsync("\r\n"u8.ToArray());
     }
 
-    private static async Task<(int Status, string Text)> ReadAnswerAsync(Socket socket)
+    private static async Task<(int Status, string Text)> ReadResponseAsync(Socket socket)
     {
         using var deadline = new CancellationTokenSource(Until.Deadline);
         var buffer = new byte[4096];
@@ -105,8 +105,8 @@ public sealed class BodyLimitTests : IAsyncLifetime
             int more = await socket.ReceiveAsync(buffer.AsMemory(read), deadline.Token);
             Assert.NotEqual(0, more);
             read += more;
-            RawAnswer answer = RawAnswer.Parse(buffer[..read]);
-            if (answer.Header("Content-Length") == answer.Body.Length.ToString(CultureInfo.InvariantCulture)) return (answer.Status, answer.Body);
+            RawResponse response = RawResponse.Parse(buffer[..read]);
+            if (response.Header("Content-Length") == response.Body.Length.ToString(CultureInfo.InvariantCulture)) return (response.Status, response.Body);
         }
     }
 }

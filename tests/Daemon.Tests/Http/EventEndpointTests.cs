@@ -26,16 +26,16 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Fired_event_is_sent_to_a_server_and_returned()
     {
-        RawAnswer answer = await _server.SendRawAsync(
+        RawResponse response = await _server.SendRawAsync(
             "PUT", "/v1/event/fire/deploy%20x?node=n.*&service=we%2Bb&tag=v1&dc=dc2&token=t", "rev<42>");
-        Assert.Equal(200, answer.Status);
-        Assert.Null(answer.Header("X-Consul-Index"));
-        string id = JsonDocument.Parse(answer.Body).RootElement.GetProperty("ID").GetString()!;
+        Assert.Equal(200, response.Status);
+        Assert.Null(response.Header("X-Consul-Index"));
+        string id = JsonDocument.Parse(response.Body).RootElement.GetProperty("ID").GetString()!;
         Assert.True(Guid.TryParseExact(id, "D", out _));
         Assert.Equal(
             $$"""{"ID":"{{id}}","Name":"deploy x","Payload":"cmV2PDQyPg==","NodeFilter":"n.*","ServiceFilter":"we+b","TagFilter":"v1","""
                 + "\"Version\":1,\"LTime\":0}",
-            answer.Body);
+            response.Body);
         Assert.Equal(("dc2", "t", "deploy x", true),
             (_internals.Fired!.Datacenter, _internals.Fired.Token, _internals.Fired.Name, _internals.Fired.AllowStale));
         ConsulEventPayload sent = ConsulEventPayload.Decode(_internals.Fired.Payload)!;
@@ -51,8 +51,8 @@ public sealed class EventEndpointTests : IAsyncLifetime
         using var content = new StreamContent(new MemoryStream("ignored"u8.ToArray()));
         using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/event/fire/e") { Content = content };
         request.Headers.TransferEncodingChunked = true;
-        using HttpResponseMessage answer = await _server.Client.SendAsync(request);
-        Assert.Contains("\"Payload\":null,", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using HttpResponseMessage response = await _server.Client.SendAsync(request);
+        Assert.Contains("\"Payload\":null,", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.True(ConsulEventPayload.Decode(_internals.Fired!.Payload)!.Payload.IsEmpty);
     }
 
@@ -65,8 +65,8 @@ public sealed class EventEndpointTests : IAsyncLifetime
         "Invalid tag filter: error parsing regexp: invalid nested repetition operator: `**`")]
     public async Task Invalid_event_is_rejected(string target, int status, string text)
     {
-        RawAnswer answer = await _server.SendRawAsync("PUT", target);
-        Assert.Equal((status, text), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("PUT", target);
+        Assert.Equal((status, text), (response.Status, response.Body));
         Assert.Null(_internals.Fired);
     }
 
@@ -77,16 +77,16 @@ public sealed class EventEndpointTests : IAsyncLifetime
     public async Task Server_errors_are_passed_through(string error, int status, string text)
     {
         _internals.Error = error;
-        RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/event/fire/e");
-        Assert.Equal((status, text), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("PUT", "/v1/event/fire/e");
+        Assert.Equal((status, text), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Empty_list_has_an_index()
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/event/list");
-        Assert.Equal((200, "[]", "1"), (answer.Status, answer.Body, answer.Header("X-Consul-Index")));
-        Assert.Null(answer.Header("X-Consul-Knownleader"));
+        RawResponse response = await _server.GetRawAsync("/v1/event/list");
+        Assert.Equal((200, "[]", "1"), (response.Status, response.Body, response.Header("X-Consul-Index")));
+        Assert.Null(response.Header("X-Consul-Knownleader"));
     }
 
     [Fact]
@@ -94,15 +94,15 @@ public sealed class EventEndpointTests : IAsyncLifetime
     {
         Take(First, "deploy", "x"u8.ToArray());
         Take(Second, "other", default);
-        RawAnswer answer = await _server.GetRawAsync("/v1/event/list?node=(&service=x&tag=y");
-        Assert.Equal("7", answer.Header("X-Consul-Index"));
+        RawResponse response = await _server.GetRawAsync("/v1/event/list?node=(&service=x&tag=y");
+        Assert.Equal("7", response.Header("X-Consul-Index"));
         Assert.Equal(
             "[{\"ID\":\"195ea425-2160-f911-2ada-a3b4cae3c958\",\"Name\":\"deploy\",\"Payload\":\"eA==\",\"NodeFilter\":\"\","
                 + "\"ServiceFilter\":\"\",\"TagFilter\":\"\",\"Version\":1,\"LTime\":4},"
                 + "{\"ID\":\"00000000-0000-0001-0000-000000000006\",\"Name\":\"other\",\"Payload\":null,\"NodeFilter\":\"\","
                 + "\"ServiceFilter\":\"\",\"TagFilter\":\"\",\"Version\":1,\"LTime\":4}]",
-            answer.Body);
-        RawAnswer named = await _server.GetRawAsync("/v1/event/list?name=deploy");
+            response.Body);
+        RawResponse named = await _server.GetRawAsync("/v1/event/list?name=deploy");
         Assert.Equal((0x195ea4252160f911UL ^ 0x2adaa3b4cae3c958UL).ToString(), named.Header("X-Consul-Index"));
         Assert.Single(JsonDocument.Parse(named.Body).RootElement.EnumerateArray());
         Assert.Equal("[]", (await _server.GetRawAsync("/v1/event/list?name=DEPLOY")).Body);
@@ -111,14 +111,14 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Blocking_query_returns_on_the_next_event_with_that_name()
     {
-        Task<RawAnswer> waiting = _server.GetRawAsync("/v1/event/list?name=b&index=1&wait=60s");
+        Task<RawResponse> waiting = _server.GetRawAsync("/v1/event/list?name=b&index=1&wait=60s");
         Take(First, "a", default);
         Assert.Equal("1", (await _server.GetRawAsync("/v1/event/list?name=b")).Header("X-Consul-Index"));
         Assert.False(waiting.IsCompleted);
         Take(Second, "b", default);
-        RawAnswer answer = await waiting.WaitAsync(Until.Deadline);
-        Assert.Equal("7", answer.Header("X-Consul-Index"));
-        Assert.Contains("\"Name\":\"b\"", answer.Body, StringComparison.Ordinal);
+        RawResponse response = await waiting.WaitAsync(Until.Deadline);
+        Assert.Equal("7", response.Header("X-Consul-Index"));
+        Assert.Contains("\"Name\":\"b\"", response.Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -135,8 +135,8 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [InlineData("index=-1", "Invalid index")]
     public async Task Invalid_blocking_parameters_are_rejected(string query, string text)
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/event/list?" + query);
-        Assert.Equal((400, text), (answer.Status, answer.Body));
+        RawResponse response = await _server.GetRawAsync("/v1/event/list?" + query);
+        Assert.Equal((400, text), (response.Status, response.Body));
     }
 
     private void Take(string id, string name, byte[]? payload) =>

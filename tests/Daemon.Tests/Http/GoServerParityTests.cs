@@ -17,7 +17,7 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
     private const string Http11 = " HTTP/1.1\r\nHost: a\r\n";
     private const string KeepAlive10 = " HTTP/1.0\r\nConnection: keep-alive\r\n";
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HttpTestServer _server = null!;
@@ -34,8 +34,8 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        using X509Certificate2 certificate = _authority.Server();
-        using TlsFiles files = TlsFiles.With(_authority, certificate);
+        using X509Certificate2 certificate = _ca.Server();
+        using TlsFiles files = TlsFiles.With(_ca, certificate);
         var options = new HttpOptions
         {
             Listeners =
@@ -50,7 +50,7 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
-    public void Dispose() => _authority.Dispose();
+    public void Dispose() => _ca.Dispose();
 
     [Theory]
     [MemberData(nameof(Listeners))]
@@ -171,12 +171,12 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("[fe80::1%eth0]:8500")]
     [InlineData("%2Frun%2Fconsul.sock")]
-    public async Task Http2_authority_may_contain_a_percent_sign(string authority)
+    public async Task Http2_authority_may_contain_a_percent_sign(string ca)
     {
         // HttpClient does not send such an authority, so the test writes the frames itself.
         await using Client client = await ConnectAsync(Listener.Https, SslApplicationProtocol.Http2);
 
-        Assert.Equal("<>", await RawHttp2.SendAsync(client.Stream, new(":method", "GET"), new(":authority", authority), new(":path", "/echo")));
+        Assert.Equal("<>", await RawHttp2.SendAsync(client.Stream, new(":method", "GET"), new(":authority", ca), new(":path", "/echo")));
     }
 
     [GeneratedRegex(@"HTTP/1\.1 200 OK\r\n.*?\r\n\r\n<(.*?)>", RegexOptions.Singleline)]
@@ -240,7 +240,7 @@ public sealed partial class GoServerParityTests : IAsyncLifetime, IDisposable
         await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = "localhost",
-            CertificateChainPolicy = ChainPolicies.Of([_authority.Certificate]),
+            CertificateChainPolicy = ChainPolicies.Create([_ca.Certificate]),
             ApplicationProtocols = protocol is { } name ? [name] : null,
         });
         return new Client(socket, tls);

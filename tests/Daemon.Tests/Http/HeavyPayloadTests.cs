@@ -54,7 +54,7 @@ public sealed class HeavyPayloadTests
         string path = "/v1/body?" + new string('x', target);
 
         // A request without a body never waits for one, so it stays on the thread selected by the length of its target.
-        RawAnswer response = await server.SendRawAsync("PUT", path, target > 0 ? "" : body, target > 0 ? ["Content-Length: 0"] : []);
+        RawResponse response = await server.SendRawAsync("PUT", path, target > 0 ? "" : body, target > 0 ? ["Content-Length: 0"] : []);
 
         Assert.Equal(expected ? "true" : "false", response.Body);
     }

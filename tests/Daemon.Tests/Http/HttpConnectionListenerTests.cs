@@ -16,9 +16,9 @@ public sealed class HttpConnectionListenerTests
         await using IConnectionListener listener = await ListenAsync();
         for (int i = 0; i < 100; i++)
         {
-            Socket gone = await ConnectAsync(listener);
-            gone.LingerState = new LingerOption(true, 0);
-            gone.Dispose();
+            Socket closed = await ConnectAsync(listener);
+            closed.LingerState = new LingerOption(true, 0);
+            closed.Dispose();
         }
 
         using Socket client = await ConnectAsync(listener);

@@ -26,7 +26,8 @@ public sealed class HttpServerTests
     public async Task Body_is_compressed_above_a_threshold_when_gzip_is_accepted(int length, string accepted, bool compressed)
     {
         string text = new('x', length);
-        await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/text", "GET", Answer(e => e.Text(200, text))));
+        await using HttpTestServer server = await HttpTestServer.StartAsync(
+            r => r.Add("/v1/text", "GET", CreateHandler(e => e.Text(200, text))));
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/text");
         if (accepted.Length > 0) request.Headers.TryAddWithoutValidation("Accept-Encoding", accepted);
         using HttpResponseMessage response = await server.Client.SendAsync(request);
@@ -68,11 +69,11 @@ public sealed class HttpServerTests
         Assert.Equal("Consul Agent", (await RoundTripAsync(second)).Body);
         using (Socket third = await server.ConnectAsync())
         {
-            string refusal = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(third));
+            string rejection = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(third));
             Assert.Equal(
                 "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\nContent-Length: 81\r\nConnection: close\r\n\r\n"
                 + "Your IP is issuing too many concurrent connections, please rate limit your calls\n",
-                refusal);
+                rejection);
         }
 
         first.Close();
@@ -126,8 +127,8 @@ public sealed class HttpServerTests
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { Http = new() { MaxHeaderBytes = 1000 } });
         Assert.Equal(200, (await server.GetRawAsync("/", "X-Fill: " + new string('x', 4000))).Status);
-        RawAnswer refused = await server.GetRawAsync("/", "X-Fill: " + new string('x', 6000));
-        Assert.Equal((431, "431 Request Header Fields Too Large"), (refused.Status, refused.Body));
+        RawResponse rejected = await server.GetRawAsync("/", "X-Fill: " + new string('x', 6000));
+        Assert.Equal((431, "431 Request Header Fields Too Large"), (rejected.Status, rejected.Body));
     }
 
     [Theory]
@@ -136,15 +137,15 @@ public sealed class HttpServerTests
     public async Task Non_http_input_gets_400(string sent)
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });
-        RawAnswer answer = await server.ExchangeAsync(Encoding.Latin1.GetBytes(sent));
+        RawResponse response = await server.ExchangeAsync(Encoding.Latin1.GetBytes(sent));
         Assert.Equal(
             "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n400 Bad Request",
-            $"{answer.Head}\r\n\r\n{answer.Body}");
+            $"{response.Head}\r\n\r\n{response.Body}");
         // The same applies after a valid request, and the error must not replace the agent's own responses.
-        RawAnswer second = await server.ExchangeAsync(Encoding.Latin1.GetBytes("GET /v1/none HTTP/1.1\r\nHost: x\r\n\r\n" + sent));
+        RawResponse second = await server.ExchangeAsync(Encoding.Latin1.GetBytes("GET /v1/none HTTP/1.1\r\nHost: x\r\n\r\n" + sent));
         Assert.Equal(404, second.Status);
         Assert.EndsWith("\r\n\r\n400 Bad Request", second.Body, StringComparison.Ordinal);
-        RawAnswer missing = await server.GetRawAsync("/v1/none");
+        RawResponse missing = await server.GetRawAsync("/v1/none");
         Assert.Equal((404, "Invalid URL path: not a recognized HTTP API endpoint"), (missing.Status, missing.Body));
     }
 
@@ -155,8 +156,8 @@ public sealed class HttpServerTests
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             static r =>
             {
-                r.Add("/v1/text", "GET", Answer(static e => e.Text(200, "ok")));
-                r.Add("/v1/blocked/", "GET", Answer(static e => e.Text(200, "ok")));
+                r.Add("/v1/text", "GET", CreateHandler(static e => e.Text(200, "ok")));
+                r.Add("/v1/blocked/", "GET", CreateHandler(static e => e.Text(200, "ok")));
             },
             options);
         foreach (string target in new[] { "/v1/text", "/", "/none", "/v1/blocked/x" })
@@ -165,7 +166,7 @@ public sealed class HttpServerTests
         Assert.Equal("1", (await server.SendRawAsync("PUT", "/v1/text")).Header("X-Mine"));
         Assert.Null((await server.GetRawAsync("/v1/blocked")).Header("X-Mine"));
         Assert.Equal("true", (await server.GetRawAsync("/v1/text")).Header("X-Consul-Translate-Addresses"));
-        RawAnswer blocked = await server.SendRawAsync("OPTIONS", "/v1/blocked/x");
+        RawResponse blocked = await server.SendRawAsync("OPTIONS", "/v1/blocked/x");
         Assert.Equal((403, "Endpoint is blocked by agent configuration"), (blocked.Status, blocked.Body));
     }
 
@@ -176,9 +177,9 @@ public sealed class HttpServerTests
     {
         var options = new HttpOptions { Http = new() { AllowWriteFrom = [IPNetwork.Parse(network)] } };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
-            static r => r.Add("/v1/text", "GET,PUT", Answer(static e => e.Text(200, "ok"))), options);
+            static r => r.Add("/v1/text", "GET,PUT", CreateHandler(static e => e.Text(200, "ok"))), options);
         Assert.Equal(200, (await server.GetRawAsync("/v1/text")).Status);
-        RawAnswer put = await server.SendRawAsync("PUT", "/v1/text");
+        RawResponse put = await server.SendRawAsync("PUT", "/v1/text");
         Assert.Equal((status, status == 200 ? "ok" : "Access is restricted"), (put.Status, put.Body));
     }
 
@@ -194,7 +195,7 @@ public sealed class HttpServerTests
             Http = new() { AllowWriteFrom = [IPNetwork.Parse("127.0.0.0/8")] },
         };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
-            static r => r.Add("/v1/text", "GET,PUT", Answer(static e => e.Text(200, e.RemoteIp))), options);
+            static r => r.Add("/v1/text", "GET,PUT", CreateHandler(static e => e.Text(200, e.RemoteIp))), options);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path));
         using var client = new HttpClient(new SocketsHttpHandler
         {
@@ -232,20 +233,20 @@ public sealed class HttpServerTests
     public async Task Client_disconnect_is_not_logged_as_an_error()
     {
         var log = new LogLines();
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             r => r.Add("/v1/wait", "GET", async exchange =>
             {
-                asked.SetResult();
-                var gone = new TaskCompletionSource();
-                using (exchange.Aborted.Register(gone.SetResult)) await gone.Task;
+                requested.SetResult();
+                var aborted = new TaskCompletionSource();
+                using (exchange.Aborted.Register(aborted.SetResult)) await aborted.Task;
                 exchange.Error("context canceled");
             }),
             logger: log);
         using (Socket client = await server.ConnectAsync())
         {
             await client.SendAsync("GET /v1/wait HTTP/1.1\r\nHost: test\r\n\r\n"u8.ToArray());
-            await asked.Task;
+            await requested.Task;
         }
 
         await Until.True(() =>
@@ -271,8 +272,8 @@ public sealed class HttpServerTests
                 });
             },
             logger: log);
-        RawAnswer answer = await server.SendRawAsync("PUT", target, "12345");
-        Assert.Equal((500, "Not enough memory for this request"), (answer.Status, answer.Body));
+        RawResponse response = await server.SendRawAsync("PUT", target, "12345");
+        Assert.Equal((500, "Not enough memory for this request"), (response.Status, response.Body));
         Assert.Contains("body_bytes=5", await log.Text.WaitAsync(Until.Deadline), StringComparison.Ordinal);
     }
 
@@ -327,7 +328,7 @@ public sealed class HttpServerTests
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync("PUT /v1/echo HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 6\r\n\r\n"u8.ToArray());
         foreach (char c in "abcdef") await socket.SendAsync(new[] { (byte)c });
-        Assert.Equal("6:abcdef", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(socket)).Body);
+        Assert.Equal("6:abcdef", RawResponse.Parse(await HttpTestServer.ReadToEndAsync(socket)).Body);
 
         foreach (int length in new[] { 4095, 65_536, 1024 * 1024, (1024 * 1024) + 1, 4_000_000 })
         {
@@ -352,36 +353,37 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Pipelined_requests_are_answered_in_order()
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/kv/", "GET", Answer(static e => e.Text(200, e.Argument))));
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/kv/", "GET", CreateHandler(static e => e.Text(200, e.Argument))));
         var requests = new StringBuilder();
         for (int i = 0; i < 50; i++) requests.Append("GET /v1/kv/").Append(i).Append(" HTTP/1.1\r\nHost: x\r\n\r\n");
         requests.Append("GET /v1/kv/last HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync(Encoding.ASCII.GetBytes(requests.ToString()));
-        string answers = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(socket));
+        string responses = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(socket));
         int position = 0;
         for (int i = 0; i < 50; i++)
         {
-            position = answers.IndexOf($"\r\n\r\n{i}HTTP/1.1 200", position, StringComparison.Ordinal);
+            position = responses.IndexOf($"\r\n\r\n{i}HTTP/1.1 200", position, StringComparison.Ordinal);
             Assert.True(position >= 0, $"answer {i} is missing");
         }
 
-        Assert.EndsWith("\r\n\r\nlast", answers, StringComparison.Ordinal);
+        Assert.EndsWith("\r\n\r\nlast", responses, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Http_1_0_is_served()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });
-        RawAnswer answer = await server.ExchangeAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
-        Assert.Equal((200, "Consul Agent"), (answer.Status, answer.Body));
+        RawResponse response = await server.ExchangeAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
+        Assert.Equal((200, "Consul Agent"), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Large_body_is_sent_whole()
     {
         string text = string.Concat(Enumerable.Range(0, 400_000).Select(static i => (char)('a' + (i % 26))));
-        await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/text", "GET", Answer(e => e.Text(200, text))));
+        await using HttpTestServer server = await HttpTestServer.StartAsync(
+            r => r.Add("/v1/text", "GET", CreateHandler(e => e.Text(200, text))));
         Assert.Equal(text, (await server.GetRawAsync("/v1/text")).Body);
     }
 
@@ -393,15 +395,16 @@ public sealed class HttpServerTests
     [InlineData("No cluster leader", 500, "No cluster leader")]
     public async Task Error_message_determines_the_status(string error, int status, string body)
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/fail", "GET", Answer(e => e.Error(error))));
-        RawAnswer answer = await server.GetRawAsync("/v1/fail");
-        Assert.Equal((status, body), (answer.Status, answer.Body));
+        await using HttpTestServer server = await HttpTestServer.StartAsync(
+            r => r.Add("/v1/fail", "GET", CreateHandler(e => e.Error(error))));
+        RawResponse response = await server.GetRawAsync("/v1/fail");
+        Assert.Equal((status, body), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Json_is_indented_on_request()
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/json", "GET", Answer(static e => e.Json("a<b", static (w, text) =>
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/json", "GET", CreateHandler(static e => e.Json("a<b", static (w, text) =>
         {
             w.WriteStartObject();
             w.WriteString("K"u8, text);
@@ -409,15 +412,15 @@ public sealed class HttpServerTests
             w.WriteEndArray();
             w.WriteEndObject();
         }))));
-        RawAnswer compact = await server.GetRawAsync("/v1/json");
+        RawResponse compact = await server.GetRawAsync("/v1/json");
         Assert.Equal("""{"K":"a\u003cb","L":[]}""", compact.Body);
         Assert.Equal("application/json", compact.Header("Content-Type"));
         Assert.Equal("{\n    \"K\": \"a\\u003cb\",\n    \"L\": []\n}\n", (await server.GetRawAsync("/v1/json?pretty")).Body);
     }
 
-    private static HttpHandler Answer(Action<HttpExchange> answer) => exchange =>
+    private static HttpHandler CreateHandler(Action<HttpExchange> handler) => exchange =>
     {
-        answer(exchange);
+        handler(exchange);
         return default;
     };
 
@@ -428,7 +431,7 @@ public sealed class HttpServerTests
     }
 
     /// <summary>Sends one small request and reads its response, leaving the connection open.</summary>
-    private static async Task<RawAnswer> RoundTripAsync(Socket socket)
+    private static async Task<RawResponse> RoundTripAsync(Socket socket)
     {
         await socket.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         var buffer = new byte[4096];
@@ -439,7 +442,7 @@ public sealed class HttpServerTests
             int more = await socket.ReceiveAsync(buffer.AsMemory(read), deadline.Token);
             read += more;
             string text = Encoding.ASCII.GetString(buffer, 0, read);
-            if (more == 0 || text.EndsWith("Consul Agent", StringComparison.Ordinal)) return RawAnswer.Parse(buffer[..read]);
+            if (more == 0 || text.EndsWith("Consul Agent", StringComparison.Ordinal)) return RawResponse.Parse(buffer[..read]);
         }
     }
 }

@@ -55,15 +55,15 @@ internal sealed class HttpTestServer : IAsyncDisposable
     /// Sends a GET whose path reaches the server exactly as written. Sends it twice, once through the direct path and once through Kestrel,
     /// and asserts that the responses match.
     /// </summary>
-    public async Task<RawAnswer> GetRawAsync(string target, params string[] headers)
+    public async Task<RawResponse> GetRawAsync(string target, params string[] headers)
     {
-        RawAnswer direct = await SendRawAsync("GET", target, "", headers);
-        RawAnswer other = await SendRawAsync("GET", target, "", [.. headers, "Upgrade: none"]);
+        RawResponse direct = await SendRawAsync("GET", target, "", headers);
+        RawResponse other = await SendRawAsync("GET", target, "", [.. headers, "Upgrade: none"]);
         Assert.Equal(other.Comparable(), direct.Comparable());
         return direct;
     }
 
-    public Task<RawAnswer> SendRawAsync(string method, string target, string body = "", params string[] headers)
+    public Task<RawResponse> SendRawAsync(string method, string target, string body = "", params string[] headers)
     {
         var request = new StringBuilder($"{method} {target} HTTP/1.1\r\nHost: test\r\nConnection: close\r\n");
         foreach (string header in headers) request.Append(header).Append("\r\n");
@@ -72,11 +72,11 @@ internal sealed class HttpTestServer : IAsyncDisposable
     }
 
     /// <summary>Sends bytes on a new connection and reads until the server closes it.</summary>
-    public async Task<RawAnswer> ExchangeAsync(byte[] request)
+    public async Task<RawResponse> ExchangeAsync(byte[] request)
     {
         using Socket socket = await ConnectAsync();
         await socket.SendAsync(request);
-        return RawAnswer.Parse(await ReadToEndAsync(socket));
+        return RawResponse.Parse(await ReadToEndAsync(socket));
     }
 
     public async Task<Socket> ConnectAsync()
@@ -109,17 +109,17 @@ internal sealed class HttpTestServer : IAsyncDisposable
 }
 
 /// <summary>An HTTP response as received on the wire.</summary>
-internal sealed record RawAnswer(int Status, string Head, string Body)
+internal sealed record RawResponse(int Status, string Head, string Body)
 {
     /// <summary>Headers ignored in comparisons. The second of two identical requests may be served from the cache.</summary>
     private static readonly string[] s_changing = ["Date: ", "Age: ", "X-Cache: "];
 
-    public static RawAnswer Parse(byte[] bytes)
+    public static RawResponse Parse(byte[] bytes)
     {
         string text = Encoding.UTF8.GetString(bytes);
-        if (text.Length == 0) return new RawAnswer(0, "", "");
+        if (text.Length == 0) return new RawResponse(0, "", "");
         int end = text.IndexOf("\r\n\r\n", StringComparison.Ordinal);
-        return new RawAnswer(int.Parse(text.AsSpan(9, 3)), text[..end], text[(end + 4)..]);
+        return new RawResponse(int.Parse(text.AsSpan(9, 3)), text[..end], text[(end + 4)..]);
     }
 
     /// <summary>

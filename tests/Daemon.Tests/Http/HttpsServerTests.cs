@@ -17,16 +17,16 @@ public sealed class HttpsServerTests : IDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
     private readonly X509Certificate2 _client;
     private readonly TlsFiles _files;
 
     public HttpsServerTests()
     {
-        _certificate = _authority.Server();
-        _client = _authority.Client();
-        _files = TlsFiles.With(_authority, _certificate);
+        _certificate = _ca.Server();
+        _client = _ca.Client();
+        _files = TlsFiles.With(_ca, _certificate);
     }
 
     public void Dispose()
@@ -34,7 +34,7 @@ public sealed class HttpsServerTests : IDisposable
         _files.Dispose();
         _client.Dispose();
         _certificate.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Theory]
@@ -51,9 +51,9 @@ public sealed class HttpsServerTests : IDisposable
         using HttpClient client = Client(server, version);
         foreach (string body in (string[])["", "b", large])
         {
-            using HttpResponseMessage answer = await client.PutAsync(new Uri("/v1/echo/a", UriKind.Relative), new StringContent(body));
-            Assert.Equal((HttpStatusCode.OK, version), (answer.StatusCode, answer.Version.ToString()));
-            Assert.Equal("a" + body, await answer.Content.ReadAsStringAsync());
+            using HttpResponseMessage response = await client.PutAsync(new Uri("/v1/echo/a", UriKind.Relative), new StringContent(body));
+            Assert.Equal((HttpStatusCode.OK, version), (response.StatusCode, response.Version.ToString()));
+            Assert.Equal("a" + body, await response.Content.ReadAsStringAsync());
         }
 
         string[] together = await Task.WhenAll(
@@ -66,19 +66,19 @@ public sealed class HttpsServerTests : IDisposable
     [InlineData("2.0")]
     public async Task Client_disconnect_cancels_its_blocking_query(string version)
     {
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var requested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using HttpTestServer server = await StartAsync(routes => routes.Add("/v1/wait", "GET", async exchange =>
         {
             CancellationToken aborted = exchange.Aborted;
-            asked.SetResult();
-            var gone = new TaskCompletionSource();
-            using (aborted.Register(gone.SetResult)) await gone.Task;
+            requested.SetResult();
+            var source = new TaskCompletionSource();
+            using (aborted.Register(source.SetResult)) await source.Task;
             ended.SetResult();
         }));
         HttpClient client = Client(server, version);
         Task<string> waiting = client.GetStringAsync(new Uri("/v1/wait", UriKind.Relative));
-        await asked.Task.WaitAsync(s_limit);
+        await requested.Task.WaitAsync(s_limit);
         client.Dispose();
         await ended.Task.WaitAsync(s_limit);
         await Assert.ThrowsAnyAsync<Exception>(() => waiting);
@@ -91,12 +91,12 @@ public sealed class HttpsServerTests : IDisposable
         await using HttpTestServer server = await StartAsync(static _ => { }, s => s with { VerifyIncomingHttps = true }, log: log);
         using HttpClient known = Client(server, "1.1", _client);
         Assert.Equal("Consul Agent", await known.GetStringAsync(new Uri("/", UriKind.Relative)));
-        using var stranger = new TestAuthority("Other CA");
+        using var stranger = new TestCa("Other CA");
         using X509Certificate2 foreign = stranger.Client();
         foreach (X509Certificate2? certificate in (X509Certificate2?[])[null, foreign])
         {
-            using HttpClient refused = Client(server, "1.1", certificate);
-            await Assert.ThrowsAsync<HttpRequestException>(() => refused.GetStringAsync(new Uri("/", UriKind.Relative)));
+            using HttpClient rejected = Client(server, "1.1", certificate);
+            await Assert.ThrowsAsync<HttpRequestException>(() => rejected.GetStringAsync(new Uri("/", UriKind.Relative)));
         }
 
         await Until.True(() => log.Lines.Any(
@@ -139,23 +139,23 @@ public sealed class HttpsServerTests : IDisposable
     {
         await using HttpTestServer server = await StartAsync(static _ => { }, options: new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 1 } });
         await using SslStream first = await HandshakeAsync(server);
-        string answer = "";
+        string response = "";
         // Only a client that completes the handshake quickly gets the response, so retry in case the machine is busy.
-        for (int i = 0; i < 50 && answer.Length == 0; i++)
+        for (int i = 0; i < 50 && response.Length == 0; i++)
         {
             try
             {
                 await using SslStream second = await HandshakeAsync(server);
                 using var reader = new StreamReader(second);
-                answer = await reader.ReadToEndAsync();
+                response = await reader.ReadToEndAsync();
             }
             catch (Exception late) when (late is IOException or AuthenticationException)
             {
-                answer = "";
+                response = "";
             }
         }
 
-        Assert.StartsWith("HTTP/1.1 429 Too Many Requests\r\n", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 429 Too Many Requests\r\n", response, StringComparison.Ordinal);
     }
 
     /// <summary>Like a Go client, this one sends no more of the body once it has seen the status.</summary>
@@ -202,7 +202,7 @@ public sealed class HttpsServerTests : IDisposable
     private SslClientAuthenticationOptions Options(X509Certificate2? certificate) => new()
     {
         TargetHost = "localhost",
-        CertificateChainPolicy = ChainPolicies.Of([_authority.Certificate]),
+        CertificateChainPolicy = ChainPolicies.Create([_ca.Certificate]),
         ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
     };
 }

@@ -21,9 +21,9 @@ internal sealed class InMemoryFeatures : IFeatureCollection, IHttpRequestFeature
 
     public string Target { get; set; } = "/";
 
-    public string Answer => Encoding.UTF8.GetString(_writer.Written);
+    public string Response => Encoding.UTF8.GetString(_writer.Written);
 
-    public int AnswerLength => _writer.Written.Length;
+    public int ResponseLength => _writer.Written.Length;
 
     public int StatusCode { get; set; } = 200;
 

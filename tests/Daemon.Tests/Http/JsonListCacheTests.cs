@@ -11,8 +11,8 @@ public sealed class JsonListCacheTests
     /// <summary>About two megabytes as JSON.</summary>
     private static readonly string[] s_rows = [.. Enumerable.Range(0, 20_000).Select(static i => new string((char)('a' + (i % 26)), 100))];
 
-    private readonly TaskCompletionSource _allAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _asked;
+    private readonly TaskCompletionSource _allRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _requestCount;
     private int _written;
 
     [Theory]
@@ -53,8 +53,8 @@ public sealed class JsonListCacheTests
         var cache = new JsonListCache<string>(memory, Write, ReferenceEquals);
         return await HttpTestServer.StartAsync(routes => routes.Add("/v1/list", "GET", async exchange =>
         {
-            if (Interlocked.Increment(ref _asked) == Readers) _allAsked.SetResult();
-            await _allAsked.Task;
+            if (Interlocked.Increment(ref _requestCount) == Readers) _allRequested.SetResult();
+            await _allRequested.Task;
             var meta = new QueryMeta { Origin = origin };
             await cache.SendAsync(new ReadResponse(exchange, meta), "key", origin == ResultOrigin.Held ? s_rows : [.. s_rows]);
         }));
@@ -65,9 +65,9 @@ public sealed class JsonListCacheTests
         using var client = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = System.Net.DecompressionMethods.GZip });
         client.BaseAddress = server.Client.BaseAddress;
         HttpClient reader = encoding.Length == 0 ? server.Client : client;
-        string[] answers = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => reader.GetStringAsync(new Uri("/v1/list", UriKind.Relative))));
+        string[] responses = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => reader.GetStringAsync(new Uri("/v1/list", UriKind.Relative))));
         string expected = $"[\"{string.Join("\",\"", s_rows)}\"]";
-        Assert.All(answers, answer => Assert.Equal(expected, answer));
+        Assert.All(responses, response => Assert.Equal(expected, response));
     }
 
     private void Write(Utf8JsonWriter writer, IReadOnlyList<string> rows)

@@ -51,7 +51,7 @@ public sealed class KvReadAllocationTests
 
         Assert.Equal(200, features.StatusCode);
         Assert.Equal("123456", features.ResponseHeaders["X-Consul-Index"]);
-        Assert.Equal(features.ResponseHeaders.ContentLength, features.AnswerLength);
+        Assert.Equal(features.ResponseHeaders.ContentLength, features.ResponseLength);
     }
 
     [Fact]

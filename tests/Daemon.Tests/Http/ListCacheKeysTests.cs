@@ -12,24 +12,24 @@ public sealed class ListCacheKeysTests
     {
         string?[] keys =
         [
-            KeyOf(static _ => { }), KeyOf(static request => request.Token = "a"), KeyOf(static request => request.Datacenter = "a"),
-            KeyOf(static request => request.Filter = "a"), KeyOf(static request => request.Connect = true),
-            KeyOf(static request => request.Source = new QuerySource("", "", "a", "")),
-            KeyOf(static request => (request.ServiceTags, request.TagFilter) = (["a"], true)),
+            GetKey(static _ => { }), GetKey(static request => request.Token = "a"), GetKey(static request => request.Datacenter = "a"),
+            GetKey(static request => request.Filter = "a"), GetKey(static request => request.Connect = true),
+            GetKey(static request => request.Source = new QuerySource("", "", "a", "")),
+            GetKey(static request => (request.ServiceTags, request.TagFilter) = (["a"], true)),
         ];
         Assert.All(keys, Assert.NotNull);
         Assert.Equal(keys.Length, keys.Distinct().Count());
-        Assert.Equal(keys[1], KeyOf(static request => request.Token = "a"));
+        Assert.Equal(keys[1], GetKey(static request => request.Token = "a"));
     }
 
     [Fact]
     public void Rows_filtered_per_request_are_not_cached()
     {
-        Assert.Null(KeyOf(static request => (request.Filter, request.UseCache) = ("a", false)));
-        Assert.Equal("web", KeyOf(static request => request.UseCache = false));
+        Assert.Null(GetKey(static request => (request.Filter, request.UseCache) = ("a", false)));
+        Assert.Equal("web", GetKey(static request => request.UseCache = false));
     }
 
-    private static string? KeyOf(Action<ServiceSpecificRequest> set)
+    private static string? GetKey(Action<ServiceSpecificRequest> set)
     {
         var request = new ServiceSpecificRequest { ServiceName = "web", UseCache = true };
         set(request);

@@ -19,14 +19,14 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     public async Task List_shows_every_pool()
     {
         _internals.Pools = [StubInternal.Pool(wan: true, 1), StubInternal.Pool(wan: false, 3, "", ("n2", "cut"))];
-        RawAnswer answer = await _server.GetRawAsync(Path + "?relay-factor=3&local-only=true&token=t");
-        Assert.Equal(200, answer.Status);
+        RawResponse response = await _server.GetRawAsync(Path + "?relay-factor=3&local-only=true&token=t");
+        Assert.Equal(200, response.Status);
         Assert.Equal(
             "[{\"WAN\":true,\"Datacenter\":\"dc1\",\"Segment\":\"\",\"Keys\":{\"a2V5\":1,\"b2xk\":1},\"PrimaryKeys\":{\"a2V5\":1},\"NumNodes\":1},"
                 + "{\"WAN\":false,\"Datacenter\":\"dc1\",\"Segment\":\"\",\"Messages\":{\"n2\":\"cut\"},\"Keys\":{\"a2V5\":3,\"b2xk\":1},"
                 + "\"PrimaryKeys\":{\"a2V5\":3},\"NumNodes\":3}]",
-            answer.Body);
-        Assert.Null(answer.Header("X-Consul-Index"));
+            response.Body);
+        Assert.Null(response.Header("X-Consul-Index"));
         Assert.Equal(("list", "", 3, true, "t", false), (_internals.Operated!.Operation, _internals.Operated.Key,
             _internals.Operated.RelayFactor, _internals.Operated.LocalOnly, _internals.Operated.Token, _internals.Operated.Forwarded));
     }
@@ -37,8 +37,8 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [InlineData("DELETE", "remove")]
     public async Task Changes_return_an_empty_body(string method, string operation)
     {
-        RawAnswer answer = await _server.SendRawAsync(method, Path + "?local-only=false", Body);
-        Assert.Equal((200, ""), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync(method, Path + "?local-only=false", Body);
+        Assert.Equal((200, ""), (response.Status, response.Body));
         Assert.Equal((operation, "AAECAwQFBgcICQoLDA0ODw==", 0, false), (_internals.Operated!.Operation, _internals.Operated.Key,
             _internals.Operated.RelayFactor, _internals.Operated.LocalOnly));
     }
@@ -46,8 +46,8 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Body_may_hold_more_than_the_key()
     {
-        RawAnswer answer = await _server.SendRawAsync("POST", Path, "{\"key\":\"k\",\"Token\":\"x\",\"RelayFactor\":200,\"LocalOnly\":true}");
-        Assert.Equal(200, answer.Status);
+        RawResponse response = await _server.SendRawAsync("POST", Path, "{\"key\":\"k\",\"Token\":\"x\",\"RelayFactor\":200,\"LocalOnly\":true}");
+        Assert.Equal(200, response.Status);
         Assert.Equal(("k", 200, "", false), (_internals.Operated!.Key, _internals.Operated.RelayFactor, _internals.Operated.Token,
             _internals.Operated.LocalOnly));
         await _server.SendRawAsync("POST", Path + "?relay-factor=1", "{\"RelayFactor\":200}");
@@ -70,16 +70,16 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [InlineData("PUT", "?local-only=1", Body, "Invalid use of local-only: local-only can only be set for list requests")]
     public async Task Invalid_requests_are_rejected(string method, string query, string body, string reason)
     {
-        RawAnswer answer = await _server.SendRawAsync(method, Path + query, body);
-        Assert.Equal((400, "Bad request: " + reason), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync(method, Path + query, body);
+        Assert.Equal((400, "Bad request: " + reason), (response.Status, response.Body));
         Assert.Null(_internals.Operated);
     }
 
     [Fact]
     public async Task Other_methods_are_not_allowed()
     {
-        RawAnswer answer = await _server.SendRawAsync("PATCH", Path, Body);
-        Assert.Equal((405, "OPTIONS,GET,POST,PUT,DELETE"), (answer.Status, answer.Header("Allow")));
+        RawResponse response = await _server.SendRawAsync("PATCH", Path, Body);
+        Assert.Equal((405, "OPTIONS,GET,POST,PUT,DELETE"), (response.Status, response.Header("Allow")));
     }
 
     [Theory]
@@ -89,8 +89,8 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     public async Task Rpc_errors_and_acl_denials_return_500(string error)
     {
         _internals.Error = error;
-        RawAnswer answer = await _server.GetRawAsync(Path);
-        Assert.Equal((500, error), (answer.Status, answer.Body));
+        RawResponse response = await _server.GetRawAsync(Path);
+        Assert.Equal((500, error), (response.Status, response.Body));
     }
 
     [Fact]
@@ -98,11 +98,12 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     {
         const string Text = "Keyring is empty (encryption not enabled)";
         _internals.Pools = [StubInternal.Pool(true, 1, "1/1 nodes reported failure", ("n1.dc1", Text)), StubInternal.Pool(false, 1)];
-        RawAnswer answer = await _server.GetRawAsync(Path);
+        RawResponse response = await _server.GetRawAsync(Path);
         Assert.Equal(
-            (500, $"2 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n\t* n1.dc1: {Text}\n\n"), (answer.Status, answer.Body));
+            (500, $"2 errors occurred:\n\t* WAN error: 1/1 nodes reported failure\n\t* n1.dc1: {Text}\n\n"),
+            (response.Status, response.Body));
         _internals.Pools = [StubInternal.Pool(true, 1), StubInternal.Pool(false, 3, "2/3 nodes reported success")];
-        answer = await _server.SendRawAsync("POST", Path, Body);
-        Assert.Equal((500, "1 error occurred:\n\t* dc1 (LAN) error: 2/3 nodes reported success\n\n"), (answer.Status, answer.Body));
+        response = await _server.SendRawAsync("POST", Path, Body);
+        Assert.Equal((500, "1 error occurred:\n\t* dc1 (LAN) error: 2/3 nodes reported success\n\n"), (response.Status, response.Body));
     }
 }

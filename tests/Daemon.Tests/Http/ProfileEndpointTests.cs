@@ -20,8 +20,8 @@ public sealed class ProfileEndpointTests
     {
         bool debug = false;
         await using HttpTestServer server = await StartAsync(() => debug);
-        RawAnswer answer = await server.SendRawAsync(method, path);
-        Assert.Equal((401, "ACL support disabled", "Accept-Encoding"), (answer.Status, answer.Body, answer.Header("Vary")));
+        RawResponse response = await server.SendRawAsync(method, path);
+        Assert.Equal((401, "ACL support disabled", "Accept-Encoding"), (response.Status, response.Body, response.Header("Vary")));
         debug = true;
         Assert.Equal(status, (await server.SendRawAsync(method, path)).Status);
     }
@@ -48,8 +48,8 @@ public sealed class ProfileEndpointTests
     public async Task Path_without_its_slash_is_redirected()
     {
         await using HttpTestServer server = await StartAsync(static () => false);
-        RawAnswer answer = await server.GetRawAsync("/debug/pprof");
-        Assert.Equal((301, "/debug/pprof/"), (answer.Status, answer.Header("Location")));
+        RawResponse response = await server.GetRawAsync("/debug/pprof");
+        Assert.Equal((301, "/debug/pprof/"), (response.Status, response.Header("Location")));
     }
 
     private static Task<HttpTestServer> StartAsync(Func<bool> debug) =>

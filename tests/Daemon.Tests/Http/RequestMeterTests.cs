@@ -9,7 +9,7 @@ public sealed class RequestMeterTests
     public void Percentiles_are_null_without_requests()
     {
         var meter = new RequestMeter();
-        Assert.Equal(new RequestMeter.Figures(0, null, null), meter.Take());
+        Assert.Equal(new RequestMeter.LatencyStats(0, null, null), meter.Take());
     }
 
     [Fact]
@@ -18,7 +18,7 @@ public sealed class RequestMeterTests
         var meter = new RequestMeter();
         for (int i = 0; i < 98; i++) meter.Record(Ago(10));
         for (int i = 0; i < 2; i++) meter.Record(Ago(10_000));
-        RequestMeter.Figures figures = meter.Take();
+        RequestMeter.LatencyStats figures = meter.Take();
         Assert.Equal(100, figures.Count);
         Assert.InRange(figures.P50!.Value, 8, 20);
         Assert.InRange(figures.P99!.Value, 8_000, 20_000);
@@ -31,7 +31,7 @@ public sealed class RequestMeterTests
         int last = 0;
         for (ulong nanoseconds = 8; nanoseconds < 1UL << 50; nanoseconds += 1 + (nanoseconds / 20))
         {
-            int step = RequestMeter.StepOf(nanoseconds);
+            int step = RequestMeter.GetStep(nanoseconds);
             Assert.InRange(step, last, last + 1);
             last = step;
         }

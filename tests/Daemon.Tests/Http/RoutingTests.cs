@@ -30,13 +30,13 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("http://other/v1/kv/abs", "kv|abs")]
     public async Task Path_matches_the_longest_pattern_with_its_argument(string target, string expected)
     {
-        RawAnswer answer = await _server.GetRawAsync(target);
-        Assert.Equal(200, answer.Status);
-        Assert.Equal(expected, answer.Body);
-        Assert.Equal("Accept-Encoding", answer.Header("Vary"));
-        Assert.Equal("allow", answer.Header("X-Consul-Default-Acl-Policy"));
-        Assert.NotNull(answer.Header("Date"));
-        Assert.Null(answer.Header("Server"));
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal(200, response.Status);
+        Assert.Equal(expected, response.Body);
+        Assert.Equal("Accept-Encoding", response.Header("Vary"));
+        Assert.Equal("allow", response.Header("X-Consul-Default-Acl-Policy"));
+        Assert.NotNull(response.Header("Date"));
+        Assert.Null(response.Header("Server"));
     }
 
     [Theory]
@@ -48,14 +48,14 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/../v1/kv/a", "/v1/kv/a")]
     public async Task Non_canonical_path_is_redirected(string target, string location)
     {
-        RawAnswer answer = await _server.GetRawAsync(target);
-        Assert.Equal(301, answer.Status);
-        Assert.Equal(location, answer.Header("Location"));
-        Assert.Equal("text/html; charset=utf-8", answer.Header("Content-Type"));
-        Assert.Equal($"<a href=\"{location.Replace("&", "&amp;", StringComparison.Ordinal)}\">Moved Permanently</a>.\n\n", answer.Body);
-        Assert.Null(answer.Header("Vary"));
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal(301, response.Status);
+        Assert.Equal(location, response.Header("Location"));
+        Assert.Equal("text/html; charset=utf-8", response.Header("Content-Type"));
+        Assert.Equal($"<a href=\"{location.Replace("&", "&amp;", StringComparison.Ordinal)}\">Moved Permanently</a>.\n\n", response.Body);
+        Assert.Null(response.Header("Vary"));
 
-        RawAnswer put = await _server.SendRawAsync("PUT", target, "x");
+        RawResponse put = await _server.SendRawAsync("PUT", target, "x");
         Assert.Equal(301, put.Status);
         Assert.Equal("", put.Body);
     }
@@ -74,10 +74,10 @@ public sealed class RoutingTests : IAsyncLifetime
     {
         foreach (string method in (string[])["PUT", "DELETE"])
         {
-            RawAnswer answer = await _server.SendRawAsync(method, target, "x");
-            Assert.Equal(400, answer.Status);
-            Assert.Equal($"Invalid name \"{name}\": a name in a path must not begin with \"/\" or have an empty, \".\" or \"..\" part", answer.Body);
-            Assert.Null(answer.Header("Location"));
+            RawResponse response = await _server.SendRawAsync(method, target, "x");
+            Assert.Equal(400, response.Status);
+            Assert.Equal($"Invalid name \"{name}\": a name in a path must not begin with \"/\" or have an empty, \".\" or \"..\" part", response.Body);
+            Assert.Null(response.Header("Location"));
         }
 
         Assert.Equal(301, (await _server.GetRawAsync(target)).Status);
@@ -93,9 +93,9 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/x", "if attempting to use the HTTP API, ensure the path starts with '/v1/'")]
     public async Task Unknown_path_is_not_found_and_says_why(string target, string reason)
     {
-        RawAnswer answer = await _server.GetRawAsync(target);
-        Assert.Equal((404, "Invalid URL path: " + reason), (answer.Status, answer.Body));
-        Assert.Null(answer.Header("Vary"));
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal((404, "Invalid URL path: " + reason), (response.Status, response.Body));
+        Assert.Null(response.Header("Vary"));
     }
 
     [Theory]
@@ -104,9 +104,9 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/kv/%")]
     public async Task Broken_escape_in_the_path_is_a_bad_request(string target)
     {
-        RawAnswer answer = await _server.GetRawAsync(target);
-        Assert.Equal(400, answer.Status);
-        Assert.Equal("400 Bad Request", answer.Body);
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal(400, response.Status);
+        Assert.Equal("400 Bad Request", response.Body);
     }
 
     [Theory]
@@ -116,24 +116,24 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/kv/%C2%A0")]
     public async Task Unprintable_path_is_rejected_without_body(string target)
     {
-        RawAnswer answer = await _server.GetRawAsync(target);
-        Assert.Equal(400, answer.Status);
-        Assert.Equal("", answer.Body);
-        Assert.Null(answer.Header("Vary"));
+        RawResponse response = await _server.GetRawAsync(target);
+        Assert.Equal(400, response.Status);
+        Assert.Equal("", response.Body);
+        Assert.Null(response.Header("Vary"));
     }
 
     [Fact]
     public async Task Argument_bytes_are_not_forced_to_be_text()
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/bytes/%ff%41");
-        Assert.Equal("FF41", answer.Body);
+        RawResponse response = await _server.GetRawAsync("/v1/bytes/%ff%41");
+        Assert.Equal("FF41", response.Body);
     }
 
     [Fact]
     public async Task Root_names_the_agent()
     {
-        RawAnswer answer = await _server.GetRawAsync("/");
-        Assert.Equal((200, "Consul Agent"), (answer.Status, answer.Body));
+        RawResponse response = await _server.GetRawAsync("/");
+        Assert.Equal((200, "Consul Agent"), (response.Status, response.Body));
     }
 
     [Theory]
@@ -142,32 +142,32 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("raw&x=1;y")]
     public async Task Broken_query_is_an_empty_server_error(string query)
     {
-        RawAnswer answer = await _server.GetRawAsync("/v1/kv/a?" + query);
-        Assert.Equal((500, ""), (answer.Status, answer.Body));
+        RawResponse response = await _server.GetRawAsync("/v1/kv/a?" + query);
+        Assert.Equal((500, ""), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Wrong_method_lists_the_allowed_methods()
     {
-        RawAnswer answer = await _server.SendRawAsync("POST", "/v1/kv/a");
-        Assert.Equal((405, "method POST not allowed"), (answer.Status, answer.Body));
-        Assert.Equal("OPTIONS,GET,PUT,DELETE", answer.Header("Allow"));
+        RawResponse response = await _server.SendRawAsync("POST", "/v1/kv/a");
+        Assert.Equal((405, "method POST not allowed"), (response.Status, response.Body));
+        Assert.Equal("OPTIONS,GET,PUT,DELETE", response.Header("Allow"));
     }
 
     [Fact]
     public async Task Head_is_rejected_without_body()
     {
-        RawAnswer answer = await _server.SendRawAsync("HEAD", "/v1/kv/a");
-        Assert.Equal((405, ""), (answer.Status, answer.Body));
+        RawResponse response = await _server.SendRawAsync("HEAD", "/v1/kv/a");
+        Assert.Equal((405, ""), (response.Status, response.Body));
     }
 
     [Fact]
     public async Task Options_lists_methods()
     {
-        RawAnswer answer = await _server.SendRawAsync("OPTIONS", "/v1/kv/a");
-        Assert.Equal((200, ""), (answer.Status, answer.Body));
-        Assert.Equal("OPTIONS,GET,PUT,DELETE", answer.Header("Allow"));
-        Assert.Equal("0", answer.Header("Content-Length"));
+        RawResponse response = await _server.SendRawAsync("OPTIONS", "/v1/kv/a");
+        Assert.Equal((200, ""), (response.Status, response.Body));
+        Assert.Equal("OPTIONS,GET,PUT,DELETE", response.Header("Allow"));
+        Assert.Equal("0", response.Header("Content-Length"));
     }
 
     [Fact]

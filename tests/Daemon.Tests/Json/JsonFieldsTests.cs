@@ -138,11 +138,11 @@ public class JsonFieldsTests
     [InlineData("Y===", null, 1)]
     [InlineData("YWJjZA=", null, 7)]
     [InlineData("YWJj=", null, 4)]
-    public void Base64_is_standard_and_padded(string text, string? expected, int? faultAt)
+    public void Base64_is_standard_and_padded(string text, string? expected, int? errorAt)
     {
         JsonFields fields = Fields($$"""{"V":"{{text}}"}""");
         byte[]? bytes = fields.Bytes("V");
-        Assert.Equal(faultAt is null ? null : $"illegal base64 data at input byte {faultAt}", fields.Finish());
+        Assert.Equal(errorAt is null ? null : $"illegal base64 data at input byte {errorAt}", fields.Finish());
         if (expected is not null) Assert.Equal(expected, Encoding.UTF8.GetString(bytes!));
     }
 

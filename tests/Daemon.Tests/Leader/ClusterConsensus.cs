@@ -22,7 +22,7 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
     public List<string> Changes { get; } = [];
 
     /// <summary>The error to reject configuration changes with, or null to accept them.</summary>
-    public string? Refusal { get; set; }
+    public string? Rejection { get; set; }
 
     public string LeaderAddress { get; set; } = "10.0.0.1:8300";
 
@@ -58,7 +58,7 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
             _configuration = new ClusterConfiguration([.. _configuration.Servers.Where(s => s.Id != id), new RaftServer(suffrage, id, address)]);
     }
 
-    public Suffrage? SuffrageOf(string id) => Configuration.Configuration.Servers.FirstOrDefault(s => s.Id == id)?.Suffrage;
+    public Suffrage? GetSuffrage(string id) => Configuration.Configuration.Servers.FirstOrDefault(s => s.Id == id)?.Suffrage;
 
     public ValueTask<ProposalResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default)
     {
@@ -75,7 +75,7 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
         lock (_gate)
         {
             Changes.Add($"{change.Kind} {change.ServerId} {change.Address}".TrimEnd());
-            if (Refusal is not null) return new(new ProposalResult(0, null, Refusal));
+            if (Rejection is not null) return new(new ProposalResult(0, null, Rejection));
         }
 
         if (change.Kind == ConfigurationChangeKind.AddVoter) Put(Suffrage.Voter, change.ServerId, change.Address);

@@ -25,7 +25,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     private readonly ClusterIdentity _identity;
     private readonly ClusterIdAssigner _naming;
     private volatile bool _isComplete = true;
-    private volatile int _looks;
+    private volatile int _polls;
 
     public ClusterIdAssignerTests()
     {
@@ -77,8 +77,8 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
         _isComplete = false;
         _naming.Start();
         await StoreAsync(Other);
-        int looks = _looks;
-        await Until.True(() => _looks >= looks + 3);
+        int polls = _polls;
+        await Until.True(() => _polls >= polls + 3);
         Assert.Equal("", _identity.Id);
         string later = ClusterId.Create();
         await StoreAsync(later);
@@ -136,7 +136,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
 
     private bool IsComplete()
     {
-        Interlocked.Increment(ref _looks);
+        Interlocked.Increment(ref _polls);
         return _isComplete;
     }
 }

@@ -24,8 +24,8 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     private readonly StubConsensus _raft = new();
     private readonly FakePool _pool = new() { Members = [TestMembers.ServerMember("n1"), TestMembers.ServerMember("n2")] };
     private readonly RecordingMembership _membership = new();
-    private readonly Duty _first = new();
-    private readonly Duty _second = new();
+    private readonly FakeRoutine _first = new();
+    private readonly FakeRoutine _second = new();
     private readonly ServerLookup _servers = new("dc1");
     private readonly StateStore _store;
     private readonly LeaderLoop _loop;
@@ -42,7 +42,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
             new MemberReconciler(_pool, _store, commands, "dc1", NullLogger.Instance, raft: _membership, servers: _servers),
             _skewed,
             NullLogger.Instance,
-            duties: [_first, _second]);
+            routines: [_first, _second]);
         _loop.Start();
     }
 
@@ -198,14 +198,14 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         _raft.Lead(true);
         await Until.True(() => _loop.ConsistentReadReady);
         _raft.Barrier = new TaskCompletionSource().Task;
-        Task<string?> retaking = _loop.RetakeAsync(CancellationToken.None).AsTask();
+        Task<string?> retaking = _loop.ReestablishAsync(CancellationToken.None).AsTask();
         await Until.True(() => !_loop.ConsistentReadReady);
         _raft.Lead(false);
         Assert.Equal(RaftErrors.NotLeader, await retaking.WaitAsync(Until.Deadline));
-        Assert.Equal(RaftErrors.NotLeader, await _loop.RetakeAsync(CancellationToken.None).AsTask().WaitAsync(Until.Deadline));
+        Assert.Equal(RaftErrors.NotLeader, await _loop.ReestablishAsync(CancellationToken.None).AsTask().WaitAsync(Until.Deadline));
     }
 
-    private sealed class Duty : ILeaderRoutine
+    private sealed class FakeRoutine : ILeaderRoutine
     {
         private int _starts;
 

@@ -124,7 +124,7 @@ public sealed class LeaderRoutineRestartTests
         new MemberReconciler(server.Lan, server.Store, server.Commands, server.Datacenter, _log),
         server.Time,
         _log,
-        duties: routines);
+        routines: routines);
 
     private sealed class ScriptedRoutine : ILeaderRoutine
     {

@@ -158,14 +158,14 @@ public sealed class LeaderRoutineTests : IDisposable
         using var timers = new TimerWheel(_time);
         var sessions = new SessionTimers(_store, _commands, timers, NullLogger.Instance);
         Session renewed = await CreateSessionAsync("00000000-0000-0000-0000-000000000001", "60ms");
-        Session kept = await CreateSessionAsync("00000000-0000-0000-0000-000000000002", "1h");
+        Session retained = await CreateSessionAsync("00000000-0000-0000-0000-000000000002", "1h");
         Session forever = await CreateSessionAsync("00000000-0000-0000-0000-000000000003", "");
         sessions.Start();
         Assert.Equal(2, sessions.Count);
         _time.Advance(TimeSpan.FromMilliseconds(2 * 60) + TimerWheel.Resolution);
         await Until.True(() => _store.Current.Session(renewed.Id, null).Value is null);
         await Until.True(() => sessions.Count == 1);
-        Assert.NotNull(_store.Current.Session(kept.Id, null).Value);
+        Assert.NotNull(_store.Current.Session(retained.Id, null).Value);
         Assert.NotNull(_store.Current.Session(forever.Id, null).Value);
         sessions.Stop();
         Assert.Equal(0, sessions.Count);
@@ -197,11 +197,11 @@ public sealed class LeaderRoutineTests : IDisposable
         await using LeaderLoop loop = Loop();
         loop.Start();
         await Until.True(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
-        Assert.Null(await loop.RetakeAsync(default).AsTask().WaitAsync(Until.Deadline));
+        Assert.Null(await loop.ReestablishAsync(default).AsTask().WaitAsync(Until.Deadline));
         Assert.True(loop.ConsistentReadReady);
         _raft.Role = RaftRole.Follower;
         await Until.True(() => !loop.ConsistentReadReady);
-        Assert.Equal(RaftErrors.NotLeader, await loop.RetakeAsync(default).AsTask().WaitAsync(Until.Deadline));
+        Assert.Equal(RaftErrors.NotLeader, await loop.ReestablishAsync(default).AsTask().WaitAsync(Until.Deadline));
         _raft.Role = RaftRole.Leader;
         await Until.True(() => loop.ConsistentReadReady);
     }

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 /// <summary>Tests which nodes of a restored snapshot the leader removes, and when. Server 1 is the leader.</summary>
 public sealed class RestoreGraceTests : AsyncDisposableTest
 {
-    private readonly AutopilotBed _fixture = new();
+    private readonly AutopilotFixture _fixture = new();
 
     public override ValueTask DisposeAsync() => _fixture.DisposeAsync();
 

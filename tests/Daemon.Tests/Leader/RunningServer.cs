@@ -56,8 +56,8 @@ internal sealed class RunningServer : IAsyncDisposable
     /// <summary>Returns the JSON response to a GET request, or null if the status is not successful.</summary>
     public async Task<JsonElement?> GetAsync(string path)
     {
-        using HttpResponseMessage answer = await _api.GetAsync(new Uri(path, UriKind.Relative));
-        return answer.IsSuccessStatusCode ? JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement : null;
+        using HttpResponseMessage response = await _api.GetAsync(new Uri(path, UriKind.Relative));
+        return response.IsSuccessStatusCode ? JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement : null;
     }
 
     public async ValueTask DisposeAsync()

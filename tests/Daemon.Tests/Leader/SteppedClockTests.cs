@@ -38,16 +38,16 @@ public sealed class SteppedClockTests
     }
 
     /// <summary>Returns the failure tolerance, or -1 if any server is unhealthy.</summary>
-    private static async Task<int> ToleranceAsync(RunningServer asked) =>
-        await asked.GetAsync("/v1/operator/autopilot/health") is { } health && health.GetProperty("Healthy").GetBoolean()
+    private static async Task<int> ToleranceAsync(RunningServer via) =>
+        await via.GetAsync("/v1/operator/autopilot/health") is { } health && health.GetProperty("Healthy").GetBoolean()
             ? health.GetProperty("FailureTolerance").GetInt32() : -1;
 
-    private static async Task<bool> IsInRaftAsync(RunningServer asked, string node) =>
-        (await ServersAsync(asked)).Any(server => server.GetProperty("Node").GetString() == node);
+    private static async Task<bool> IsInRaftAsync(RunningServer via, string node) =>
+        (await ServersAsync(via)).Any(server => server.GetProperty("Node").GetString() == node);
 
-    private static async Task<int> VotersAsync(RunningServer asked) =>
-        (await ServersAsync(asked)).Count(static server => server.GetProperty("Voter").GetBoolean());
+    private static async Task<int> VotersAsync(RunningServer via) =>
+        (await ServersAsync(via)).Count(static server => server.GetProperty("Voter").GetBoolean());
 
-    private static async Task<IEnumerable<JsonElement>> ServersAsync(RunningServer asked) =>
-        await asked.GetAsync("/v1/operator/raft/configuration") is { } answer ? answer.GetProperty("Servers").EnumerateArray() : [];
+    private static async Task<IEnumerable<JsonElement>> ServersAsync(RunningServer via) =>
+        await via.GetAsync("/v1/operator/raft/configuration") is { } response ? response.GetProperty("Servers").EnumerateArray() : [];
 }

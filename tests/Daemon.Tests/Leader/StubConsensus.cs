@@ -7,7 +7,7 @@ internal sealed class StubConsensus : IConsensus
 {
     public event Action<bool>? LeadershipChanged;
 
-    public bool Leads { get; private set; }
+    public bool IsLeader { get; private set; }
 
     /// <summary>Every barrier waits for this task.</summary>
     public Task Barrier { get; set; } = Task.CompletedTask;
@@ -21,26 +21,26 @@ internal sealed class StubConsensus : IConsensus
 
     public bool HasPendingProposals => false;
 
-    public RaftStatus Status => new(Leads ? RaftRole.Leader : RaftRole.Follower, 1, "", "", 7, 7, 7, 1, 0, 0, null);
+    public RaftStatus Status => new(IsLeader ? RaftRole.Leader : RaftRole.Follower, 1, "", "", 7, 7, 7, 1, 0, 0, null);
 
     public (ClusterConfiguration Configuration, ulong Index) Configuration { get; set; } = (ClusterConfiguration.Empty, 0);
 
     public List<ConfigurationChange> Changes { get; } = [];
 
-    public void Lead(bool leads)
+    public void Lead(bool isLeader)
     {
-        Leads = leads;
-        LeadershipChanged?.Invoke(leads);
+        IsLeader = isLeader;
+        LeadershipChanged?.Invoke(isLeader);
     }
 
     public ValueTask<ProposalResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default) =>
-        new(new ProposalResult(0, null, Leads ? null : RaftErrors.NotLeader));
+        new(new ProposalResult(0, null, IsLeader ? null : RaftErrors.NotLeader));
 
     public async ValueTask<ProposalResult> BarrierAsync(CancellationToken cancellation = default)
     {
         Barriers++;
         await Barrier.WaitAsync(cancellation);
-        return new ProposalResult(7, null, Leads ? null : RaftErrors.NotLeader);
+        return new ProposalResult(7, null, IsLeader ? null : RaftErrors.NotLeader);
     }
 
     public ValueTask<ProposalResult> ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellation = default)
@@ -56,7 +56,7 @@ internal sealed class StubConsensus : IConsensus
         return new(TransferError);
     }
 
-    public ValueTask<string?> VerifyLeaderAsync(CancellationToken cancellation = default) => new(Leads ? null : RaftErrors.NotLeader);
+    public ValueTask<string?> VerifyLeaderAsync(CancellationToken cancellation = default) => new(IsLeader ? null : RaftErrors.NotLeader);
 
     public ValueTask<(SnapshotMeta? Snapshot, string? Error)> SnapshotAsync(CancellationToken cancellation = default) =>
         throw new NotSupportedException();

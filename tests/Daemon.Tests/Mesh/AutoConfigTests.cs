@@ -26,7 +26,7 @@ public sealed class AutoConfigTests
     [InlineData(Client + "auto_config { authorization { enabled = true } }", "for client agents")]
     [InlineData("auto_config { authorization { enabled = true } }", "a TLS certificate for the server")]
     [InlineData("primary_datacenter = \"p\" acl { enabled = true } auto_config { authorization { enabled = true } }", "token replication")]
-    public void Settings_must_fit_the_role(string hcl, string cause) => Assert.Contains(cause, ConfigSetup.Refusal(hcl), StringComparison.Ordinal);
+    public void Settings_must_fit_the_role(string hcl, string cause) => Assert.Contains(cause, ConfigSetup.AssertRejected(hcl), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("web", "", 1, "accepted")]
@@ -36,14 +36,14 @@ public sealed class AutoConfigTests
     [InlineData("db\" or value.node == \"web", "", 1, "Invalid request field. node = ")]
     [InlineData("\\x77eb", "", 1, "Invalid request field. node = ")]
     [InlineData("web", "a b", 1, "Invalid request field. segment = ")]
-    public async Task Intro_token_is_valid_only_for_its_node(string node, string segment, int hours, string answer)
+    public async Task Intro_token_is_valid_only_for_its_node(string node, string segment, int hours, string response)
     {
         using IntroIssuer issuer = new(), stranger = new();
         AgentConfig config = ConfigSetup.Server($$"""{"cert_file":"c","auto_config":{{issuer.Settings}} }""").Config;
         var tokens = new IntroTokens(config.AutoConfig, TimeProvider.System);
-        string? refusal = await tokens.RefuseAsync(new AutoConfigRequest { Node = node, Segment = segment, Jwt = issuer.TokenOf("web", hours) });
-        Assert.StartsWith(answer, refusal ?? "accepted", StringComparison.Ordinal);
-        Assert.NotNull(await tokens.RefuseAsync(new AutoConfigRequest { Node = node, Jwt = stranger.TokenOf("web") }));
+        string? rejection = await tokens.AuthorizeAsync(new AutoConfigRequest { Node = node, Segment = segment, Jwt = issuer.GetToken("web", hours) });
+        Assert.StartsWith(response, rejection ?? "accepted", StringComparison.Ordinal);
+        Assert.NotNull(await tokens.AuthorizeAsync(new AutoConfigRequest { Node = node, Jwt = stranger.GetToken("web") }));
     }
 
     [Theory]

@@ -99,5 +99,5 @@ public sealed class ConfigEntryKindTests
     private static IConfigEntry Create(string kind) => ConfigEntryRules.Create(kind, "a")!;
 
     private static string FindTokens(Func<Authorizer, bool> isAllowed) =>
-        string.Join(' ', s_tokens.Where(token => isAllowed(Rights.Of(token.Rules))).Select(static token => token.Token));
+        string.Join(' ', s_tokens.Where(token => isAllowed(TestAuthorizers.Create(token.Rules))).Select(static token => token.Token));
 }

@@ -28,8 +28,8 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         var time = SkewedTime.Accelerated();
         _primary = await TestServer.StartAsync(time: time);
         _port = TestPort.Open(_primary);
-        var place = new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false) { HasMesh = true };
-        _other = await TestServer.StartAsync(time: time, name: "n2", datacenter: "dc2", place: place);
+        var routing = new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false) { HasMesh = true };
+        _other = await TestServer.StartAsync(time: time, name: "n2", datacenter: "dc2", routing: routing);
         _other.Datacenters.Add("dc1", "n1", _port.Address);
         _primary.KnownDatacenters = ["dc1", "dc2"];
     }
@@ -45,21 +45,21 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     public async Task Every_datacenter_learns_of_all_mesh_gateways()
     {
         using var leadership = new CancellationTokenSource();
-        FederationStateSync[] duties = [Telling(_primary), Telling(_other)];
-        foreach (FederationStateSync duty in duties) Assert.Null(await duty.StartAsync(leadership.Token));
+        FederationStateSync[] routines = [CreateSync(_primary), CreateSync(_other)];
+        foreach (FederationStateSync routine in routines) Assert.Null(await routine.StartAsync(leadership.Token));
         await RegisterAsync(_other, "g2");
         await RegisterAsync(_primary, "g1");
-        await BothTell("g1", "g2");
+        await WaitForGatewaysAsync("g1", "g2");
         Assert.Equal(200, (await _other.PutAsync("/v1/catalog/deregister", """{"Node":"g2"}""")).Status);
-        await BothTell("g1");
-        foreach (FederationStateSync duty in duties) await duty.StopAsync();
+        await WaitForGatewaysAsync("g1");
+        foreach (FederationStateSync routine in routines) await routine.StopAsync();
 
-        async Task BothTell(params string[] nodes)
+        async Task WaitForGatewaysAsync(params string[] nodes)
         {
             foreach (TestServer server in new[] { _primary, _other })
             {
                 await Until.True(
-                    () => StatesOf(server).SelectMany(static state => state.MeshGateways ?? []).Select(static one => one.Node!.Name).Order().SequenceEqual(nodes),
+                    () => GetStates(server).SelectMany(static state => state.MeshGateways ?? []).Select(static one => one.Node!.Name).Order().SequenceEqual(nodes),
                     $"{server.Datacenter} knows {string.Join(' ', nodes)}");
             }
         }
@@ -86,7 +86,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         foreach (string name in new[] { "db", "b" })
         {
             var copy = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = Entry(_primary, name)! };
-            Assert.Null(ProposalError.Of(await _other.Commands.ProposeAsync(copy)));
+            Assert.Null(ProposalError.Describe(await _other.Commands.ProposeAsync(copy)));
         }
 
         await Until.True(() => _other.Store.Current.HasIntentionEntries(null), "the other datacenter follows");
@@ -97,16 +97,17 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     [Fact]
     public async Task New_cluster_accepts_intentions_as_soon_as_it_has_a_leader()
     {
-        IntentionMigration duty = Migrating(_primary);
-        Assert.Null(await duty.StartAsync(CancellationToken.None));
+        IntentionMigration routine = Migrating(_primary);
+        Assert.Null(await routine.StartAsync(CancellationToken.None));
         Assert.Equal(200, (await _primary.PutAsync("/v1/connect/intentions/exact?source=a&destination=b", """{"Action":"deny"}""")).Status);
-        await duty.StopAsync();
+        await routine.StopAsync();
     }
 
     private static IConfigEntry? Entry(TestServer server, string name = "db") =>
         server.Store.Current.ConfigEntry(ConfigEntryKinds.ServiceIntentions, name, watches: null).Value;
 
-    private static IReadOnlyList<FederationState> StatesOf(TestServer server) => server.Store.Current.FederationStates(watches: null).Value;
+    private static IReadOnlyList<FederationState> GetStates(TestServer server) =>
+        server.Store.Current.FederationStates(watches: null).Value;
 
     private static string Blanked(string json) => IndexesAndHashes().Replace(json, "");
 
@@ -117,7 +118,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         Assert.Equal(200, (await server.PutAsync("/v1/catalog/register", body)).Status);
     }
 
-    private static FederationStateSync Telling(TestServer server) => new(
+    private static FederationStateSync CreateSync(TestServer server) => new(
         server, server.Queries, server.Commands, server.OtherDatacenters, static () => true, static () => "",
         new ReplicationFailures(server.Time), NullLogger.Instance);
 
@@ -136,12 +137,12 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
             SourceType = SourceIntention.Consul,
             Action = SourceIntention.Allow,
             Precedence = 9,
-            CreatedAt = GoTime.Of(DateTime.UtcNow),
-            UpdatedAt = GoTime.Of(DateTime.UtcNow),
+            CreatedAt = GoTime.From(DateTime.UtcNow),
+            UpdatedAt = GoTime.From(DateTime.UtcNow),
         };
         ProposalResult result = await server.Commands.ProposeAsync(
             new IntentionRequest { Op = IntentionRequest.Create, Intention = intention });
-        Assert.Null(ProposalError.Of(result));
+        Assert.Null(ProposalError.Describe(result));
     }
 
     [GeneratedRegex("""(?<="(Create|Modify)Index":)\d+|"Hash":"[^"]*",""")]

@@ -9,7 +9,7 @@ public sealed class DiscoveryChainConversationTests
     /// Raft indexes on the recorded server: the last write before the requests, and the first write after the requests for chains without
     /// config entries.
     /// </summary>
-    private const ulong Asked = 138, Configured = 141;
+    private const ulong RequestIndex = 138, Configured = 141;
 
     /// <summary>The index of the recorded server's last federation state write.</summary>
     private const ulong Federated = 152;
@@ -17,7 +17,7 @@ public sealed class DiscoveryChainConversationTests
     [Fact]
     public async Task Responses_match_Consul()
     {
-        await using RecordedMesh mesh = await RecordedMesh.StartAsync(Asked);
+        await using RecordedMesh mesh = await RecordedMesh.StartAsync(RequestIndex);
         Assert.Equal(10, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number <= 10));
         mesh.Follow(Configured);
         Assert.Equal(18, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number is > 10 and <= 28));
@@ -28,7 +28,7 @@ public sealed class DiscoveryChainConversationTests
     [Fact]
     public async Task Blocking_query_returns_only_when_the_chain_changes()
     {
-        await using RecordedMesh mesh = await RecordedMesh.StartAsync(Asked);
+        await using RecordedMesh mesh = await RecordedMesh.StartAsync(RequestIndex);
         TestServer server = mesh.Server;
         Assert.Equal("true", (await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""")).Body.Trim());
         ulong index = (await server.GetAsync("/v1/discovery-chain/web")).Index;

@@ -18,21 +18,21 @@ public sealed partial class IntentionConversationTests
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 49);
         // Maps the recorded IDs to the newly generated IDs.
         var ids = new Dictionary<string, string>();
-        int asked = 0;
+        int requestCount = 0;
         foreach (MeshExchange recorded in MeshExchange.Read("http-intentions"))
         {
             if (recorded.Method != "GET") mesh.FollowToNextChange();
             MeshExchange renamed = recorded with { Target = Renamed(recorded.Target)!, Body = Renamed(recorded.Body) };
-            Reply reply = await mesh.AskAsync(renamed);
-            if (Id().Match(recorded.Answer) is { Success: true } id && Id().Match(reply.Body) is { Success: true } own)
+            Reply reply = await mesh.QueryAsync(renamed);
+            if (Id().Match(recorded.Response) is { Success: true } id && Id().Match(reply.Body) is { Success: true } own)
                 ids.TryAdd(id.Groups[1].Value, own.Groups[1].Value);
             Assert.Equal(
-                OfTheMoment().Replace(RecordedMesh.Shown(renamed with { Answer = Renamed(recorded.Answer)! }), ""),
-                OfTheMoment().Replace(RecordedMesh.Shown(renamed, reply), ""));
-            asked++;
+                IsTransient().Replace(RecordedMesh.Shown(renamed with { Response = Renamed(recorded.Response)! }), ""),
+                IsTransient().Replace(RecordedMesh.Shown(renamed, reply), ""));
+            requestCount++;
         }
 
-        Assert.Equal(87, asked);
+        Assert.Equal(87, requestCount);
         Assert.NotEmpty(ids);
 
         string? Renamed(string? text) => text is null ? null : ids.Aggregate(text, static (text, id) => text.Replace(id.Key, id.Value));
@@ -58,8 +58,8 @@ public sealed partial class IntentionConversationTests
         // Consul returns only one of the intentions for a gateway's services and omits the rest.
         foreach (MeshExchange recorded in MeshExchange.Read("http-mesh-reads").Where(IsOfGateway))
         {
-            Reply reply = await mesh.AskAsync(recorded);
-            string one = Assert.Single(Rows(recorded.Answer));
+            Reply reply = await mesh.QueryAsync(recorded);
+            string one = Assert.Single(Rows(recorded.Response));
             Assert.Contains(one, Rows(reply.Body));
             Assert.True(Rows(reply.Body).Length > 1);
             Assert.Equal(recorded.Headers["X-Consul-Index"], reply.Header("X-Consul-Index"));
@@ -117,5 +117,5 @@ public sealed partial class IntentionConversationTests
     private static partial Regex Id();
 
     [GeneratedRegex("""(?<="(CreatedAt|UpdatedAt|LegacyCreateTime|LegacyUpdateTime|Hash)":")[^"]*""")]
-    private static partial Regex OfTheMoment();
+    private static partial Regex IsTransient();
 }

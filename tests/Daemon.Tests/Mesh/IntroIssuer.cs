@@ -17,7 +17,7 @@ internal sealed class IntroIssuer : IDisposable
           "claim_assertions":["value.node == \"${node}\""]} } }
         """;
 
-    public string TokenOf(string node, int hours = 1)
+    public string GetToken(string node, int hours = 1)
     {
         long end = DateTimeOffset.UtcNow.AddHours(hours).ToUnixTimeSeconds();
         string claims = $$"""{"iss":"tests","aud":"dc1","sub":"{{node}}","nbf":{{end - 7200}},"exp":{{end}} }""";

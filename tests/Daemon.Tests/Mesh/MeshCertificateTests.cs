@@ -18,9 +18,9 @@ public sealed class MeshCertificateTests
     [Fact]
     public void Root_and_leaf_match_the_recorded_certificates()
     {
-        (string root, MeshAuthority authority, _) = NewRoot(serial: 7);
+        (string root, MeshCa ca, _) = NewRoot(serial: 7);
         AssertAlike("root of a primary, provider consul", root);
-        string leaf = authority.SignLeaf(Ask(new SpiffeService("unknown.consul", "dc1", "web")), new SpiffeService(Signing.Host, "dc1", "web"), 8, TimeSpan.FromHours(72), Now);
+        string leaf = ca.SignLeaf(CreateRequest(new SpiffeService("unknown.consul", "dc1", "web")), new SpiffeService(Signing.Host, "dc1", "web"), 8, TimeSpan.FromHours(72), Now);
         AssertAlike("leaf of service web", leaf);
         using X509Certificate2 certificate = CertificateText.Read(leaf);
         Assert.Equal(("CN=web.svc.default.fddcc9fa.consul", "08"), (certificate.Subject, CertificateText.SerialNumber(certificate)));
@@ -31,7 +31,7 @@ public sealed class MeshCertificateTests
     [Fact]
     public void Root_record_is_derived_from_its_certificate()
     {
-        var root = RootRecord.Of(Recorded["root of a primary, provider consul"], "consul", Cluster);
+        var root = RootRecord.Create(Recorded["root of a primary, provider consul"], "consul", Cluster);
         Assert.Equal("1e:29:b6:21:c5:59:a0:7a:07:61:80:23:51:0c:d4:2b:5f:ce:db:df", root.Id);
         Assert.Equal(("Consul CA Primary Cert", 7UL, "ec", 256L, true), (root.Name, root.SerialNumber, root.PrivateKeyType, root.PrivateKeyBits, root.Active));
         Assert.Equal("af:a5:1c:bf:4e:bf:7e:a1:88:25:71:ea:f0:8f:a9:50:ed:db:24:82:b1:ca:2b:b9:e0:f9:7a:16:86:4e:1e:bf", root.SigningKeyId);
@@ -41,17 +41,18 @@ public sealed class MeshCertificateTests
     [Fact]
     public void Intermediate_signs_for_its_datacenter()
     {
-        (string root, MeshAuthority authority, _) = NewRoot(7);
+        (string root, MeshCa ca, _) = NewRoot(7);
         using SigningKey key = SigningKey.Create();
-        var request = SigningRequest.Read(SigningRequest.CreateForAuthority("sec-yzvdwic.consul.ca.fddcc9fa.consul", Signing, key));
-        string intermediate = authority.SignIntermediate(request, 8, TimeSpan.FromDays(365), Now);
+        var request = SigningRequest.Read(SigningRequest.CreateForCa("sec-yzvdwic.consul.ca.fddcc9fa.consul", Signing, key));
+        string intermediate = ca.SignIntermediate(request, 8, TimeSpan.FromDays(365), Now);
         AssertAlike("intermediate of a secondary datacenter (IntermediateCerts)", intermediate, sameNames: false);
-        Assert.Null(IntermediateCheck.Refuse(intermediate, root, Signing, Now));
-        Assert.StartsWith("could not verify intermediate cert against root: ", IntermediateCheck.Refuse(intermediate, NewRoot(9).Root, Signing, Now), StringComparison.Ordinal);
-        Assert.Equal("intermediate is not a CA certificate", IntermediateCheck.Refuse(Recorded["leaf of service web"], root, Signing, Now));
-        Assert.StartsWith("incoming cert URI ", IntermediateCheck.Refuse(intermediate, root, new SpiffeSigning("x"), Now), StringComparison.Ordinal);
+        Assert.Null(IntermediateCheck.Validate(intermediate, root, Signing, Now));
+        Assert.StartsWith("could not verify intermediate cert against root: ", IntermediateCheck.Validate(intermediate, NewRoot(9).Root, Signing, Now), StringComparison.Ordinal);
+        Assert.Equal(
+            "intermediate is not a CA certificate", IntermediateCheck.Validate(Recorded["leaf of service web"], root, Signing, Now));
+        Assert.StartsWith("incoming cert URI ", IntermediateCheck.Validate(intermediate, root, new SpiffeSigning("x"), Now), StringComparison.Ordinal);
         var id = new SpiffeService(Signing.Host, "dc2", "web");
-        string leaf = MeshAuthority.Read(intermediate, key.Export()).SignLeaf(Ask(id), id, 3, TimeSpan.FromHours(1), Now);
+        string leaf = MeshCa.Read(intermediate, key.Export()).SignLeaf(CreateRequest(id), id, 3, TimeSpan.FromHours(1), Now);
         Assert.True(Holds(leaf, [root], [intermediate]));
         Assert.False(Holds(leaf, [root], []));
     }
@@ -59,13 +60,13 @@ public sealed class MeshCertificateTests
     [Fact]
     public void Old_root_cross_signs_a_new_root()
     {
-        (string oldRoot, MeshAuthority old, _) = NewRoot(7);
-        (string newRoot, MeshAuthority next, _) = NewRoot(18);
+        (string oldRoot, MeshCa old, _) = NewRoot(7);
+        (string newRoot, MeshCa next, _) = NewRoot(18);
         using X509Certificate2 certificate = CertificateText.Read(newRoot);
         string crossed = old.CrossSign(certificate, 19, Now);
         AssertAlike("the same root, cross-signed by the one before (IntermediateCerts)", crossed);
         var id = new SpiffeService(Signing.Host, "dc1", "web");
-        string leaf = next.SignLeaf(Ask(id), id, 20, TimeSpan.FromHours(1), Now);
+        string leaf = next.SignLeaf(CreateRequest(id), id, 20, TimeSpan.FromHours(1), Now);
         Assert.True(Holds(leaf, [newRoot], [crossed]));
         Assert.True(Holds(leaf, [oldRoot], [crossed]));
         Assert.False(Holds(leaf, [oldRoot], []));
@@ -78,22 +79,22 @@ public sealed class MeshCertificateTests
     [InlineData("rsa", 2048)]
     public void Other_key_types_can_sign(string type, int bits)
     {
-        (string root, MeshAuthority authority, _) = NewRoot(1, type, bits);
-        var record = RootRecord.Of(root, "consul", Cluster);
+        (string root, MeshCa ca, _) = NewRoot(1, type, bits);
+        var record = RootRecord.Create(root, "consul", Cluster);
         Assert.Equal((type, bits), (record.PrivateKeyType, record.PrivateKeyBits));
         var id = new SpiffeAgent(Signing.Host, "dc1", "n1");
-        Assert.True(Holds(authority.SignLeaf(Ask(id), id, 2, TimeSpan.FromHours(1), Now), [root], []));
+        Assert.True(Holds(ca.SignLeaf(CreateRequest(id), id, 2, TimeSpan.FromHours(1), Now), [root], []));
     }
 
     [Fact]
     public void Csr_sans_are_copied_into_the_certificate()
     {
-        (_, MeshAuthority authority, _) = NewRoot(1);
+        (_, MeshCa ca, _) = NewRoot(1);
         using SigningKey key = SigningKey.Create();
         var id = new SpiffeAgent(Signing.Host, "dc1", "n1");
         SigningRequest request = SigningRequest.Read(SigningRequest.Create(id, key, ["localhost"], [IPAddress.Loopback, IPAddress.IPv6Loopback]));
-        using X509Certificate2 certificate = CertificateText.Read(authority.SignLeaf(request, id, 2, TimeSpan.FromHours(1), Now));
-        SubjectNames names = SubjectNames.Of(certificate.Extensions);
+        using X509Certificate2 certificate = CertificateText.Read(ca.SignLeaf(request, id, 2, TimeSpan.FromHours(1), Now));
+        SubjectNames names = SubjectNames.From(certificate.Extensions);
         Assert.Equal(["localhost"], names.DnsNames);
         Assert.Equal([IPAddress.Loopback, IPAddress.IPv6Loopback], names.Addresses);
         Assert.Equal([id.ToString()], names.Uris);
@@ -120,19 +121,19 @@ public sealed class MeshCertificateTests
     public void Errors_do_not_leak_keys()
     {
         const string Secret = "MHcCAQEEIAnotherSecretThatNobodyMaySee";
-        CertificateException fault = Assert.Throws<CertificateException>(() => MeshAuthority.CreateRoot(Secret, "x", Signing, 1, Now));
-        Assert.Equal("error parsing private key: no PEM-encoded data found", fault.Message);
+        CertificateException ex = Assert.Throws<CertificateException>(() => MeshCa.CreateRoot(Secret, "x", Signing, 1, Now));
+        Assert.Equal("error parsing private key: no PEM-encoded data found", ex.Message);
     }
 
-    private static (string Root, MeshAuthority Authority, string Key) NewRoot(ulong serial, string type = "ec", int bits = 256)
+    private static (string Root, MeshCa Ca, string Key) NewRoot(ulong serial, string type = "ec", int bits = 256)
     {
         using SigningKey key = SigningKey.Create(type, bits);
         string pem = key.Export();
-        string root = MeshAuthority.CreateRoot(pem, CommonNames.OfAuthority("consul", "7egjrjs", Cluster, isPrimary: true), Signing, serial, Now);
-        return (root, MeshAuthority.Read(root, pem), pem);
+        string root = MeshCa.CreateRoot(pem, CommonNames.ForCa("consul", "7egjrjs", Cluster, isPrimary: true), Signing, serial, Now);
+        return (root, MeshCa.Read(root, pem), pem);
     }
 
-    private static SigningRequest Ask(SpiffeId id)
+    private static SigningRequest CreateRequest(SpiffeId id)
     {
         using SigningKey key = SigningKey.Create();
         return SigningRequest.Read(SigningRequest.Create(id, key));
@@ -142,7 +143,7 @@ public sealed class MeshCertificateTests
     {
         var trusted = new X509Certificate2Collection();
         foreach (string root in roots) trusted.Add(CertificateText.Read(root));
-        using var chain = new X509Chain { ChainPolicy = ChainPolicies.Of(trusted) };
+        using var chain = new X509Chain { ChainPolicy = ChainPolicies.Create(trusted) };
         foreach (string other in others) chain.ChainPolicy.ExtraStore.Add(CertificateText.Read(other));
         chain.ChainPolicy.VerificationTime = Now.LocalDateTime;
         return chain.Build(CertificateText.Read(leaf));

@@ -74,7 +74,7 @@ public sealed class PeerIsolationTests : IAsyncLifetime
     {
         var jwt = new IntentionJwtRequirement { Providers = [new IntentionJwtProvider { Name = "okta" }] };
         var intention = new Intention { SourceName = "web", DestinationName = "db", Action = SourceIntention.Allow, Jwt = jwt };
-        Assert.False(IntentionDecision.Of(intention, defaultAllow: true).Allowed);
+        Assert.False(IntentionDecision.From(intention, defaultAllow: true).Allowed);
         Assert.Equal(SourceIntention.Deny, Storage.ConfigEntries.Core.IntentionList.ForOlderAgents(intention).Action);
     }
 

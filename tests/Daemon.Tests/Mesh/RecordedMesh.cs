@@ -14,7 +14,7 @@ namespace Consul.Fast.Daemon.Tests.Mesh;
 internal sealed class RecordedMesh : IAsyncDisposable
 {
     /// <summary>The headers to compare in addition to the X-Consul headers.</summary>
-    private static readonly string[] s_told = ["Allow", "Content-Type"];
+    private static readonly string[] s_reported = ["Allow", "Content-Type"];
 
     private RecordedMesh(TestServer server) => Server = server;
 
@@ -41,24 +41,24 @@ internal sealed class RecordedMesh : IAsyncDisposable
     }
 
     /// <summary>Replays the requests in a file.</summary>
-    /// <param name="isAsked">Selects the requests to replay. Null selects all of them.</param>
+    /// <param name="isRequested">Selects the requests to replay. Null selects all of them.</param>
     /// <param name="equalized">Removes the parts of a response that are allowed to differ.</param>
     /// <param name="rewrite">Changes a recorded request that is deliberately handled differently.</param>
     /// <returns>The number of requests replayed.</returns>
     public async Task<int> ReplayAsync(
-        string file, Func<MeshExchange, bool>? isAsked = null, Func<string, string>? equalized = null, Func<MeshExchange, MeshExchange>? rewrite = null)
+        string file, Func<MeshExchange, bool>? isRequested = null, Func<string, string>? equalized = null, Func<MeshExchange, MeshExchange>? rewrite = null)
     {
-        int asked = 0;
+        int requestCount = 0;
         foreach (MeshExchange recorded in MeshExchange.Read(file).Select(each => rewrite?.Invoke(each) ?? each))
         {
-            if (isAsked is not null && !isAsked(recorded)) continue;
+            if (isRequested is not null && !isRequested(recorded)) continue;
             if (recorded.Method != "GET") FollowToNextChange();
-            string expected = Shown(recorded), given = Shown(recorded, await AskAsync(recorded));
-            Assert.Equal(equalized?.Invoke(expected) ?? expected, equalized?.Invoke(given) ?? given);
-            asked++;
+            string expected = Shown(recorded), actual = Shown(recorded, await QueryAsync(recorded));
+            Assert.Equal(equalized?.Invoke(expected) ?? expected, equalized?.Invoke(actual) ?? actual);
+            requestCount++;
         }
 
-        return asked;
+        return requestCount;
     }
 
     /// <summary>Applies the recorded log up to, but not including, the next user write, which the caller then replays.</summary>
@@ -68,27 +68,27 @@ internal sealed class RecordedMesh : IAsyncDisposable
         if (next is { Index: > 0 }) Follow(next.Index - 1);
     }
 
-    public Task<Reply> AskAsync(MeshExchange recorded) => Server.SendAsync(
+    public Task<Reply> QueryAsync(MeshExchange recorded) => Server.SendAsync(
         new HttpMethod(recorded.Method), recorded.Target, recorded.Body is null ? null : Encoding.UTF8.GetBytes(recorded.Body));
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
 
     /// <summary>Formats a response as a single string: status, headers and body.</summary>
     public static string Shown(MeshExchange recorded) =>
-        Shown(recorded, recorded.Status, name => recorded.Headers.GetValueOrDefault(name), recorded.Headers.Keys, recorded.Answer);
+        Shown(recorded, recorded.Status, name => recorded.Headers.GetValueOrDefault(name), recorded.Headers.Keys, recorded.Response);
 
     /// <inheritdoc cref="Shown(MeshExchange)"/>
     public static string Shown(MeshExchange recorded, Reply reply) => Shown(
-        recorded, reply.Status, name => name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.HeaderOf(name),
+        recorded, reply.Status, name => name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.GetHeader(name),
         reply.Headers.Select(static header => header.Key), reply.Body);
 
     private static string Shown(
         MeshExchange recorded, int status, Func<string, string?> header, IEnumerable<string> names, string body)
     {
         IEnumerable<string> shown = names.Where(static name => name.StartsWith("X-Consul-", StringComparison.OrdinalIgnoreCase))
-            .Concat(s_told).Order(StringComparer.OrdinalIgnoreCase);
+            .Concat(s_reported).Order(StringComparer.OrdinalIgnoreCase);
         string headers = string.Concat(shown.Select(name => header(name) is { } value ? $"{name.ToLowerInvariant()}: {value}\n" : ""));
-        return $"{recorded.Place}: {recorded.Method} {recorded.Target} {recorded.Body}\n{status}\n{headers}{body}";
+        return $"{recorded.Location}: {recorded.Method} {recorded.Target} {recorded.Body}\n{status}\n{headers}{body}";
     }
 
     private static bool IsOfUsers(LogEntry entry) => entry.Type == EntryType.Command && entry.Data.Length > 0

@@ -56,7 +56,7 @@ public sealed class SpiffeIdTests
     [InlineData("a123456789b123456789c123456789d123456789e", "a123456789b123456789c123456789d12345.svc.default.11111111.consul")]
     public void Common_name_of_a_service_fits_into_a_certificate(string service, string expected)
     {
-        string? name = CommonNames.Of(new SpiffeService(Domain, "dc1", service));
+        string? name = CommonNames.Read(new SpiffeService(Domain, "dc1", service));
         Assert.Equal(expected, name);
         Assert.InRange(name!.Length, 1, 64);
     }
@@ -64,8 +64,8 @@ public sealed class SpiffeIdTests
     [Fact]
     public void Common_names_of_agents_and_cas()
     {
-        Assert.Equal("clenc.agnt.11111111.consul", CommonNames.Of(new SpiffeAgent(Domain, "dc1", "cl-enc")));
-        Assert.Equal("pri-ab12.consul.ca.11111111.consul", CommonNames.OfAuthority("consul", "ab12", Domain, isPrimary: true));
+        Assert.Equal("clenc.agnt.11111111.consul", CommonNames.Read(new SpiffeAgent(Domain, "dc1", "cl-enc")));
+        Assert.Equal("pri-ab12.consul.ca.11111111.consul", CommonNames.ForCa("consul", "ab12", Domain, isPrimary: true));
         Assert.Matches("^[0-9a-z]{8}$", CommonNames.NewUnique());
     }
 }

@@ -63,7 +63,7 @@ public sealed class ConsulVersionTableTests
 
     private static Member CreateServer(string version)
     {
-        Member member = AutopilotBed.ServerOf(2);
+        Member member = AutopilotFixture.GetServer(2);
         return member with { Tags = [.. member.Tags.Where(static tag => tag.Key != "build"), new("build", version + ":abc")] };
     }
 }

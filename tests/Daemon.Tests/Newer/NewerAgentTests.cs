@@ -110,7 +110,7 @@ public sealed class NewerAgentTests
     private static async Task<TestServer> RestoreAsync(string apiVersion = "1.10")
     {
         TestServer server = await TestServer.StartAsync(new HttpOptions { ApiVersion = ApiVersion.Find(apiVersion)! });
-        Assert.Equal(200, (await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(PathOf("full.snap")))).Status);
+        Assert.Equal(200, (await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(GetPath("full.snap")))).Status);
         return server;
     }
 

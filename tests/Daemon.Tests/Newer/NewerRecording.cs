@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Newer;
 /// <summary>Reads the recordings of Consul 1.16.</summary>
 internal static class NewerRecording
 {
-    public static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "newer", name);
+    public static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "newer", name);
 
     /// <summary>Returns the recorded request as the leader receives it from a follower, which decodes it and encodes it again.</summary>
     public static TRequest ReadRequest<TRequest, TReply>(ServiceMethod<TRequest, TReply> method)
@@ -37,6 +37,6 @@ internal static class NewerRecording
         return value;
     }
 
-    private static byte[] Find(string method, string part) => Convert.FromHexString((string)File.ReadLines(PathOf("rpcs.jsonl"))
+    private static byte[] Find(string method, string part) => Convert.FromHexString((string)File.ReadLines(GetPath("rpcs.jsonl"))
         .Select(static line => JsonNode.Parse(line)!).Single(rpc => (string?)rpc["method"] == method)[part]!);
 }

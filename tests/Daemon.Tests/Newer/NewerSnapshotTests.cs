@@ -21,7 +21,7 @@ public sealed class NewerSnapshotTests
     [Fact]
     public async Task Verify_names_what_stops_working()
     {
-        CliRun run = await CliRun.Of("snapshot", "verify", PathOf("full.snap"));
+        CliRun run = await CliRun.Create("snapshot", "verify", GetPath("full.snap"));
         Assert.Equal((2, ""), (run.Exit, run.Error));
         AssertNamesAll(run.Out);
     }
@@ -29,7 +29,7 @@ public sealed class NewerSnapshotTests
     [Fact]
     public async Task Verify_fails_if_the_CA_could_not_sign()
     {
-        CliRun run = await CliRun.Of("snapshot", "verify", PathOf("vault-ca.snap"));
+        CliRun run = await CliRun.Create("snapshot", "verify", GetPath("vault-ca.snap"));
         Assert.Equal(1, run.Exit);
         Assert.Contains(CaError, run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("can be restored", run.Out, StringComparison.Ordinal);
@@ -45,7 +45,7 @@ public sealed class NewerSnapshotTests
         Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
 
         static Task<InitialSnapshot> OpenAsync(string name) =>
-            InitialSnapshot.OpenAsync(PathOf(name), Path.GetTempPath(), CancellationToken.None);
+            InitialSnapshot.OpenAsync(GetPath(name), Path.GetTempPath(), CancellationToken.None);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class NewerSnapshotTests
     public async Task Restore_into_a_running_cluster_warns(string name, string warning)
     {
         await using TestServer server = await TestServer.StartAsync();
-        Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(PathOf(name)));
+        Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(GetPath(name)));
         Assert.Equal(200, response.Status);
         Assert.Contains(warning, response.Body, StringComparison.Ordinal);
     }

@@ -18,26 +18,26 @@ public sealed class AdmissionTests
             ClientMember("me"), ServerMember("s1"), ClientMember("c1"), ClientMember("c2", ("role", "something")),
             ClientMember("c3", ("id", "")),
         ];
-        Assert.Null(s_lan.MergeRefusal(members));
+        Assert.Null(s_lan.ValidateMerge(members));
         Assert.True(s_lan.AdmitsMerge(members));
         Assert.All(members, member => Assert.True(s_lan.Admits(member)));
     }
 
     [Fact]
     public void Member_with_the_local_node_id_and_another_name_is_rejected() => Assert.Equal(
-        "Member 'c1' has conflicting node ID 'me-id' with this agent's ID", s_lan.MergeRefusal([ClientMember("c1", ("id", "me-id"))]));
+        "Member 'c1' has conflicting node ID 'me-id' with this agent's ID", s_lan.ValidateMerge([ClientMember("c1", ("id", "me-id"))]));
 
     [Fact]
     public void Two_members_with_the_same_node_id_are_rejected() => Assert.Equal(
         "Member 'c2' has conflicting node ID 'x' with member 'c1'",
-        s_lan.MergeRefusal([ClientMember("c1", ("id", "x")), ClientMember("c2", ("id", "x"))]));
+        s_lan.ValidateMerge([ClientMember("c1", ("id", "x")), ClientMember("c2", ("id", "x"))]));
 
     [Fact]
     public void Old_agent_versions_may_share_a_node_id() => Assert.Null(
-        s_lan.MergeRefusal([ClientMember("c1", ("id", "x"), ("build", "0.8.4")), ClientMember("c2", ("id", "x"))]));
+        s_lan.ValidateMerge([ClientMember("c1", ("id", "x"), ("build", "0.8.4")), ClientMember("c2", ("id", "x"))]));
 
     [Fact]
-    public void Members_that_left_are_ignored() => Assert.Null(s_lan.MergeRefusal(
+    public void Members_that_left_are_ignored() => Assert.Null(s_lan.ValidateMerge(
     [
         ClientMember("c1", ("id", "me-id")) with { Status = MemberStatus.Left },
         ClientMember("c2", ("dc", "dc2")) with { Status = MemberStatus.Left },
@@ -47,23 +47,23 @@ public sealed class AdmissionTests
     [InlineData("node", "part of wrong datacenter 'dc2'")]
     [InlineData("consul", "part of wrong datacenter 'dc2'")]
     [InlineData("other", null)]
-    public void Agent_of_another_datacenter_is_rejected(string role, string? fault)
+    public void Agent_of_another_datacenter_is_rejected(string role, string? error)
     {
         Member member = ServerMember("x", ("dc", "dc2"), ("role", role));
-        Assert.Equal(fault is null ? null : $"Member 'x' {fault}", s_lan.MergeRefusal([member]));
-        Assert.Equal(fault is null, s_lan.Admits(member));
+        Assert.Equal(error is null ? null : $"Member 'x' {error}", s_lan.ValidateMerge([member]));
+        Assert.Equal(error is null, s_lan.Admits(member));
     }
 
     [Fact]
     public void Agent_in_a_segment_is_rejected() => Assert.Equal(
-        "Member 'x' part of wrong segment 'alpha' (expected '')", s_lan.MergeRefusal([ClientMember("x", ("segment", "alpha"))]));
+        "Member 'x' part of wrong segment 'alpha' (expected '')", s_lan.ValidateMerge([ClientMember("x", ("segment", "alpha"))]));
 
     [Fact]
     public void Only_servers_are_admitted_to_the_wan_pool()
     {
         var wan = new WanAdmission();
-        Assert.Null(wan.MergeRefusal([ServerMember("s1.dc1"), ServerMember("s2.dc2", ("dc", "dc2"))]));
-        Assert.Equal("Member 'c1' is not a server", wan.MergeRefusal([ServerMember("s1.dc1"), ClientMember("c1")]));
+        Assert.Null(wan.ValidateMerge([ServerMember("s1.dc1"), ServerMember("s2.dc2", ("dc", "dc2"))]));
+        Assert.Equal("Member 'c1' is not a server", wan.ValidateMerge([ServerMember("s1.dc1"), ClientMember("c1")]));
         Assert.False(wan.Admits(ClientMember("c1")));
     }
 }

@@ -26,8 +26,8 @@ public sealed class ClusterJoinTests
     public async Task Start_join_is_fatal_when_all_addresses_fail()
     {
         await using ClusterJoin join = Join("start_join = [\"127.0.0.1:9\"]");
-        StartJoinException fault = await Assert.ThrowsAsync<StartJoinException>(() => join.JoinAtStartAsync(default));
-        Assert.Equal("1 error occurred:\n\t* Failed to join 127.0.0.1:9: dial tcp 127.0.0.1:9: connect: connection refused\n\n", fault.Message);
+        StartJoinException ex = await Assert.ThrowsAsync<StartJoinException>(() => join.JoinAtStartAsync(default));
+        Assert.Equal("1 error occurred:\n\t* Failed to join 127.0.0.1:9: dial tcp 127.0.0.1:9: connect: connection refused\n\n", ex.Message);
     }
 
     [Fact]

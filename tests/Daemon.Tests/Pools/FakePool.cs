@@ -14,15 +14,15 @@ internal sealed class FakePool : IGossipPool
     /// <summary>
     /// The calls in order. Fired events appear as <c>name</c> or <c>name coalesced</c>, and key operations as <c>install 00FF relay 3</c>.
     /// </summary>
-    public List<string> Asked { get; } = [];
+    public List<string> Calls { get; } = [];
 
     public List<byte[]> Payloads { get; } = [];
 
     /// <summary>The error returned when an event is fired, or null for success.</summary>
-    public string? Refusal { get; set; }
+    public string? Rejection { get; set; }
 
     /// <summary>The outcome of every key operation.</summary>
-    public KeyReport? Report { get; set; } = Of(1, 1, 0);
+    public KeyReport? Report { get; set; } = Create(1, 1, 0);
 
     /// <summary>Every event and key operation waits for this task.</summary>
     public Task Turn { get; set; } = Task.CompletedTask;
@@ -35,20 +35,20 @@ internal sealed class FakePool : IGossipPool
 
     public Keyring? Keyring => null;
 
-    public static KeyReport Of(int nodes, int answers, int errors, params (string Member, string Text)[] messages) => new(
+    public static KeyReport Create(int nodes, int responses, int errors, params (string Member, string Text)[] messages) => new(
         nodes,
-        answers,
+        responses,
         errors,
         messages.ToDictionary(static m => m.Member, static m => m.Text),
-        errors > 0 ? new Dictionary<string, int>() : new Dictionary<string, int> { ["a2V5"] = answers },
-        new Dictionary<string, int> { [errors > 0 ? "" : "a2V5"] = answers });
+        errors > 0 ? new Dictionary<string, int>() : new Dictionary<string, int> { ["a2V5"] = responses },
+        new Dictionary<string, int> { [errors > 0 ? "" : "a2V5"] = responses });
 
     public async Task<string?> FireEventAsync(string name, ReadOnlyMemory<byte> payload, bool canCoalesce)
     {
-        Asked.Add(canCoalesce ? $"{name} coalesced" : name);
+        Calls.Add(canCoalesce ? $"{name} coalesced" : name);
         Payloads.Add(payload.ToArray());
         await Turn;
-        return Refusal;
+        return Rejection;
     }
 
     public Task<KeyReport?> InstallKeyAsync(ReadOnlyMemory<byte> key, byte relayFactor = 0) => OperateAsync("install", key, relayFactor);
@@ -75,7 +75,7 @@ internal sealed class FakePool : IGossipPool
 
     private async Task<KeyReport?> OperateAsync(string operation, ReadOnlyMemory<byte> key, byte relayFactor)
     {
-        lock (Asked) Asked.Add($"{operation} {Convert.ToHexString(key.Span)} relay {relayFactor}");
+        lock (Calls) Calls.Add($"{operation} {Convert.ToHexString(key.Span)} relay {relayFactor}");
         await Turn;
         return Report;
     }

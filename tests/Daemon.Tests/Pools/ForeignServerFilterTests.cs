@@ -28,28 +28,28 @@ public sealed class ForeignServerFilterTests
         _own.Learn(Ours);
         Assert.Equal(
             $"Member 's2' part of wrong cluster '{Theirs}' (expected '{Ours}')",
-            _border.MergeRefusal([ClientMember("c1"), Of("s1", Ours), Of("s2", Theirs)]));
-        Assert.Null(_border.MergeRefusal([ClientMember("c1"), Of("s1", Ours), ServerMember("new"), ServerMember("consul")]));
+            _border.ValidateMerge([ClientMember("c1"), Create("s1", Ours), Create("s2", Theirs)]));
+        Assert.Null(_border.ValidateMerge([ClientMember("c1"), Create("s1", Ours), ServerMember("new"), ServerMember("consul")]));
     }
 
     [Fact]
     public void Failed_servers_of_another_cluster_do_not_block_a_merge()
     {
         _own.Learn(Ours);
-        Assert.Null(_border.MergeRefusal([Of("s1", Theirs) with { Status = MemberStatus.Failed }]));
+        Assert.Null(_border.ValidateMerge([Create("s1", Theirs) with { Status = MemberStatus.Failed }]));
     }
 
     [Fact]
     public void Agent_without_a_raft_log_follows_the_cluster_of_its_known_servers()
     {
-        Assert.Null(_border.MergeRefusal([Of("s1", Theirs)]));
-        _pool = [ClientMember("me"), Of("s1", Ours)];
-        Assert.NotNull(_border.MergeRefusal([Of("x1", Theirs)]));
+        Assert.Null(_border.ValidateMerge([Create("s1", Theirs)]));
+        _pool = [ClientMember("me"), Create("s1", Ours)];
+        Assert.NotNull(_border.ValidateMerge([Create("x1", Theirs)]));
         // The choice stands even when foreign servers join whose names sort first.
-        _pool = [ClientMember("me"), Of("a1", Theirs), Of("s1", Ours)];
+        _pool = [ClientMember("me"), Create("a1", Theirs), Create("s1", Ours)];
         Assert.Equal(["me", "s1"], _border.Members.Select(static member => member.Name));
         // The cluster was bootstrapped again, and no server of the old cluster is alive.
-        _pool = [ClientMember("me"), Of("s1", Ours) with { Status = MemberStatus.Failed }, Of("s2", Theirs)];
+        _pool = [ClientMember("me"), Create("s1", Ours) with { Status = MemberStatus.Failed }, Create("s2", Theirs)];
         Assert.Equal(["me", "s2"], _border.Members.Select(static member => member.Name));
     }
 
@@ -57,7 +57,7 @@ public sealed class ForeignServerFilterTests
     public void Member_list_is_not_copied_without_foreign_servers()
     {
         _own.Learn(Ours);
-        _pool = [ClientMember("me"), Of("s1", Ours), ServerMember("s2")];
+        _pool = [ClientMember("me"), Create("s1", Ours), ServerMember("s2")];
         Assert.Same(_pool, _border.Members);
         Assert.Same(_border.Members, _border.Members);
     }
@@ -66,10 +66,10 @@ public sealed class ForeignServerFilterTests
     public void Server_replaced_by_a_foreign_server_is_reaped()
     {
         _own.Learn(Ours);
-        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
-        Assert.Equal(["Reap s1"], Tell(MemberEventKind.Update, Of("s1", Theirs)));
-        Assert.Equal([], Tell(MemberEventKind.Update, Of("s1", Theirs)));
-        Assert.Equal([], Tell(MemberEventKind.Join, Of("s9", Theirs)));
+        Assert.Equal(["Join s1"], Notify(MemberEventKind.Join, Create("s1", Ours)));
+        Assert.Equal(["Reap s1"], Notify(MemberEventKind.Update, Create("s1", Theirs)));
+        Assert.Equal([], Notify(MemberEventKind.Update, Create("s1", Theirs)));
+        Assert.Equal([], Notify(MemberEventKind.Join, Create("s9", Theirs)));
         Assert.Equal(
             [
                 $"Error: ignoring a server from another cluster in the gossip pool: server=s1 cluster={Theirs} expected={Ours}",
@@ -77,30 +77,30 @@ public sealed class ForeignServerFilterTests
             ],
             _log.Lines);
         // A wiped server counts as a new server. Client events pass through unchanged.
-        Assert.Equal(["Join s1"], Tell(MemberEventKind.Update, ServerMember("s1")));
-        Assert.Equal(["Failed c1"], Tell(MemberEventKind.Failed, ClientMember("c1")));
-        Assert.Equal([], Tell(MemberEventKind.Reap, Of("s9", Theirs)));
+        Assert.Equal(["Join s1"], Notify(MemberEventKind.Update, ServerMember("s1")));
+        Assert.Equal(["Failed c1"], Notify(MemberEventKind.Failed, ClientMember("c1")));
+        Assert.Equal([], Notify(MemberEventKind.Reap, Create("s9", Theirs)));
     }
 
     [Fact]
     public void Agent_that_switches_clusters_gets_events_for_all_affected_servers()
     {
-        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Theirs)));
-        Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
+        Assert.Equal(["Join s1"], Notify(MemberEventKind.Join, Create("s1", Theirs)));
+        Assert.Equal([], Notify(MemberEventKind.Join, Create("s2", Ours)));
         _own.Learn(Ours);
-        Assert.Equal(["Reap s1", "Join s2", "Update me"], Tell(MemberEventKind.Update, Of("me", Ours)));
+        Assert.Equal(["Reap s1", "Join s2", "Update me"], Notify(MemberEventKind.Update, Create("me", Ours)));
     }
 
     [Fact]
     public void Client_leaves_abandoned_servers_for_the_recovered_cluster_and_never_returns()
     {
         string recovered = ClusterId.CreateSuccessor(Ours);
-        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
-        Assert.Null(_border.MergeRefusal([Of("s3", recovered)]));
-        Assert.Equal(["Reap s1", "Join s3"], Tell(MemberEventKind.Join, Of("s3", recovered)));
-        Assert.Equal(["Failed s3"], Tell(MemberEventKind.Failed, Of("s3", recovered) with { Status = MemberStatus.Failed }));
+        Assert.Equal(["Join s1"], Notify(MemberEventKind.Join, Create("s1", Ours)));
+        Assert.Null(_border.ValidateMerge([Create("s3", recovered)]));
+        Assert.Equal(["Reap s1", "Join s3"], Notify(MemberEventKind.Join, Create("s3", recovered)));
+        Assert.Equal(["Failed s3"], Notify(MemberEventKind.Failed, Create("s3", recovered) with { Status = MemberStatus.Failed }));
         _pool = [];
-        Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
+        Assert.Equal([], Notify(MemberEventKind.Join, Create("s2", Ours)));
         Assert.Empty(_border.Members);
     }
 
@@ -108,25 +108,27 @@ public sealed class ForeignServerFilterTests
     public void Two_recoveries_of_one_cluster_do_not_merge()
     {
         _own.Learn(ClusterId.CreateSuccessor(Ours));
-        Assert.Null(_border.MergeRefusal([Of("s1", Ours)]));
-        Assert.NotNull(_border.MergeRefusal([Of("s2", ClusterId.CreateSuccessor(Ours))]));
+        Assert.Null(_border.ValidateMerge([Create("s1", Ours)]));
+        Assert.NotNull(_border.ValidateMerge([Create("s2", ClusterId.CreateSuccessor(Ours))]));
     }
 
     [Fact]
     public void WAN_pool_hides_only_abandoned_servers()
     {
         _own.Learn(Ours);
-        _pool = [Of("me.dc1", Ours), Of("s1.dc2", Theirs), Of("s3.dc2", ClusterId.CreateSuccessor(Theirs)), ServerMember("consul.dc3")];
+        _pool = [Create("me.dc1", Ours), Create("s1.dc2", Theirs), Create(
+            "s3.dc2", ClusterId.CreateSuccessor(Theirs)), ServerMember("consul.dc3")];
         var wan = new ForeignServerFilter(_own, () => _pool, _log, isWan: true);
         Assert.Equal(["me.dc1", "s3.dc2", "consul.dc3"], wan.Members.Select(static member => member.Name));
     }
 
-    private static Member Of(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));
+    private static Member Create(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));
 
     /// <summary>Updates the pool and returns the events that the filter passes on to the agent.</summary>
-    private string[] Tell(MemberEventKind kind, Member member)
+    private string[] Notify(MemberEventKind kind, Member member)
     {
         _pool = [.. _pool.Where(known => known.Name != member.Name), member];
-        return [.. _border.Pass(new MemberEvent(kind, member)).Select(static told => $"{told.Kind} {told.Member.Name}")];
+        return [.. _border.Pass(new MemberEvent(kind, member)).Select(
+            static memberEvent => $"{memberEvent.Kind} {memberEvent.Member.Name}")];
     }
 }

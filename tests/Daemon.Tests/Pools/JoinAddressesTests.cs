@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Pools;
 /// <summary>Tests user-supplied join addresses. All error messages match Consul 1.10.</summary>
 public sealed class JoinAddressesTests
 {
-    private readonly List<string> _looked = [];
+    private readonly List<string> _lookups = [];
 
     [Theory]
     [InlineData("10.0.0.1", "10.0.0.1:8301")]
@@ -47,8 +47,8 @@ public sealed class JoinAddressesTests
     [InlineData("0:1", "lookup 0: no such host")]
     [InlineData("0x7f.0.0.1:1", "lookup 0x7f.0.0.1: no such host")]
     [InlineData("1.2.3:1", "lookup 1.2.3: no such host")]
-    public async Task Error_uses_Consul_wording(string text, string fault) =>
-        Assert.Equal($"Failed to resolve {text}: {fault}", await Resolve(text));
+    public async Task Error_uses_Consul_wording(string text, string error) =>
+        Assert.Equal($"Failed to resolve {text}: {error}", await Resolve(text));
 
     [Fact]
     public async Task System_resolver_resolves_hostnames_and_rejects_invalid_names()
@@ -56,7 +56,7 @@ public sealed class JoinAddressesTests
         ResolvedJoin[] found = await new JoinAddresses(static () => 8301).ResolveAsync(["localhost:5", "a b", "a:b:c", "name.invalid", "x..y", new string('a', 300)], default);
         Assert.All(found[0].Addresses, static address => Assert.True(IPAddress.IsLoopback(address.Address.Address) && address.Address.Port == 5));
         Assert.NotEmpty(found[0].Addresses);
-        Assert.All(found[1..], static one => Assert.StartsWith($"Failed to resolve {one.Text}: lookup ", one.Fault, StringComparison.Ordinal));
+        Assert.All(found[1..], static one => Assert.StartsWith($"Failed to resolve {one.Text}: lookup ", one.Error, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class JoinAddressesTests
     {
         await Resolve("127.1");
         await Resolve("10.0.0.1");
-        Assert.Empty(_looked);
+        Assert.Empty(_lookups);
     }
 
     [Fact]
@@ -73,18 +73,18 @@ public sealed class JoinAddressesTests
     private async Task<string> Resolve(string text)
     {
         ResolvedJoin found = (await new JoinAddresses(static () => 8301, Lookup).ResolveAsync([text], default))[0];
-        return found.Fault ?? string.Join(' ', found.Addresses.Select(static address => $"{address.Node} {address.Address}".Trim()));
+        return found.Error ?? string.Join(' ', found.Addresses.Select(static address => $"{address.Node} {address.Address}".Trim()));
     }
 
-    private ValueTask<NameAnswer> Lookup(string host, CancellationToken cancellation)
+    private ValueTask<NameLookupResult> Lookup(string host, CancellationToken cancellation)
     {
-        _looked.Add(host);
+        _lookups.Add(host);
         IPAddress one = IPAddress.Parse("10.1.1.1");
         return ValueTask.FromResult(host switch
         {
-            "two.example" => new NameAnswer([one, IPAddress.Parse("fd00::1")], null),
-            "twice" => new NameAnswer([one, one], null),
-            _ => new NameAnswer([], $"lookup {host}: no such host"),
+            "two.example" => new NameLookupResult([one, IPAddress.Parse("fd00::1")], null),
+            "twice" => new NameLookupResult([one, one], null),
+            _ => new NameLookupResult([], $"lookup {host}: no such host"),
         });
     }
 }

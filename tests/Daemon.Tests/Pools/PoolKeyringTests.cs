@@ -128,10 +128,10 @@ public sealed class PoolKeyringTests : IDisposable
     [InlineData("[\"AAAA\"]", "key size must be 16, 24 or 32 bytes")]
     [InlineData("[\"AAECAwQFBgcICQoLDA0ODw==\",\"AAAA\"]", "key size must be 16, 24 or 32 bytes")]
     [InlineData("[null]", "key size must be 16, 24 or 32 bytes")]
-    public void Corrupt_file_is_rejected(string content, string fault)
+    public void Corrupt_file_is_rejected(string content, string error)
     {
         Write(LanFile, content);
-        string expected = $"Failed to configure keyring: {fault.Replace("FILE", LanFile, StringComparison.Ordinal)}";
+        string expected = $"Failed to configure keyring: {error.Replace("FILE", LanFile, StringComparison.Ordinal)}";
         Assert.Equal(expected, Assert.Throws<ConfigException>(() => Load()).Message);
         Assert.Equal(expected, Assert.Throws<ConfigException>(() => Load($"encrypt = \"{First}\"")).Message);
         Assert.Equal(content, File.ReadAllText(LanFile));
@@ -147,11 +147,11 @@ public sealed class PoolKeyringTests : IDisposable
     [Fact]
     public void Key_of_wrong_size_creates_no_file()
     {
-        ConfigException fault = Assert.Throws<ConfigException>(() => Load("encrypt = \"AAAA\""));
-        Assert.Equal("Failed to configure keyring: Invalid key: key size must be 16, 24 or 32 bytes", fault.Message);
+        ConfigException ex = Assert.Throws<ConfigException>(() => Load("encrypt = \"AAAA\""));
+        Assert.Equal("Failed to configure keyring: Invalid key: key size must be 16, 24 or 32 bytes", ex.Message);
         Assert.False(File.Exists(LanFile));
-        fault = Assert.Throws<ConfigException>(() => Load("encrypt = \"AAAA\"", "disable_keyring_file = true"));
-        Assert.Equal("Failed to configure keyring: key size must be 16, 24 or 32 bytes", fault.Message);
+        ex = Assert.Throws<ConfigException>(() => Load("encrypt = \"AAAA\"", "disable_keyring_file = true"));
+        Assert.Equal("Failed to configure keyring: key size must be 16, 24 or 32 bytes", ex.Message);
     }
 
     [Fact]

@@ -67,14 +67,14 @@ public sealed class PoolListenerTests
     [Fact]
     public void Datacenters_are_those_with_a_server_that_has_not_left()
     {
-        Assert.Equal(["dc2"], KnownDatacenters.Of("dc2", null));
+        Assert.Equal(["dc2"], KnownDatacenters.Get("dc2", null));
         Member[] wan =
         [
             ServerMember("a.dc3", ("dc", "dc3")), ServerMember("b.dc2", ("dc", "dc2")), ServerMember("c.dc1"), ServerMember("d.dc1"),
             ServerMember("e.dc4", ("dc", "dc4")) with { Status = MemberStatus.Left },
             ServerMember("f.dc5", ("dc", "dc5")) with { Status = MemberStatus.Failed }, ClientMember("g.dc6", ("dc", "dc6")),
         ];
-        Assert.Equal(["dc2", "dc1", "dc3", "dc5"], KnownDatacenters.Of("dc2", new FixedMembership(wan)));
+        Assert.Equal(["dc2", "dc1", "dc3", "dc5"], KnownDatacenters.Get("dc2", new FixedMembership(wan)));
     }
 
     private sealed class FixedMembership(IReadOnlyList<Member> members) : IMembership

@@ -7,13 +7,13 @@ namespace Consul.Fast.Daemon.Tests.Pools;
 public sealed class RetryJoinTests
 {
     private readonly LogLines _log = new();
-    private readonly List<string> _asked = [];
+    private readonly List<string> _requests = [];
 
     [Fact]
     public async Task Retries_until_a_join_succeeds()
     {
         Assert.Null(await RunAsync(new RetryJoinOptions("LAN", ["a", "b"], TimeSpan.Zero, 0), failures: 3));
-        Assert.Equal(["a b", "a b", "a b", "a b"], _asked);
+        Assert.Equal(["a b", "a b", "a b", "a b"], _requests);
         Assert.Equal(
             [
                 "Information: Joining cluster...: cluster=LAN",
@@ -32,14 +32,14 @@ public sealed class RetryJoinTests
     {
         var options = new RetryJoinOptions("WAN", ["a"], TimeSpan.FromMilliseconds(-5), max);
         Assert.Equal("agent: max join WAN retry exhausted, exiting", await RunAsync(options, failures: 99));
-        Assert.Equal(attempts, _asked.Count);
+        Assert.Equal(attempts, _requests.Count);
     }
 
     [Fact]
     public async Task Empty_address_list_makes_no_attempt()
     {
         Assert.Null(await RunAsync(new RetryJoinOptions("LAN", [], TimeSpan.Zero, 1), failures: 0));
-        Assert.Empty(_asked);
+        Assert.Empty(_requests);
         Assert.Empty(_log.Lines);
     }
 
@@ -48,7 +48,7 @@ public sealed class RetryJoinTests
     {
         var options = new RetryJoinOptions("LAN", ["provider=vsphere tag_key=k", "a", "provider=zz", "provider="], TimeSpan.Zero, 0);
         Assert.Null(await RunAsync(options, failures: 0));
-        Assert.Equal(["a"], _asked);
+        Assert.Equal(["a"], _requests);
         Assert.Equal(
             [
                 "Error: Cannot discover address: cluster=LAN address=provider=vsphere tag_key=k error=discover: provider vsphere is not supported, write addresses or a DNS name instead",
@@ -107,8 +107,8 @@ public sealed class RetryJoinTests
 
         Task<JoinOutcome> Join(IReadOnlyList<string> addresses, CancellationToken cancellation)
         {
-            _asked.Add(string.Join(' ', addresses));
-            return Task.FromResult(_asked.Count <= failures ? JoinOutcome.Failed("why") : new JoinOutcome(2, null));
+            _requests.Add(string.Join(' ', addresses));
+            return Task.FromResult(_requests.Count <= failures ? JoinOutcome.Failed("why") : new JoinOutcome(2, null));
         }
     }
 }

@@ -62,14 +62,14 @@ public sealed class UserEventsTests
     [InlineData("", "(", "", false)]
     [InlineData("", "web", "(", false)]
     [InlineData("", "", "v2", true)]
-    public void Filters_decide_who_gets_an_event(string node, string service, string tag, bool kept)
+    public void Filters_decide_who_gets_an_event(string node, string service, string tag, bool retained)
     {
         // The filter matches the service ID, not the service name.
         _services.Add(new NodeService { Id = "web-1", Service = "frontend", Tags = ["v1", "blue"] });
         _services.Add(new NodeService { Id = "api-1", Service = "backend", Tags = ["v2"] });
         _services.Add(new NodeService { Id = "api-2", Service = "backend" });
         Take(new ConsulEventPayload(Id, "e", default, node, service, tag));
-        Assert.Equal(kept ? ["e"] : [], Names);
+        Assert.Equal(retained ? ["e"] : [], Names);
     }
 
     [Fact]
@@ -131,8 +131,8 @@ public sealed class UserEventsTests
     [InlineData("(", "", "t", "Cannot provide tag filter without service filter")]
     [InlineData(@"\1", "", "", @"Invalid node filter: error parsing regexp: invalid escape sequence: `\1`")]
     [InlineData("(?=a)", "", "", "Invalid node filter: error parsing regexp: invalid or unsupported Perl syntax: `(?=`")]
-    public void Invalid_filters_are_reported(string node, string service, string tag, string? fault) =>
-        Assert.Equal(fault, UserEventFilter.Check(new ConsulEventPayload(Id, "e", default, node, service, tag)));
+    public void Invalid_filters_are_reported(string node, string service, string tag, string? error) =>
+        Assert.Equal(error, UserEventFilter.Check(new ConsulEventPayload(Id, "e", default, node, service, tag)));
 
     private void Take(ConsulEventPayload content, ulong ltime = 1) =>
         _events.Take(new UserPoolEvent(ltime, content.Name, content.Encode(), CanCoalesce: false));

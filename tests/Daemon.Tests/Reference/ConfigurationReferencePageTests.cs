@@ -83,7 +83,7 @@ public sealed class ConfigurationReferencePageTests
         KeyEffect.Fixed => "Accepted, but the built-in value applies.",
         KeyEffect.Ignored => "Accepted and ignored.",
         KeyEffect.Enterprise => "Consul Enterprise only. Ignored with a warning.",
-        KeyEffect.Refused => "Consul Enterprise only. The agent does not start.",
+        KeyEffect.Rejected => "Consul Enterprise only. The agent does not start.",
         _ => throw new ArgumentOutOfRangeException(nameof(effect), effect, "Add a description of this effect."),
     };
 

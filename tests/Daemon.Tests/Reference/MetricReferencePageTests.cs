@@ -91,7 +91,7 @@ public sealed partial class MetricReferencePageTests
     private static string FormatProcessMetrics()
     {
         var text = new StringBuilder();
-        ProcessFigures.Append(text);
+        ProcessMetrics.Append(text);
         return "## Process\n\nAll agents report these metrics, in the Prometheus format only. The `go_` names let existing "
             + "dashboards work, and carry the .NET equivalents. A value is NaN if the agent cannot read it.\n\n" + Table(
                 ["name", "type", "description"],

@@ -13,7 +13,7 @@ public sealed class HoldTimerTests
     [InlineData(8, 200_000, 4000)]
     [InlineData(0, 20_000, 0)]
     public void Backoff_grows_with_the_number_of_waiters_within_the_hold_timeout(int holdSeconds, int pausing, int milliseconds) =>
-        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.LongestPause(TimeSpan.FromSeconds(holdSeconds), pausing));
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.BackoffMax(TimeSpan.FromSeconds(holdSeconds), pausing));
 
     [Fact]
     public void Blocking_extends_the_hold_timeout_by_at_most_the_wait_time()
@@ -50,7 +50,7 @@ public sealed class HoldTimerTests
     {
         var time = new JumpingTime();
         var held = new HoldTimer(TimeSpan.FromSeconds(7), time);
-        while (!held.IsOver) await held.PauseAsync(CancellationToken.None);
+        while (!held.IsOver) await held.BackOffAsync(CancellationToken.None);
         Assert.Equal(TimeSpan.FromSeconds(7), time.Elapsed);
     }
 }

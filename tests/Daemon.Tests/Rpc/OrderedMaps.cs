@@ -12,7 +12,7 @@ internal static class OrderedMaps
         "ProxyConfig", "nested", "Subsets", "Failover", "Nodes", "Targets",
     ];
 
-    public static string Of(byte[] encoded)
+    public static string Create(byte[] encoded)
     {
         var reader = new MsgPackReader(encoded);
         // Config entries are encoded inside byte strings.

@@ -16,35 +16,35 @@ public sealed record RecordedCall(string File, string Method, string Error, byte
     public override string ToString() => $"{Method} in {File}";
 
     /// <summary>Returns the RPCs of one method in request order.</summary>
-    public static RecordedCall[] Of(string method) => [.. All.Where(call => call.Method == method)];
+    public static RecordedCall[] Create(string method) => [.. All.Where(call => call.Method == method)];
 
     /// <summary>Parses the capture lines that hold complete values, and matches requests to responses by sequence number.</summary>
     private static IEnumerable<RecordedCall> Parse(string path)
     {
-        var asked = new List<(Header Header, byte[] Body)>();
-        var answered = new Dictionary<ulong, (Header Header, byte[] Body)>();
+        var requested = new List<(Header Header, byte[] Body)>();
+        var responsive = new Dictionary<ulong, (Header Header, byte[] Body)>();
         Header header = default;
         foreach (string line in System.IO.File.ReadAllLines(path))
         {
             string[] words = line.Split(' ');
             if (words[0] != "M") continue;
             byte[] bytes = Convert.FromHexString(words[3]);
-            if (words[2].EndsWith("-header", StringComparison.Ordinal)) header = Header.Of(bytes);
-            else if (words[1] == "C") asked.Add((header, bytes));
-            else answered[header.Seq] = (header, bytes);
+            if (words[2].EndsWith("-header", StringComparison.Ordinal)) header = Header.Create(bytes);
+            else if (words[1] == "C") requested.Add((header, bytes));
+            else responsive[header.Seq] = (header, bytes);
         }
 
-        return asked.Where(call => answered.ContainsKey(call.Header.Seq)).Select(call => new RecordedCall(
+        return requested.Where(call => responsive.ContainsKey(call.Header.Seq)).Select(call => new RecordedCall(
             Path.GetFileName(path),
             call.Header.Method,
-            answered[call.Header.Seq].Header.Error,
+            responsive[call.Header.Seq].Header.Error,
             call.Body,
-            answered[call.Header.Seq].Body));
+            responsive[call.Header.Seq].Body));
     }
 
     private readonly record struct Header(ulong Seq, string Method, string Error)
     {
-        public static Header Of(byte[] encoded)
+        public static Header Create(byte[] encoded)
         {
             var reader = new MsgPackReader(encoded);
             ulong seq = 0;

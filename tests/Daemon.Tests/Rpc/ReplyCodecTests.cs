@@ -33,9 +33,9 @@ public sealed class ReplyCodecTests
     [Fact]
     public void Recorded_registration_and_its_instance_agree()
     {
-        var reader = new MsgPackReader(RecordedCall.Of("Catalog.Register")[0].Request);
+        var reader = new MsgPackReader(RecordedCall.Create("Catalog.Register")[0].Request);
         RegisterRequest registration = RegisterRequestCodec.Read(ref reader);
-        reader = new MsgPackReader(RecordedCall.Of("Catalog.ServiceNodes")[0].Response);
+        reader = new MsgPackReader(RecordedCall.Create("Catalog.ServiceNodes")[0].Response);
         ServiceInstance instance = Assert.Single(CatalogMethods.ServiceNodes.ReadReply(ref reader).Value);
         Assert.Equal((registration.Node, registration.Address, registration.Id), (instance.Node.Name, instance.Node.Address, instance.Node.Id));
         Assert.Equal((registration.Service!.Service, registration.Service.Port), (instance.Service.Service, instance.Service.Port));

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
 [CollectionDefinition(nameof(RpcAllocationTests), DisableParallelization = true)]
-public sealed class RpcAllocationTestsAlone;
+public sealed class SerialRpcAllocationTests;
 
 /// <summary>
 /// Checks that a small RPC allocates nothing on the server, from request frame to reply frame, or on the caller, from call to result. Each
@@ -68,11 +68,11 @@ public sealed class RpcAllocationTests
 
     [Fact]
     public Task Ping_allocates_nothing_on_the_caller() =>
-        CallAsync(StatusMethods.Ping, default, RpcResult<bool>.Ok(true), static reply => Assert.True(reply), keptBytes: 0);
+        CallAsync(StatusMethods.Ping, default, RpcResult<bool>.Ok(true), static reply => Assert.True(reply), retainedBytes: 0);
 
     [Fact]
     public Task Read_of_a_missing_key_allocates_nothing_on_the_caller() =>
-        CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(null), Assert.Null, keptBytes: 0);
+        CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(null), Assert.Null, retainedBytes: 0);
 
     [Fact]
     public Task Read_of_a_key_allocates_only_the_entry_on_the_caller()
@@ -81,12 +81,12 @@ public sealed class RpcAllocationTests
         var encoded = new ArrayBufferWriter<byte>();
         DirEntryCodec.Write(new MsgPackWriter(encoded), entry);
         byte[] bytes = encoded.WrittenSpan.ToArray();
-        long kept = Allocations.Least(() =>
+        long cached = Allocations.Least(() =>
         {
             var reader = new MsgPackReader(bytes);
             DirEntryCodec.Read(ref reader);
         });
-        return CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(entry), static reply => Assert.Equal(100, reply!.Value!.Length), kept);
+        return CallAsync(KvsMethods.Get, Key, RpcResult<DirEntry?>.Ok(entry), static reply => Assert.Equal(100, reply!.Value!.Length), cached);
     }
 
     private static void Follow(TestServer server)
@@ -113,13 +113,13 @@ public sealed class RpcAllocationTests
         byte[] first = Exchange(connection.Left, Frame(FrameFlags.Syn, request));
         check(first);
         // The reply is a separate frame that follows the stream's ACK.
-        long answerBytes = FrameHeader.Read(first.AsSpan(FrameHeader.Size)).Length;
-        byte[] next = [.. Frame(FrameFlags.None, request), .. Window((uint)answerBytes)];
+        long responseBytes = FrameHeader.Read(first.AsSpan(FrameHeader.Size)).Length;
+        byte[] next = [.. Frame(FrameFlags.None, request), .. Window((uint)responseBytes)];
         check(Exchange(connection.Left, next));
         Assert.Equal(0, Least(() =>
         {
             Send(connection.Left, next);
-            if (Drain(connection.Left) < answerBytes) Assert.Fail("The answer came late.");
+            if (Drain(connection.Left) < responseBytes) Assert.Fail("The answer came late.");
         }));
         await connection.Left.DisposeAsync();
         await served;
@@ -127,19 +127,19 @@ public sealed class RpcAllocationTests
 
     /// <summary>Calls through a pool connected to a hand-scripted server that sends the same reply every time.</summary>
     private static async Task CallAsync<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, TRequest request, RpcResult<TReply> reply, Action<TReply> check, long keptBytes)
+        ServiceMethod<TRequest, TReply> method, TRequest request, RpcResult<TReply> reply, Action<TReply> check, long retainedBytes)
     {
         var connection = new MemoryDuplex();
-        byte[] answer = Message(
+        byte[] response = Message(
             output => RpcHeaders.WriteSuccess(output, 7, new RpcName(method.Name).EncodedField), writer => method.WriteReply(writer, reply));
-        Task played = PlayAsync(connection.Right, Frame(FrameFlags.None, answer));
+        Task played = PlayAsync(connection.Right, Frame(FrameFlags.None, response));
         using var timers = new TimerWheel();
         await using (var pool = new RpcPool(
             new Connector(connection.Left, timers), new RpcPoolSettings { Datacenter = "dc1" }, timers, NullLogger.Instance))
         {
             var address = new RpcServerAddress("dc1", "one", new IPEndPoint(IPAddress.Loopback, 1), ProtocolVersion: 2);
             check((await pool.CallAsync(address, method.Call, request)).Value.Value);
-            Assert.Equal(keptBytes, Least(() =>
+            Assert.Equal(retainedBytes, Least(() =>
             {
                 ValueTask<RpcResponse<RpcResult<TReply>>> call = pool.CallAsync(address, method.Call, request);
                 if (!call.IsCompletedSuccessfully || !call.Result.IsSuccess) Assert.Fail("The call failed or went to another thread.");
@@ -187,9 +187,9 @@ public sealed class RpcAllocationTests
     {
         Send(end, frames);
         Assert.True(end.Input.TryRead(out ReadResult result));
-        byte[] answer = result.Buffer.ToArray();
+        byte[] response = result.Buffer.ToArray();
         end.Input.AdvanceTo(result.Buffer.End);
-        return answer;
+        return response;
     }
 
     private static void Send(MemoryEnd end, byte[] frames)
@@ -209,14 +209,14 @@ public sealed class RpcAllocationTests
     /// <summary>
     /// Replies to every request, which arrives as one frame in one write, and returns its bytes to the flow control window.
     /// </summary>
-    private static async Task PlayAsync(MemoryEnd end, byte[] answer)
+    private static async Task PlayAsync(MemoryEnd end, byte[] response)
     {
         byte[]? frames = null;
         while (true)
         {
             ReadResult result = await end.Input.ReadAsync().ConfigureAwait(false);
             bool isRequest = result.Buffer.Length > FrameHeader.Size;
-            frames ??= [.. answer, .. Window((uint)(result.Buffer.Length - FrameHeader.Size))];
+            frames ??= [.. response, .. Window((uint)(result.Buffer.Length - FrameHeader.Size))];
             end.Input.AdvanceTo(result.Buffer.End);
             if (result.IsCompleted) break;
             if (isRequest) await end.Output.WriteAsync(frames).ConfigureAwait(false);

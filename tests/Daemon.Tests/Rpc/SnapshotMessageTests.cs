@@ -31,7 +31,7 @@ public sealed class SnapshotMessageTests
         Recorded("S").Select(static message =>
         {
             var reader = new MsgPackReader(message);
-            return SnapshotResponse.ResultOf(SnapshotResponseCodec.ReadReply(ref reader)).Error;
+            return SnapshotResponse.GetResult(SnapshotResponseCodec.ReadReply(ref reader)).Error;
         }));
 
     private static byte[][] Recorded(string side) =>

@@ -94,9 +94,9 @@ public sealed class WireFuzzTests
         foreach (RecordedCall call in RecordedCall.All)
         {
             if (!WireMethod.All.TryGetValue(call.Method, out WireMethod? method) || call.File == "err-bad-body.hex") continue;
-            foreach (byte[] bytes in NilTwins.Of(call.Request)) Assert.NotNull(method.Request(bytes));
+            foreach (byte[] bytes in NilVariants.Create(call.Request)) Assert.NotNull(method.Request(bytes));
             if (call.Error.Length > 0) continue;
-            foreach (byte[] bytes in NilTwins.Of(call.Response)) Assert.NotNull(method.Response(bytes));
+            foreach (byte[] bytes in NilVariants.Create(call.Response)) Assert.NotNull(method.Response(bytes));
         }
     }
 

@@ -69,7 +69,7 @@ public sealed class WireVectorTests
     {
         Assert.NotNull(written);
         if (written.AsSpan().SequenceEqual(recorded)) return;
-        Assert.Equal(OrderedMaps.Of(recorded), OrderedMaps.Of(written));
+        Assert.Equal(OrderedMaps.Create(recorded), OrderedMaps.Create(written));
         Assert.Equal(recorded.Length, written.Length);
     }
 }

@@ -12,9 +12,9 @@ public sealed class BootstrapperTests : AsyncDisposableTest
 {
     private readonly FakePool _pool = new() { Members = [] };
     private readonly LogLines _log = new();
-    private readonly ConcurrentQueue<string> _asked = new();
+    private readonly ConcurrentQueue<string> _requests = new();
     private readonly TaskCompletionSource<ClusterConfiguration> _founded = new();
-    private Func<ServerTags, RpcResult<IReadOnlyList<string>>> _answer = static _ => RpcResult<IReadOnlyList<string>>.Ok([]);
+    private Func<ServerTags, RpcResult<IReadOnlyList<string>>> _handler = static _ => RpcResult<IReadOnlyList<string>>.Ok([]);
     private Bootstrapper? _bootstrapper;
     private bool _hasState;
 
@@ -29,11 +29,11 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         _pool.Members = [Expecting("s1"), TestMembers.ClientMember("c1"), Expecting("s2") with { Status = MemberStatus.Failed }];
         Bootstrapper bootstrapper = Start();
         _pool.Members = [.. _pool.Members, Expecting("s3")];
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         ClusterConfiguration founded = await Founded();
         Assert.Equal(["s1-id", "s2-id", "s3-id"], founded.Servers.Select(static s => s.Id));
         Assert.All(founded.Servers, static s => Assert.Equal((Suffrage.Voter, "10.0.0.1:8300"), (s.Suffrage, s.Address)));
-        Assert.Equal(["s1", "s2", "s3"], _asked);
+        Assert.Equal(["s1", "s2", "s3"], _requests);
         Assert.Contains(
             _log.Lines, static line => line.Contains("Found expected number of peers, attempting bootstrap: peers=10.0.0.1:8300,10.0.0.1:8300"));
     }
@@ -45,7 +45,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         Bootstrapper bootstrapper = Start();
         await NothingHappensAsync();
         _pool.Members = [.. _pool.Members, Expecting("s3")];
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         Assert.Equal(
             [("s1-id", Suffrage.Voter), ("s2-id", Suffrage.Voter), ("r1-id", Suffrage.NonVoter), ("s3-id", Suffrage.Voter)],
             (await Founded()).Servers.Select(static s => (s.Id, s.Suffrage)));
@@ -59,21 +59,21 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         Bootstrapper bootstrapper = Start();
         await LoggedAsync("Raft data found, disabling bootstrap mode");
         _hasState = false;
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         await NothingHappensAsync();
     }
 
     [Fact]
     public async Task Existing_cluster_disables_bootstrap_permanently()
     {
-        _answer = static server => RpcResult<IReadOnlyList<string>>.Ok(server.Name == "s2" ? ["10.0.0.9:8300"] : []);
+        _handler = static server => RpcResult<IReadOnlyList<string>>.Ok(server.Name == "s2" ? ["10.0.0.9:8300"] : []);
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
         Bootstrapper bootstrapper = Start();
         await LoggedAsync("Existing Raft peers reported by server, disabling bootstrap mode: server=s2");
-        _answer = static _ => RpcResult<IReadOnlyList<string>>.Ok([]);
-        bootstrapper.OnServerNews();
+        _handler = static _ => RpcResult<IReadOnlyList<string>>.Ok([]);
+        bootstrapper.OnServerUpdate();
         await NothingHappensAsync();
-        Assert.Equal(["s1", "s2"], _asked);
+        Assert.Equal(["s1", "s2"], _requests);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         _pool.Members = [Expecting("s1"), Expecting("s2", ("cluster", "x")), Expecting("s3")];
         Start();
         await LoggedAsync("Existing Raft peers reported by server, disabling bootstrap mode: server=s2");
-        Assert.Equal(["s1"], _asked);
+        Assert.Equal(["s1"], _requests);
         Assert.False(_founded.Task.IsCompleted);
     }
 
@@ -93,7 +93,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         Bootstrapper bootstrapper = Start();
         await NothingHappensAsync();
         _pool.Members = [.. _pool.Members, Expecting("s4")];
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         Assert.Equal(["s1-id", "s3-id", "s4-id"], (await Founded()).Servers.Select(static s => s.Id));
     }
 
@@ -107,7 +107,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         await LoggedAsync(message);
         Assert.False(_founded.Task.IsCompleted);
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         Assert.Equal(3, (await Founded()).Servers.Count);
     }
 
@@ -123,12 +123,12 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     [Fact]
     public async Task Server_that_does_not_respond_is_left_out_after_six_attempts()
     {
-        _answer = static server => server.Name == "s2"
+        _handler = static server => server.Name == "s2"
             ? RpcResult<IReadOnlyList<string>>.Fail("connection refused") : RpcResult<IReadOnlyList<string>>.Ok([]);
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3"), Expecting("s4")];
         Start();
         Assert.Equal(["s1-id", "s3-id", "s4-id"], (await Founded()).Servers.Select(static server => server.Id));
-        Assert.Equal(["s1", "s2", "s2", "s2", "s2", "s2", "s2", "s3", "s4"], _asked);
+        Assert.Equal(["s1", "s2", "s2", "s2", "s2", "s2", "s2", "s3", "s4"], _requests);
         string[] pauses = ["1s", "2s", "4s", "8s", "16s", "32s"];
         Assert.Equal(
             pauses.Select(static pause =>
@@ -140,8 +140,8 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     [Fact]
     public async Task Server_that_responds_late_with_an_existing_cluster_is_not_overwritten()
     {
-        _answer = server => server.Name != "s2" ? RpcResult<IReadOnlyList<string>>.Ok([])
-            : _asked.Count < 12 ? RpcResult<IReadOnlyList<string>>.Fail("connection refused")
+        _handler = server => server.Name != "s2" ? RpcResult<IReadOnlyList<string>>.Ok([])
+            : _requests.Count < 12 ? RpcResult<IReadOnlyList<string>>.Fail("connection refused")
             : RpcResult<IReadOnlyList<string>>.Ok(["10.0.0.2:8300"]);
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
         Start();
@@ -166,7 +166,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         Bootstrapper bootstrapper = Start();
         await NothingHappensAsync();
         _pool.Members = [newer with { Status = MemberStatus.Failed }, .. _pool.Members.Skip(1)];
-        bootstrapper.OnServerNews();
+        bootstrapper.OnServerUpdate();
         Assert.Equal(["s1-id", "s2-id", "s3-id"], (await Founded()).Servers.Select(static s => s.Id));
     }
 
@@ -184,14 +184,14 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     private Bootstrapper Start(bool isReadReplica = false)
     {
         _bootstrapper = new Bootstrapper(
-            new BootstrapSettings(3, "dc1", isReadReplica), _pool, () => _hasState, Ask, Found, SkewedTime.Accelerated(), _log);
+            new BootstrapSettings(3, "dc1", isReadReplica), _pool, () => _hasState, Query, Found, SkewedTime.Accelerated(), _log);
         _bootstrapper.Start();
         return _bootstrapper;
 
-        ValueTask<RpcResult<IReadOnlyList<string>>> Ask(ServerTags server, CancellationToken cancellation)
+        ValueTask<RpcResult<IReadOnlyList<string>>> Query(ServerTags server, CancellationToken cancellation)
         {
-            _asked.Enqueue(server.Name);
-            return new(_answer(server));
+            _requests.Enqueue(server.Name);
+            return new(_handler(server));
         }
 
         ValueTask<string?> Found(ClusterConfiguration configuration)

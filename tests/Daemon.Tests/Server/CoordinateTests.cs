@@ -25,20 +25,21 @@ public sealed class CoordinateTests : IAsyncLifetime
         Assert.Equal((200, "[]", 1UL), (nodes.Status, nodes.Body, nodes.Index));
         Reply node = await _server.GetAsync("/v1/coordinate/node/n1");
         Assert.Equal((404, "", 1UL), (node.Status, node.Body, node.Index));
-        Assert.Equal((200, "[]"), Of(await _server.GetAsync("/v1/coordinate/datacenters")));
+        Assert.Equal((200, "[]"), Create(await _server.GetAsync("/v1/coordinate/datacenters")));
     }
 
     [Fact]
     public async Task An_update_is_written_with_the_next_batch()
     {
-        Assert.Equal((200, ""), Of(await _server.PutAsync("/v1/coordinate/update", Report("n1", 0.5))));
+        Assert.Equal((200, ""), Create(await _server.PutAsync("/v1/coordinate/update", Report("n1", 0.5))));
         Assert.Equal("[]", (await _server.GetAsync("/v1/coordinate/nodes")).Body);
         await _server.Coordinates.FlushAsync();
         const string Written = """[{"Node":"n1","Segment":"","Coord":{"Vec":[0.5,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0.00001}}]""";
         Reply nodes = await _server.GetAsync("/v1/coordinate/nodes");
-        Assert.Equal((200, Written), Of(nodes));
+        Assert.Equal((200, Written), Create(nodes));
         Assert.True(nodes.Index > 1);
-        Assert.Equal((200, Written.Replace("n1", "N1", StringComparison.Ordinal)), Of(await _server.GetAsync("/v1/coordinate/node/N1")));
+        Assert.Equal(
+            (200, Written.Replace("n1", "N1", StringComparison.Ordinal)), Create(await _server.GetAsync("/v1/coordinate/node/N1")));
         Assert.Contains("\"Vec\": [\n                0.5,\n                0,\n", (await _server.GetAsync("/v1/coordinate/nodes?pretty")).Body, StringComparison.Ordinal);
         Assert.Equal("[]", (await _server.GetAsync("/v1/coordinate/nodes?segment=other")).Body);
         Assert.Equal(Written, (await _server.GetAsync("/v1/coordinate/nodes?segment=")).Body);
@@ -60,15 +61,15 @@ public sealed class CoordinateTests : IAsyncLifetime
     [InlineData("[]", 400, "Request decode failed: json: cannot unmarshal array into Go value of type structs.CoordinateUpdateRequest")]
     [InlineData("""{"Datacenter":"dc9","Coord":{}}""", 500, "No path to datacenter")]
     public async Task An_invalid_update_is_rejected(string body, int status, string text) =>
-        Assert.Equal((status, text), Of(await _server.PutAsync("/v1/coordinate/update", body)));
+        Assert.Equal((status, text), Create(await _server.PutAsync("/v1/coordinate/update", body)));
 
     [Fact]
     public async Task All_requests_are_rejected_when_coordinates_are_disabled()
     {
         _server.CoordinatesDisabled = true;
         foreach (string path in (string[])["datacenters", "nodes?index=x", "node/n1"])
-            Assert.Equal((401, "Coordinate support disabled"), Of(await _server.GetAsync("/v1/coordinate/" + path)));
-        Assert.Equal((401, "Coordinate support disabled"), Of(await _server.PutAsync("/v1/coordinate/update", "{}")));
+            Assert.Equal((401, "Coordinate support disabled"), Create(await _server.GetAsync("/v1/coordinate/" + path)));
+        Assert.Equal((401, "Coordinate support disabled"), Create(await _server.PutAsync("/v1/coordinate/update", "{}")));
     }
 
     [Fact]
@@ -156,7 +157,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         Assert.Equal((one, one), CoordinateDistance.Intersect(server, server));
     }
 
-    private static (int Status, string Body) Of(Reply reply) => (reply.Status, reply.Body);
+    private static (int Status, string Body) Create(Reply reply) => (reply.Status, reply.Body);
 
     private static string Report(string node, double x)
     {
@@ -177,7 +178,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         {
             var check = new HealthCheck { Node = node, CheckId = "web", ServiceId = "web", ServiceName = "web", Status = CheckStatus.Critical };
             var request = new RegisterRequest { Node = node, Address = "10.0.0.1", Service = new NodeService { Id = "web", Service = "web" }, Check = check };
-            Assert.Null(ProposalError.Of(await _server.Commands.ProposeAsync(request)));
+            Assert.Null(ProposalError.Describe(await _server.Commands.ProposeAsync(request)));
         }
     }
 

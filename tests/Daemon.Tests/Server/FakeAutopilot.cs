@@ -11,11 +11,11 @@ internal sealed class FakeAutopilot : IAutopilot
     public List<string> Removed { get; } = [];
 
     /// <summary>The error to fail removals with, or null to accept them.</summary>
-    public string? Refusal { get; set; }
+    public string? Rejection { get; set; }
 
     public ValueTask<string?> RemoveServerAsync(string serverId)
     {
-        if (Refusal is null) Removed.Add(serverId);
-        return new(Refusal);
+        if (Rejection is null) Removed.Add(serverId);
+        return new(Rejection);
     }
 }

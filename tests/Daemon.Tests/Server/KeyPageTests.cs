@@ -67,12 +67,12 @@ public sealed class KeyPageTests : IAsyncLifetime
     public async Task Keys_that_a_token_may_not_read_are_filtered_out()
     {
         foreach (string key in new[] { "a/1", "b/2", "b/3", "c/4" }) await _server.PutAsync("/v1/kv/" + key, "secret");
-        Authorizer rights = Rights.Of("key_prefix \"\" { policy = \"read\" }\nkey_prefix \"b/\" { policy = \"deny\" }");
+        Authorizer authorizer = TestAuthorizers.Create("key_prefix \"\" { policy = \"read\" }\nkey_prefix \"b/\" { policy = \"deny\" }");
         var request = new KeyPageRequest { Separator = "/"u8.ToArray(), Limit = 1 };
-        KeyPage first = KeyPages.Read(_server.Store.Current, request, rights);
+        KeyPage first = KeyPages.Read(_server.Store.Current, request, authorizer);
         Assert.Equal(("a/", "a/"), (Encoding.UTF8.GetString(first.Keys![0].Span), Encoding.UTF8.GetString(first.Next.Span)));
         request.After = first.Next;
-        KeyPage second = KeyPages.Read(_server.Store.Current, request, rights);
+        KeyPage second = KeyPages.Read(_server.Store.Current, request, authorizer);
         Assert.Equal(("c/", true), (Encoding.UTF8.GetString(second.Keys![0].Span), second.Next.IsEmpty));
     }
 

@@ -206,9 +206,9 @@ public sealed class KvTests : IAsyncLifetime
     {
         var head = "PUT /v1/kv/chunked HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n";
         string chunk = "80000\r\n" + new string('z', 0x80000) + "\r\n";
-        RawAnswer answer = await _server.Http.ExchangeAsync(Encoding.ASCII.GetBytes(head + chunk + chunk + "0\r\n\r\n"));
-        Assert.Equal(413, answer.Status);
-        Assert.Contains("too large, max size: 524288 bytes", answer.Body, StringComparison.Ordinal);
+        RawResponse response = await _server.Http.ExchangeAsync(Encoding.ASCII.GetBytes(head + chunk + chunk + "0\r\n\r\n"));
+        Assert.Equal(413, response.Status);
+        Assert.Contains("too large, max size: 524288 bytes", response.Body, StringComparison.Ordinal);
         Assert.Equal(404, (await _server.GetAsync("/v1/kv/chunked?raw")).Status);
     }
 

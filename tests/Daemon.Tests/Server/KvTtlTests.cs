@@ -124,7 +124,7 @@ public sealed class KvTtlTests : IAsyncLifetime
         DirEntry stored = State.KvGet("a"u8, null)!;
         var command = new ArrayBufferWriter<byte>();
         CommandCodec.Encode(new KvsRequest { Op = KvsOp.Set, DirEnt = stored }, command);
-        Assert.False(UnchangedCommands.TryAnswer(State, command.WrittenSpan, out _));
+        Assert.False(UnchangedCommands.TryGetResult(State, command.WrittenSpan, out _));
     }
 
     [Fact]

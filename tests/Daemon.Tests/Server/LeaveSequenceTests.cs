@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Server;
 /// <summary>Tests how a server leaves its cluster before it stops.</summary>
 public sealed class LeaveSequenceTests
 {
-    private readonly StubConsensus _raft = new() { Configuration = (Of("a", "b", "c"), 1) };
+    private readonly StubConsensus _raft = new() { Configuration = (Create("a", "b", "c"), 1) };
     private readonly ServerLookup _servers = new("dc1");
     private readonly LogLines _log = new();
 
@@ -22,7 +22,7 @@ public sealed class LeaveSequenceTests
         Assert.Equal(1, _raft.Transfers);
         Assert.Empty(_raft.Changes);
         Task removal = leave.AwaitRemovalAsync();
-        _raft.Configuration = (Of("b", "c"), 2);
+        _raft.Configuration = (Create("b", "c"), 2);
         await removal.WaitAsync(Until.Deadline);
         Assert.Empty(_log.Lines);
     }
@@ -52,7 +52,7 @@ public sealed class LeaveSequenceTests
     [Fact]
     public async Task Lone_server_just_leaves()
     {
-        _raft.Configuration = (Of("a"), 1);
+        _raft.Configuration = (Create("a"), 1);
         _raft.Lead(true);
         LeaveSequence leave = Leave();
         await leave.HandOverAsync();
@@ -70,7 +70,7 @@ public sealed class LeaveSequenceTests
         Assert.Equal("Warning: failed to leave raft configuration gracefully, timeout", Assert.Single(_log.Lines));
     }
 
-    private static ClusterConfiguration Of(params string[] ids) =>
+    private static ClusterConfiguration Create(params string[] ids) =>
         new([.. ids.Select(static id => new RaftServer(Suffrage.Voter, id, $"{id}:8300"))]);
 
     private LeaveSequence Leave() => new(_raft, _servers, "a", TimeProvider.System, _log);

@@ -174,7 +174,7 @@ public sealed class OperatorTests
     public async Task Rejected_removal_returns_the_reason()
     {
         await using TestServer server = await TestServer.StartAsync();
-        server.Autopilot.Refusal = "need at least one voter in configuration: {[]}";
+        server.Autopilot.Rejection = "need at least one voter in configuration: {[]}";
         Reply reply = await server.DeleteAsync("/v1/operator/raft/peer?id=" + FakeConsensus.ServerId);
         Assert.Equal((500, "need at least one voter in configuration: {[]}"), (reply.Status, reply.Body));
         reply = await server.DeleteAsync("/v1/operator/raft/peer?address=" + FakeConsensus.LeaderAddress);
@@ -223,10 +223,10 @@ public sealed class OperatorTests
             Servers =
             [
                 new ServerState(
-                    new KnownServer("a", "n1", "10.0.0.1:8300", NodeStatus.Alive, "1.10.12", 3, meta), ServerStanding.Leader,
+                    new KnownServer("a", "n1", "10.0.0.1:8300", NodeStatus.Alive, "1.10.12", 3, meta), AutopilotRole.Leader,
                     new ServerProgress(0, 2, 7), healthy, since),
                 new ServerState(
-                    new KnownServer("b", "", "10.0.0.2:8300", NodeStatus.Left), ServerStanding.NonVoter,
+                    new KnownServer("b", "", "10.0.0.2:8300", NodeStatus.Left), AutopilotRole.NonVoter,
                     new ServerProgress(1_500_000, 2, 6), Healthy: false, since.AddTicks(-1)),
             ],
         };

@@ -40,8 +40,8 @@ public sealed class PackingStreamTests
     {
         await using var state = new State(_bytes);
         await using PackingStream archive = Pack(state, Size + 1);
-        IOException fault = await Assert.ThrowsAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
-        Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} declared in its metadata", fault.Message);
+        IOException ex = await Assert.ThrowsAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
+        Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} declared in its metadata", ex.Message);
     }
 
     private static PackingStream Pack(Stream state, long size) =>

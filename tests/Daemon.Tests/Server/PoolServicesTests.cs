@@ -24,7 +24,7 @@ public sealed class PoolServicesTests
         RpcResult<bool> fired = await service.FireAsync(new EventFireRequest { Name = "deploy", Payload = [1, 2], AllowStale = true });
         Assert.Null(fired.Error);
         Assert.Equal(new QueryMeta(1, 0, KnownLeader: true), fired.Meta);
-        Assert.Equal(["consul:event:deploy"], _lan.Asked);
+        Assert.Equal(["consul:event:deploy"], _lan.Calls);
         Assert.Equal([1, 2], _lan.Payloads[0]);
     }
 
@@ -33,12 +33,12 @@ public sealed class PoolServicesTests
     {
         await using TestServer server = await TestServer.StartAsync();
         var service = new EventService(_lan, server.Gate);
-        _lan.Refusal = "user event exceeds configured limit of 512 bytes before encoding";
+        _lan.Rejection = "user event exceeds configured limit of 512 bytes before encoding";
         Assert.Equal(
             "1 error occurred:\n\t* error broadcasting event to segment \"\": "
                 + "user event exceeds configured limit of 512 bytes before encoding\n\n",
             (await service.FireAsync(new EventFireRequest { Name = "e" })).Error);
-        Assert.Single(_lan.Asked);
+        Assert.Single(_lan.Calls);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class PoolServicesTests
         server.Raft.Role = Consensus.RaftRole.Follower;
         Assert.Equal(RpcErrors.NoLeader, (await services.CallAsync(InternalMethods.EventFire, new EventFireRequest { Name = "e" })).Error);
         Assert.Null((await services.CallAsync(InternalMethods.EventFire, new EventFireRequest { Name = "e", AllowStale = true })).Error);
-        Assert.Equal(2, server.Lan.Asked.Count);
+        Assert.Equal(2, server.Lan.Calls.Count);
     }
 
     [Theory]
@@ -61,15 +61,15 @@ public sealed class PoolServicesTests
     [InlineData("remove", KeyText, "remove " + KeyHex + " relay 3")]
     // The key size is validated by the members, not by this service.
     [InlineData("install", "AAEC", "install 000102 relay 3")]
-    public async Task Operation_goes_to_the_wan_pool_then_to_the_lan_pool(string operation, string key, string asked)
+    public async Task Operation_goes_to_the_wan_pool_then_to_the_lan_pool(string operation, string key, string requested)
     {
         using var service = new KeyringService(_lan, _wan, "dc1");
-        _lan.Report = FakePool.Of(3, 3, 0);
+        _lan.Report = FakePool.Create(3, 3, 0);
         RpcResult<IReadOnlyList<KeyringResponse>> result =
             await service.OperateAsync(new KeyringRequest { Operation = operation, Key = key, RelayFactor = 3 }, ResolvedToken.Unchecked);
         Assert.Null(result.Error);
-        Assert.Equal([asked], _wan.Asked);
-        Assert.Equal([asked], _lan.Asked);
+        Assert.Equal([requested], _wan.Calls);
+        Assert.Equal([requested], _lan.Calls);
         Assert.Equal([(true, "dc1", "", 1), (false, "dc1", "", 3)], result.Value.Select(static p => (p.Wan, p.Datacenter, p.Error, p.NumNodes)));
         Assert.Equal([new("a2V5", 3)], result.Value[1].Keys);
         Assert.Equal([new("a2V5", 3)], result.Value[1].PrimaryKeys);
@@ -82,7 +82,7 @@ public sealed class PoolServicesTests
         using var service = new KeyringService(_lan, _wan, "dc1");
         Assert.False(Assert.Single((await service.OperateAsync(new KeyringRequest { Operation = "list", LocalOnly = true }, ResolvedToken.Unchecked)).Value).Wan);
         Assert.False(Assert.Single((await service.OperateAsync(new KeyringRequest { Operation = "list", Forwarded = true }, ResolvedToken.Unchecked)).Value).Wan);
-        Assert.Empty(_wan.Asked);
+        Assert.Empty(_wan.Calls);
         using var alone = new KeyringService(_lan, wan: null, "dc1");
         Assert.False(Assert.Single((await alone.OperateAsync(new KeyringRequest { Operation = "list" }, ResolvedToken.Unchecked)).Value).Wan);
     }
@@ -91,8 +91,8 @@ public sealed class PoolServicesTests
     public async Task Member_failures_are_reported()
     {
         using var service = new KeyringService(_lan, _wan, "dc1");
-        _wan.Report = FakePool.Of(3, 2, 0);
-        _lan.Report = FakePool.Of(2, 2, 1, ("n2", "No keyring to modify (encryption not enabled)"));
+        _wan.Report = FakePool.Create(3, 2, 0);
+        _lan.Report = FakePool.Create(2, 2, 1, ("n2", "No keyring to modify (encryption not enabled)"));
         IReadOnlyList<KeyringResponse> pools = (await service.OperateAsync(new KeyringRequest { Operation = "use", Key = KeyText }, ResolvedToken.Unchecked)).Value;
         Assert.Equal(["2/3 nodes reported success", "1/2 nodes reported failure"], pools.Select(static p => p.Error));
         Assert.Equal([new("n2", "No keyring to modify (encryption not enabled)")], pools[1].Messages);
@@ -108,7 +108,7 @@ public sealed class PoolServicesTests
         IReadOnlyList<KeyringResponse> pools = (await service.OperateAsync(new KeyringRequest { Operation = "install", Key = "AAE*" }, ResolvedToken.Unchecked)).Value;
         Assert.Equal(["illegal base64 data at input byte 3", "illegal base64 data at input byte 3"], pools.Select(static p => p.Error));
         Assert.Equal(0, pools[0].NumNodes);
-        Assert.Empty(_lan.Asked);
+        Assert.Empty(_lan.Calls);
         _lan.Report = null;
         Assert.Equal("query exceeds limit of 1024 bytes", (await service.OperateAsync(new KeyringRequest { Operation = "list" }, ResolvedToken.Unchecked)).Value[1].Error);
     }
@@ -138,9 +138,9 @@ public sealed class PoolServicesTests
         _lan.Turn = turn.Task;
         Task first = service.OperateAsync(new KeyringRequest { Operation = "install", Key = KeyText }, ResolvedToken.Unchecked).AsTask();
         Task second = service.OperateAsync(new KeyringRequest { Operation = "use", Key = KeyText }, ResolvedToken.Unchecked).AsTask();
-        Assert.Equal(["install " + KeyHex + " relay 0"], _lan.Asked);
+        Assert.Equal(["install " + KeyHex + " relay 0"], _lan.Calls);
         turn.SetResult();
         await Task.WhenAll(first, second).WaitAsync(Until.Deadline);
-        Assert.Equal(["install " + KeyHex + " relay 0", "use " + KeyHex + " relay 0"], _lan.Asked);
+        Assert.Equal(["install " + KeyHex + " relay 0", "use " + KeyHex + " relay 0"], _lan.Calls);
     }
 }

@@ -108,9 +108,9 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("/v1/query/web", "GET,PUT,DELETE")]
     public async Task Allowed_methods_depend_on_the_path_suffix(string target, string methods)
     {
-        Reply refused = await _server.SendAsync(HttpMethod.Post, target, []);
-        Assert.Equal((405, "method POST not allowed"), (refused.Status, refused.Body));
-        Assert.Equal(methods, string.Join(",", refused.ContentHeaders.Allow));
+        Reply rejected = await _server.SendAsync(HttpMethod.Post, target, []);
+        Assert.Equal((405, "method POST not allowed"), (rejected.Status, rejected.Body));
+        Assert.Equal(methods, string.Join(",", rejected.ContentHeaders.Allow));
         Reply options = await _server.SendAsync(HttpMethod.Options, target, null);
         Assert.Equal((200, "{}"), (options.Status, options.Body));
         Assert.Equal("OPTIONS," + methods, string.Join(",", options.ContentHeaders.Allow));
@@ -129,20 +129,20 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     {
         string wanted = service == "{}" ? """{"Service":"web"}""" : """{"Service":"web",""" + service[1..];
         await CreateAsync($$$"""{"Name":"q","Service":{{{wanted}}}}""");
-        JsonElement answer = (await _server.GetAsync("/v1/query/Q/execute")).Json;
-        Assert.Equal(found, string.Join(' ', Ids(answer).Order(StringComparer.Ordinal)));
-        Assert.Equal(("dc1", 0), (Text(answer, "Datacenter"), answer.GetProperty("Failovers").GetInt32()));
+        JsonElement response = (await _server.GetAsync("/v1/query/Q/execute")).Json;
+        Assert.Equal(found, string.Join(' ', Ids(response).Order(StringComparer.Ordinal)));
+        Assert.Equal(("dc1", 0), (Text(response, "Datacenter"), response.GetProperty("Failovers").GetInt32()));
     }
 
     [Fact]
     public async Task Response_format_matches_Consul()
     {
         await CreateAsync("""{"Name":"q","Service":{"Service":"none"},"DNS":{"TTL":"10s"}}""");
-        Reply answer = await _server.GetAsync("/v1/query/q/execute");
+        Reply response = await _server.GetAsync("/v1/query/q/execute");
         Assert.Equal(
             """{"Service":"none","Nodes":[],"DNS":{"TTL":"10s"},"Datacenter":"dc1","Failovers":0,"Index":1,"LastContact":0,"KnownLeader":true,"ConsistencyLevel":"leader","NotModified":false,"Backend":0}""",
-            answer.Body);
-        Assert.Equal((1UL, "leader"), (answer.Index, answer.Header("X-Consul-Effective-Consistency")));
+            response.Body);
+        Assert.Equal((1UL, "leader"), (response.Index, response.Header("X-Consul-Effective-Consistency")));
         Reply unknown = await _server.GetAsync("/v1/query/nobody/execute");
         Assert.Equal((404, "Query not found"), (unknown.Status, unknown.Body));
     }
@@ -167,8 +167,8 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         await CreateAsync("""{"Name":"near-ip","Service":{"Service":"web","Near":"_ip"}}""");
         for (int i = 0; i < 10; i++)
         {
-            Reply answer = await _server.GetAsync(target + (target.Contains('?') ? "&" : "?") + "limit=1", ("X-Forwarded-For", "10.0.0.2, 10.9.9.9"));
-            Assert.Equal([first], Ids(answer.Json));
+            Reply response = await _server.GetAsync(target + (target.Contains('?') ? "&" : "?") + "limit=1", ("X-Forwarded-For", "10.0.0.2, 10.9.9.9"));
+            Assert.Equal([first], Ids(response.Json));
         }
     }
 
@@ -193,7 +193,8 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("""{"Datacenters":["dc3","dc2"]}""", "dc3 dc2", 2, "dc2")]
     [InlineData("""{"Targets":[{"Datacenter":"dc3"},{"Datacenter":"dc4"}]}""", "dc3 dc4", 2, "dc4")]
     [InlineData("""{"Datacenters":["dc9"]}""", "", 0, "dc1")]
-    public async Task Failover_queries_datacenters_until_one_has_instances(string failover, string asked, int failovers, string datacenter)
+    public async Task Failover_queries_datacenters_until_one_has_instances(
+        string failover, string requested, int failovers, string datacenter)
     {
         _server.KnownDatacenters = ["dc1", "dc2", "dc3", "dc4"];
         var seen = new List<string>();
@@ -209,14 +210,15 @@ public sealed class PreparedQueryTests : IAsyncLifetime
             });
         };
         await CreateAsync($$$"""{"Name":"q","Service":{"Service":"gone","Failover":{{{failover}}}}}""");
-        JsonElement answer = (await _server.GetAsync("/v1/query/q/execute")).Json;
-        Assert.Equal(asked, string.Join(' ', seen));
-        Assert.Equal((failovers, datacenter), (answer.GetProperty("Failovers").GetInt32(), Text(answer, "Datacenter")));
-        Assert.Equal(datacenter == "dc4" ? ["far1"] : [], Ids(answer));
+        JsonElement response = (await _server.GetAsync("/v1/query/q/execute")).Json;
+        Assert.Equal(requested, string.Join(' ', seen));
+        Assert.Equal((failovers, datacenter), (response.GetProperty("Failovers").GetInt32(), Text(response, "Datacenter")));
+        Assert.Equal(datacenter == "dc4" ? ["far1"] : [], Ids(response));
     }
 
-    private static string[] Ids(JsonElement answer) =>
-        [.. answer.GetProperty("Nodes").EnumerateArray().Select(static node => node.GetProperty("Service").GetProperty("ID").GetString()!)];
+    private static string[] Ids(JsonElement response) =>
+        [.. response.GetProperty("Nodes").EnumerateArray().Select(
+            static node => node.GetProperty("Service").GetProperty("ID").GetString()!)];
 
     private static string? Text(JsonElement parent, string name) => parent.GetProperty(name).GetString();
 

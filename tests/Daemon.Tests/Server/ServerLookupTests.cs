@@ -19,17 +19,17 @@ public sealed class ServerLookupTests
         Assert.Equal(["s1", "s2"], _lookup.All.Select(static server => server.Name));
         Assert.Equal("s2", _lookup.ById("s2-id")?.Name);
         Assert.Equal("s2", _lookup.ByAddress("10.0.0.2:8300")?.Name);
-        Assert.Equal("10.0.0.1:8300", _lookup.AddressOf("s1-id"));
+        Assert.Equal("10.0.0.1:8300", _lookup.GetAddress("s1-id"));
         Assert.Null(_lookup.ById("s3-id"));
         Assert.Null(_lookup.ByAddress("10.0.0.3:8300"));
-        Assert.Null(_lookup.AddressOf("s3-id"));
+        Assert.Null(_lookup.GetAddress("s3-id"));
     }
 
     [Fact]
     public void Ipv6_address_is_bracketed()
     {
         Happens(MemberEventKind.Join, At("s1", "2001:db8::1"));
-        Assert.Equal("[2001:db8::1]:8300", _lookup.AddressOf("s1-id"));
+        Assert.Equal("[2001:db8::1]:8300", _lookup.GetAddress("s1-id"));
         Assert.Equal("s1", _lookup.ByAddress("[2001:db8::1]:8300")?.Name);
     }
 
@@ -71,7 +71,7 @@ public sealed class ServerLookupTests
     {
         Happens(MemberEventKind.Join, At("s1", "10.0.0.1"));
         Happens(MemberEventKind.Update, At("s1", "10.0.0.9"));
-        Assert.Equal("10.0.0.9:8300", _lookup.AddressOf("s1-id"));
+        Assert.Equal("10.0.0.9:8300", _lookup.GetAddress("s1-id"));
         Assert.Null(_lookup.ByAddress("10.0.0.1:8300"));
         Assert.Single(_lookup.All);
     }

@@ -120,8 +120,8 @@ public sealed class SessionTests : IAsyncLifetime
         Assert.Equal([id, id], _server.Reset);
         Assert.Equal("true", (await _server.PutAsync("/v1/session/destroy/" + id)).Body);
         Assert.Equal([id], _server.Cleared);
-        Reply gone = await _server.PutAsync("/v1/session/renew/" + id);
-        Assert.Equal((404, $"Session id '{id}' not found"), (gone.Status, gone.Body));
+        Reply missing = await _server.PutAsync("/v1/session/renew/" + id);
+        Assert.Equal((404, $"Session id '{id}' not found"), (missing.Status, missing.Body));
         Assert.Equal("[]", (await _server.GetAsync("/v1/session/info/" + id)).Body);
     }
 
@@ -160,9 +160,9 @@ public sealed class SessionTests : IAsyncLifetime
     [Fact]
     public async Task Chunked_body_is_ignored()
     {
-        Http.RawAnswer answer = await _server.Http.ExchangeAsync(
+        Http.RawResponse response = await _server.Http.ExchangeAsync(
             "PUT /v1/session/create HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{x}\r\n0\r\n\r\n"u8.ToArray());
-        Assert.Equal(200, answer.Status);
+        Assert.Equal(200, response.Status);
     }
 
     [Fact]
@@ -185,14 +185,14 @@ public sealed class SessionTests : IAsyncLifetime
     [InlineData("", "UUID must be 36 characters")]
     [InlineData("adf4238a-882b-9ddc-4a9d-5b6758e4159g", "Invalid UUID: encoding/hex: invalid byte: U+0067 'g'")]
     [InlineData("adf4238a-882b-9ddc-4a9d-5b6758e4-59e", "UUID should have maximum of 4 \"-\"; got 5")]
-    public void Session_ids_are_checked_as_uuids(string text, string? fault) => Assert.Equal(fault, Storage.Records.UuidText.Check(text));
+    public void Session_ids_are_checked_as_uuids(string text, string? error) => Assert.Equal(error, Storage.Records.UuidText.Check(text));
 
     [Fact]
     public void Proposal_errors_come_from_raft_and_from_applying()
     {
-        Assert.Null(ProposalError.Of(new Consensus.ProposalResult(1, true, null)));
-        Assert.Equal("a", ProposalError.Of(new Consensus.ProposalResult(0, null, "a")));
-        Assert.Equal("b", ProposalError.Of(new Consensus.ProposalResult(1, new Consensus.ApplyError("b"), null)));
+        Assert.Null(ProposalError.Describe(new Consensus.ProposalResult(1, true, null)));
+        Assert.Equal("a", ProposalError.Describe(new Consensus.ProposalResult(0, null, "a")));
+        Assert.Equal("b", ProposalError.Describe(new Consensus.ProposalResult(1, new Consensus.ApplyError("b"), null)));
     }
 
     private static (int Status, string Body) Both(Reply reply) => (reply.Status, reply.Body);

@@ -114,9 +114,9 @@ public sealed class SnapshotTests : IAsyncLifetime
         flipped[archive.Length / 2] ^= 0x10;
         foreach (byte[] bad in new[] { "no archive"u8.ToArray(), [], archive[..(archive.Length / 2)], flipped })
         {
-            Reply refused = await _server.PutAsync("/v1/snapshot", bad);
-            Assert.Equal(500, refused.Status);
-            Assert.NotEqual("", refused.Body);
+            Reply rejected = await _server.PutAsync("/v1/snapshot", bad);
+            Assert.Equal(500, rejected.Status);
+            Assert.NotEqual("", rejected.Body);
         }
 
         Assert.StartsWith(
@@ -222,9 +222,9 @@ public sealed class SnapshotTests : IAsyncLifetime
         Assert.Equal(200, (await source.PutAsync("/v1/config", NewerEntry)).Status);
         DirectoryInfo folder = Directory.CreateTempSubdirectory();
         string file = Path.Combine(folder.FullName, "x.snap");
-        CliRun run = await CliRun.Of("snapshot", "save", $"-http-addr={source.Http.Client.BaseAddress!.Authority}", "-level=0", file);
+        CliRun run = await CliRun.Create("snapshot", "save", $"-http-addr={source.Http.Client.BaseAddress!.Authority}", "-level=0", file);
         Assert.Equal((0, "Warning: service-defaults config entries: dropped unsupported fields: MaxInboundConnections\n"), (run.Exit, run.Error));
-        Assert.DoesNotContain("state-level", (await CliRun.Of("snapshot", "decode", file)).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("state-level", (await CliRun.Create("snapshot", "decode", file)).Out, StringComparison.Ordinal);
         Assert.Single(folder.GetFiles());
 
         _server.FindLevelTags = static _ => null;

@@ -118,7 +118,7 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
     {
         await InheritAsync();
         var policy = new AclPolicy { Id = Guid.NewGuid().ToString(), Name = "p", Rules = "mesh = \"read\"" };
-        Assert.Null(ProposalError.Of(await _server.Commands.ProposeAsync(new AclPolicySetRequest([policy]))));
+        Assert.Null(ProposalError.Describe(await _server.Commands.ProposeAsync(new AclPolicySetRequest([policy]))));
         Reply restored = await _server.PutAsync("/v1/snapshot", await SaveAsync(_server));
         Assert.Equal((200, "", 0), (restored.Status, restored.Body, Level));
         Assert.Equal(policy.Rules, _server.Store.Current.AclPolicy(policy.Id, null).Value!.Rules);
@@ -238,6 +238,6 @@ public sealed class StateLevelPolicyTests : IAsyncLifetime
         Assert.Null(await _server.Levels.RecordServersAsync());
     }
 
-    private async Task StoreClusterIdAsync() => Assert.Null(ProposalError.Of(await _server.Commands.ProposeAsync(
+    private async Task StoreClusterIdAsync() => Assert.Null(ProposalError.Describe(await _server.Commands.ProposeAsync(
         new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new(SystemMetadataEntry.ClusterId, "a") })));
 }

@@ -56,10 +56,11 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     private readonly TestAcl? _acl;
     private HttpTestServer _http = null!;
 
-    private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place,
+    private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? routing,
         ApiVersion version)
     {
-        Acl = acl?.Place ?? place ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
+        Acl = acl?.Routing ?? routing
+            ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
         Datacenter = datacenter;
         Time = time;
         NodeName = name;
@@ -75,12 +76,12 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Queries = new BlockingQuery(this, Gate);
         Coordinates = new CoordinateBatcher(Commands, TimeSpan.FromHours(1), Time, NullLogger.Instance);
         _keyrings = new KeyringService(Lan, wan: null, Datacenter);
-        _snapshots = new SnapshotService(this, Gate, Levels, Snapshots, Path.GetTempPath(), Retake, NullLogger.Instance);
+        _snapshots = new SnapshotService(this, Gate, Levels, Snapshots, Path.GetTempPath(), Reestablish, NullLogger.Instance);
         Local = new MethodTable(Tokens, NullLogger.Instance);
         ServerServices.AddTo(
             Local, this, Queries, Commands, this, new OperatorService(this, Commands, Autopilot, NullLogger.Instance),
             new EventService(Lan, Gate), _keyrings, Coordinates, new WanMap(null, Datacenter),
-            AskOther, NullLoggerFactory.Instance);
+            CallOtherServer, NullLoggerFactory.Instance);
         ServerMesh.AddConfigServices(Local, this, Queries, Commands, NullLoggerFactory.Instance);
         new FederationService(this, Queries, Commands).AddTo(Local);
         var dialer = new RpcDialer(new TcpDialer());
@@ -97,7 +98,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Services = Routed(new RpcLimiter(OwnLimit, Metrics));
         PortServices = Routed(limiter: null);
         Delivery = new DeliveryAuthorizer(Tokens, Datacenter, deniesWhenDown: false, TimeProvider.System);
-        _cache = Caches.Of(Services, authorizer: Delivery);
+        _cache = Caches.Create(Services, authorizer: Delivery);
         Changes = new KvChangeFeeds(Services, Delivery, Datacenter, _timers, Metrics, NullLogger.Instance);
 
         RpcServices Routed(RpcLimiter? limiter) =>
@@ -218,11 +219,11 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public static async Task<TestServer> StartAsync(
         HttpOptions? http = null, ServerConfig? options = null, TimeProvider? time = null, string name = "n1",
-        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? place = null)
+        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? routing = null)
     {
         var server = new TestServer(
             options ?? new ServerConfig { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
-            place, http?.ApiVersion ?? ApiVersion.V110);
+            routing, http?.ApiVersion ?? ApiVersion.V110);
         http ??= new HttpOptions();
         server._http = await HttpTestServer.StartAsync(server.Map, http with { Node = http.Node with { Name = "n1", Datacenter = datacenter } });
         if (isEmpty) return server;
@@ -233,7 +234,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
             Address = "127.0.0.1",
             Check = new HealthCheck { Node = "n1", CheckId = "serfHealth", Name = "Serf Health Status", Status = CheckStatus.Passing },
         };
-        Assert.Null(ProposalError.Of(await server.Commands.ProposeAsync(node)));
+        Assert.Null(ProposalError.Describe(await server.Commands.ProposeAsync(node)));
         return server;
     }
 
@@ -289,7 +290,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public async Task MigrateIntentionsAsync()
     {
         var format = new SystemMetadataEntry(SystemMetadataEntry.IntentionFormat, SystemMetadataEntry.IntentionsAreConfigEntries);
-        Assert.Null(ProposalError.Of(
+        Assert.Null(ProposalError.Describe(
             await Commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = format })));
     }
 
@@ -314,9 +315,10 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         _timers.Dispose();
     }
 
-    private ValueTask<RpcResult<PreparedQueryExecuteResponse>> AskOther(PreparedQueryExecuteRemoteRequest request) => new(Others(request));
+    private ValueTask<RpcResult<PreparedQueryExecuteResponse>> CallOtherServer(PreparedQueryExecuteRemoteRequest request) =>
+        new(Others(request));
 
-    private ValueTask<string?> Retake(CancellationToken cancellation)
+    private ValueTask<string?> Reestablish(CancellationToken cancellation)
     {
         Retaken++;
         return default;
@@ -358,7 +360,7 @@ internal sealed record Reply(int Status, string Body, HttpResponseHeaders Header
     public string? Header(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.Single() : null;
 
     /// <summary>Returns all values of a response or content header joined by commas, or null if it is absent.</summary>
-    public string? HeaderOf(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values)
+    public string? GetHeader(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values)
         || ContentHeaders.TryGetValues(name, out values) ? string.Join(',', values) : null;
 
     public JsonElement Json => JsonDocument.Parse(Body).RootElement;

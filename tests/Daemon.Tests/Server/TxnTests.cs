@@ -206,7 +206,7 @@ public sealed class TxnTests : IAsyncLifetime
         string large = "[" + new string(' ', 524288) + "]";
         const string See = "See https://www.consul.io/docs/agent/options.html#txn_max_req_len.";
         Assert.Equal((413, $"Request body(524290 bytes) too large, max size: 524288 bytes. {See}"), Both(await _server.PutAsync("/v1/txn", large)));
-        RawAnswer chunked = await _server.Http.ExchangeAsync(Encoding.ASCII.GetBytes(
+        RawResponse chunked = await _server.Http.ExchangeAsync(Encoding.ASCII.GetBytes(
             $"PUT /v1/txn HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n{large.Length:x}\r\n{large}\r\n0\r\n\r\n"));
         Assert.Equal((413, $"Request body too large, max size: 524288 bytes. {See}"), (chunked.Status, chunked.Body));
         Assert.StartsWith("HTTP/1.1 413 Request Entity Too Large\r\n", chunked.Head, StringComparison.Ordinal);

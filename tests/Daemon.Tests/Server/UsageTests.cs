@@ -49,7 +49,7 @@ public sealed class UsageTests
     [Fact]
     public async Task Command_prints_the_requested_tables()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/usage", Usage).Answer("GET /v1/operator/usage?global=", Usage);
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/usage", Usage).Respond("GET /v1/operator/usage?global=", Usage);
         Assert.Equal(
             "Billable Service Instances Total: 2\ndc1 Billable Service Instances: 2\n\n"
             + "Billable Services\nServices  Service instances\n3         2\n\nNodes\nDatacenter  Count\ndc1         2\n",
@@ -62,7 +62,7 @@ public sealed class UsageTests
     [Fact]
     public async Task List_peers_shows_how_far_followers_trail()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/raft/configuration", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/operator/raft/configuration", """
             {"Servers":[{"Node":"a","Leader":true,"LastIndex":9},{"Node":"b","LastIndex":6},{"Node":"c","LastIndex":10}]}
             """);
         Assert.Matches(@"Trails Leader By\na .* 9 +-\nb .* 6 +3 commits\nc .* 10 +0 commits\n", (await agent.Run("operator", "raft", "list-peers")).Out);

@@ -65,7 +65,7 @@ public sealed class ValidatedWriteTests : IAsyncLifetime
         _server = await TestServer.StartAsync(
             new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" }, ApiVersion = ApiVersion.V121 },
             new ServerConfig { RpcHoldTimeout = TimeSpan.FromSeconds(7) },
-            acl: new TestAcl { Place = new(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true } });
+            acl: new TestAcl { Routing = new(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true } });
         var routine = new AclLeaderRoutine(_server.AclContext!, AclFixture.Config, NullLogger.Instance);
         Assert.Null(await routine.StartAsync(default));
         await routine.StopAsync();

@@ -38,8 +38,8 @@ public sealed class EventCodecTests
         Assert.Null(instance.Service.Meta);
         Assert.Equal(["c critical", "c-vec critical"], instance.Checks.Select(static check => $"{check.CheckId} {check.Status}"));
         Assert.Same(HealthCheckDefinition.None, instance.Checks[0].Definition);
-        SubscriptionEvent gone = RecordedMessages.Events.Select(Decode).First(static value => value.Kind == EventKind.Deregister);
-        Assert.Equal(("v1", "vec2", 0), (gone.Instance!.Node.Name, gone.Instance.Service.Id, gone.Instance.Checks.Count));
+        SubscriptionEvent removed = RecordedMessages.Events.Select(Decode).First(static value => value.Kind == EventKind.Deregister);
+        Assert.Equal(("v1", "vec2", 0), (removed.Instance!.Node.Name, removed.Instance.Service.Id, removed.Instance.Checks.Count));
     }
 
     [Fact]

@@ -29,8 +29,8 @@ internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic
     public int Aborted { get; private set; }
 
     public static string Describe(IEnumerable<CheckServiceNode> instances) => string.Join('\n', instances
-        .OrderBy(KeyOf, StringComparer.Ordinal)
-        .Select(static one => $"{KeyOf(one)} {one.Node.Address} {one.Service.Port} {one.Service.ModifyIndex} "
+        .OrderBy(GetKey, StringComparer.Ordinal)
+        .Select(static one => $"{GetKey(one)} {one.Node.Address} {one.Service.Port} {one.Service.ModifyIndex} "
             + string.Join(' ', one.Checks.Select(static check => $"{check.CheckId}={check.Status}@{check.ModifyIndex}"))));
 
     public async Task RunAsync(CancellationToken stop)
@@ -42,25 +42,25 @@ internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic
             _pending.Clear();
             _isInSnapshot = _index == 0;
             bool isResumed = _index > 0;
-            int patience = _random.Next(1, 200);
+            int timeout = _random.Next(1, 200);
             do
             {
-                while (patience > 0 && subscription.Take() is { } messages)
+                while (timeout > 0 && subscription.Take() is { } messages)
                 {
                     Read(messages, ref isResumed);
-                    patience--;
+                    timeout--;
                     // A subscriber that lags far enough must restart from a new snapshot.
                     if (_random.Next(100) == 0) await Task.Delay(_random.Next(30), CancellationToken.None);
                 }
             }
-            while (patience > 0 && await subscription.WaitAsync());
-            if (patience == 0 || stop.IsCancellationRequested) continue;
+            while (timeout > 0 && await subscription.WaitAsync());
+            if (timeout == 0 || stop.IsCancellationRequested) continue;
             Aborted++;
             Clear();
         }
     }
 
-    private static string KeyOf(CheckServiceNode instance) => $"{instance.Node.Name}/{instance.Service.Id}";
+    private static string GetKey(CheckServiceNode instance) => $"{instance.Node.Name}/{instance.Service.Id}";
 
     private void Read(byte[] messages, ref bool isResumed)
     {
@@ -98,8 +98,8 @@ internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic
     private void Apply(SubscriptionEvent next)
     {
         foreach (SubscriptionEvent inner in next.Events) Apply(inner);
-        if (next.Kind == EventKind.Register) _instances[KeyOf(next.Instance!)] = next.Instance!;
-        else if (next.Kind == EventKind.Deregister) Assert.True(_instances.Remove(KeyOf(next.Instance!)));
+        if (next.Kind == EventKind.Register) _instances[GetKey(next.Instance!)] = next.Instance!;
+        else if (next.Kind == EventKind.Deregister) Assert.True(_instances.Remove(GetKey(next.Instance!)));
     }
 
     private void Clear()

@@ -4,20 +4,20 @@ using Consul.Fast.Daemon.Streaming.Wire;
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
 /// <summary>The client side of one subscription.</summary>
-internal sealed class Subscriber(Task<HttpResponseMessage> answer) : IDisposable
+internal sealed class Subscriber(Task<HttpResponseMessage> reply) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private Stream? _body;
 
     /// <summary>False until the server starts its response.</summary>
-    public bool HasBegun => answer.IsCompleted;
+    public bool HasBegun => reply.IsCompleted;
 
     /// <summary>Returns the next event, or null at the end of the stream.</summary>
     public async Task<SubscriptionEvent?> NextAsync()
     {
-        using var limit = new CancellationTokenSource(Patience);
-        _body ??= await (await answer.WaitAsync(limit.Token)).Content.ReadAsStreamAsync(limit.Token);
+        using var limit = new CancellationTokenSource(Timeout);
+        _body ??= await (await reply.WaitAsync(limit.Token)).Content.ReadAsStreamAsync(limit.Token);
         byte[] head = new byte[GrpcFrame.HeaderBytes];
         if (await _body.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false, limit.Token) < head.Length) return null;
         byte[] message = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1))];
@@ -40,16 +40,16 @@ internal sealed class Subscriber(Task<HttpResponseMessage> answer) : IDisposable
         {
         }
 
-        HttpResponseMessage response = await answer;
+        HttpResponseMessage response = await reply;
         Assert.Equal("application/grpc", response.Content.Headers.ContentType?.MediaType);
-        System.Net.Http.Headers.HttpResponseHeaders place =
+        System.Net.Http.Headers.HttpResponseHeaders headers =
             response.Headers.Contains(GrpcStatus.CodeTrailer) ? response.Headers : response.TrailingHeaders;
-        return $"{place.GetValues(GrpcStatus.CodeTrailer).Single()} {place.GetValues(GrpcStatus.MessageTrailer).Single()}";
+        return $"{headers.GetValues(GrpcStatus.CodeTrailer).Single()} {headers.GetValues(GrpcStatus.MessageTrailer).Single()}";
     }
 
     public void Dispose()
     {
-        if (answer.IsCompletedSuccessfully) answer.Result.Dispose();
+        if (reply.IsCompletedSuccessfully) reply.Result.Dispose();
     }
 
     private static string Describe(SubscriptionEvent? value) => value switch

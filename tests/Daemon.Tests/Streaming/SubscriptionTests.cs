@@ -160,9 +160,9 @@ public sealed class SubscriptionTests : IAsyncLifetime
         await wrong.WriteAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         await AssertClosedAsync(wrong);
         await using SubscriptionPort off = await SubscriptionPort.OpenAsync(_server.Store, "rpc { enable_streaming = false }");
-        await using NetworkStream refused = await off.ConnectAsync(8);
-        await refused.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\x06\x04\0\0\0\0\0\0\x02\0\0\0\0"u8.ToArray());
-        await AssertClosedAsync(refused);
+        await using NetworkStream rejected = await off.ConnectAsync(8);
+        await rejected.WriteAsync("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\x06\x04\0\0\0\0\0\0\x02\0\0\0\0"u8.ToArray());
+        await AssertClosedAsync(rejected);
     }
 
     [Fact]
@@ -211,8 +211,8 @@ public sealed class SubscriptionTests : IAsyncLifetime
         _server.Raft.Role = RaftRole.Follower;
         _server.Raft.LastContact = null;
         await using SubscriptionPort started = await SubscriptionPort.OpenAsync(_server.Store, new LeaderGate(_server).AwaitStaleAsync);
-        using Subscriber refused = started.Subscribe("web");
-        Assert.Equal("14 No cluster leader", await refused.StatusAsync());
+        using Subscriber rejected = started.Subscribe("web");
+        Assert.Equal("14 No cluster leader", await rejected.StatusAsync());
         using Subscriber early = started.Subscribe("web");
         _server.Raft.LastContact = FakeConsensus.Ago(seconds: 0);
         Assert.Equal($"+n1/w1@{Index} EndOfSnapshot@{Index}", await early.ReadAsync(2));
@@ -231,8 +231,8 @@ public sealed class SubscriptionTests : IAsyncLifetime
         await RegisterAsync("w2");
         Assert.Equal($"+n1/w2@{Index}", await subscriber.ReadAsync(1));
         // An error from the remote server is passed through unchanged.
-        using Subscriber refused = _port.Subscribe(request with { Key = "" });
-        Assert.Equal("3 Key is required", await refused.StatusAsync());
+        using Subscriber rejected = _port.Subscribe(request with { Key = "" });
+        Assert.Equal("3 Key is required", await rejected.StatusAsync());
         await there.DisposeAsync();
         Assert.StartsWith("14 ", await subscriber.StatusAsync(), StringComparison.Ordinal);
         using Subscriber nowhere = _port.Subscribe(request with { Datacenter = "dc3" });

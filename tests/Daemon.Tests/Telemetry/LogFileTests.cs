@@ -83,8 +83,8 @@ public sealed class LogFileTests : IDisposable
     public void Missing_directory_is_a_startup_error()
     {
         Assert.Throws<DirectoryNotFoundException>(() => new FileLogOutput(Config("/none/x"), _time));
-        var fault = Assert.Throws<ConfigException>(() => AgentLogging.Create(Config("/none/x"), Stream.Null));
-        Assert.Equal($"Failed to setup logging: open {_folder}/none/x: no such file or directory", fault.Message);
+        var ex = Assert.Throws<ConfigException>(() => AgentLogging.Create(Config("/none/x"), Stream.Null));
+        Assert.Equal($"Failed to setup logging: open {_folder}/none/x: no such file or directory", ex.Message);
         Assert.Empty(Directory.GetDirectories(_folder));
     }
 
@@ -96,8 +96,8 @@ public sealed class LogFileTests : IDisposable
         Write(output, "1");
         Directory.Delete(sub, recursive: true);
         File.WriteAllText(sub, "in the way");
-        Assert.Equal(0, output.Write([Line("2")], out string? fault));
-        Assert.NotNull(fault);
+        Assert.Equal(0, output.Write([Line("2")], out string? error));
+        Assert.NotNull(error);
         File.Delete(sub);
         Write(output, "2");
         Assert.Equal("2\n", File.ReadAllText(Assert.Single(Directory.GetFiles(sub))));
@@ -111,8 +111,8 @@ public sealed class LogFileTests : IDisposable
     private static void Write(FileLogOutput output, params string[] lines)
     {
         LogLine[] all = [.. lines.Select(Line)];
-        Assert.Equal(all.Length, output.Write(all, out string? fault));
-        Assert.Null(fault);
+        Assert.Equal(all.Length, output.Write(all, out string? error));
+        Assert.Null(error);
     }
 
     private static LogLine Line(string text) =>

@@ -52,7 +52,7 @@ public sealed class LogPumpTests
     [Fact]
     public async Task Failed_lines_are_retried_in_order_and_the_error_is_logged_once()
     {
-        using var failing = new TestOutput("failing") { Fault = "no room" };
+        using var failing = new TestOutput("failing") { Error = "no room" };
         using var sound = new TestOutput("sound");
         await using var logging = new AgentLogging(LogLevel.Information, false, [failing, sound]);
         logging.Start();
@@ -60,11 +60,11 @@ public sealed class LogPumpTests
         await Until.True(() => failing.Attempts > 3, "it tries again and again");
         await Until.True(() => sound.Text.Contains("sink=failing", StringComparison.Ordinal), "the error to be logged");
         Assert.Equal(1, Count(sound.Text, "sink=failing error=\"no room\""));
-        failing.Fault = null;
+        failing.Error = null;
         await Until.True(() => failing.Text.Contains("line 9", StringComparison.Ordinal), "all lines arrive");
-        int[] places = [.. Enumerable.Range(0, 10).Select(i => failing.Text.IndexOf($"line {i}\n", StringComparison.Ordinal))];
-        Assert.Equal(places.Order(), places);
-        Assert.DoesNotContain(-1, places);
+        int[] positions = [.. Enumerable.Range(0, 10).Select(i => failing.Text.IndexOf($"line {i}\n", StringComparison.Ordinal))];
+        Assert.Equal(positions.Order(), positions);
+        Assert.DoesNotContain(-1, positions);
         Assert.All(logging.Sinks, static sink => Assert.Equal(0, sink.Dropped));
     }
 
@@ -97,9 +97,9 @@ public sealed class LogPumpTests
 
         public string Name => name;
 
-        public TimeSpan RetryPause => TimeSpan.FromMilliseconds(1);
+        public TimeSpan RetryInterval => TimeSpan.FromMilliseconds(1);
 
-        public volatile string? Fault;
+        public volatile string? Error;
         public volatile int Attempts;
 
         public bool Hangs
@@ -120,12 +120,12 @@ public sealed class LogPumpTests
             }
         }
 
-        public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+        public int Write(ReadOnlySpan<LogLine> lines, out string? error)
         {
             _free.Wait();
             Attempts++;
-            fault = Fault;
-            if (fault is not null) return 0;
+            error = Error;
+            if (error is not null) return 0;
             lock (_gate)
             {
                 foreach (LogLine line in lines) _text.Append(Encoding.UTF8.GetString(line.Text));

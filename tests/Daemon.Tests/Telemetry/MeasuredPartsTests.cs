@@ -87,10 +87,10 @@ public sealed class MeasuredPartsTests
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host");
         await using HttpTestServer server = await HttpTestServer.StartAsync(routes =>
         {
-            routes.Add("/v1/kv/", "GET,PUT", static exchange => Answer(exchange));
-            routes.Add("/v1/agent/self", "GET", static exchange => Answer(exchange));
-            routes.Add("/v1/catalog/nodes", "GET", static exchange => Answer(exchange), new() { Counter = "catalog_nodes" });
-            routes.Add("/v1/catalog/services", "GET", static exchange => Refuse(exchange), new() { Counter = "catalog_services" });
+            routes.Add("/v1/kv/", "GET,PUT", static exchange => Respond(exchange));
+            routes.Add("/v1/agent/self", "GET", static exchange => Respond(exchange));
+            routes.Add("/v1/catalog/nodes", "GET", static exchange => Respond(exchange), new() { Counter = "catalog_nodes" });
+            routes.Add("/v1/catalog/services", "GET", static exchange => Reject(exchange), new() { Counter = "catalog_services" });
             foreach (Route route in routes.Routes) route.Timings = new RouteTimings(metrics, route, "n1");
         });
         await server.SendRawAsync("GET", "/v1/kv/a");
@@ -130,7 +130,7 @@ public sealed class MeasuredPartsTests
         await server.PutAsync("/v1/catalog/register", """{"Node":"m","Address":"10.0.0.1","Service":{"ID":"w2","Service":"web"}}""");
         using var timers = new TimerWheel();
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host");
-        await using var members = new OwnPool(
+        await using var members = new LocalPool(
             new Member("n1", IPAddress.Loopback, 8301, [new("role", "consul")], MemberStatus.Alive), keyring: null);
         using var log = new MemoryRaftLog();
         using var gauges = new ServerGauges(
@@ -168,13 +168,13 @@ public sealed class MeasuredPartsTests
         });
     }
 
-    private static ValueTask Refuse(HttpExchange exchange)
+    private static ValueTask Reject(HttpExchange exchange)
     {
         exchange.Error("No cluster leader");
         return default;
     }
 
-    private static ValueTask Answer(HttpExchange exchange)
+    private static ValueTask Respond(HttpExchange exchange)
     {
         exchange.Empty();
         return default;

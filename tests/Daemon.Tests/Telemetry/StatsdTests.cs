@@ -87,17 +87,17 @@ public sealed class StatsdTests
     public async Task Hostname_is_resolved_again_after_failure_or_address_change()
     {
         using UdpClient first = Listen("127.0.0.1", 0), second = Listen("127.0.0.2", Port(first));
-        NameAnswer answer = new([], "no such host");
+        NameLookupResult result = new([], "no such host");
         var time = new FakeTimeProvider();
         await using StatsdSink sink = Sink(
-            Port(first), tcp: false, (_, _) => ValueTask.FromResult(answer), time);
+            Port(first), tcp: false, (_, _) => ValueTask.FromResult(result), time);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
         metrics.IncrCounter("raft.apply");
         await Until.True(() => sink is { Dropped: 1, IsFlowing: false }, "the name is not found");
-        answer = new NameAnswer([IPAddress.Loopback], null);
+        result = new NameLookupResult([IPAddress.Loopback], null);
         time.Advance(TimeSpan.FromSeconds(5));
         await ReceiveWhileRecordingAsync(first);
-        answer = new NameAnswer([IPAddress.Parse("127.0.0.2")], null);
+        result = new NameLookupResult([IPAddress.Parse("127.0.0.2")], null);
         time.Advance(TimeSpan.FromSeconds(30));
         await ReceiveWhileRecordingAsync(second);
 

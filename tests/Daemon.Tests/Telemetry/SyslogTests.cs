@@ -43,13 +43,13 @@ public sealed class SyslogTests : IDisposable
     public void No_line_is_lost_across_a_daemon_restart()
     {
         using SyslogOutput output = Open();
-        Assert.Equal(0, output.Write([Line(5, LogLevel.Information, "a")], out string? fault));
-        Assert.Contains(SocketPath, fault, StringComparison.Ordinal);
+        Assert.Equal(0, output.Write([Line(5, LogLevel.Information, "a")], out string? error));
+        Assert.Contains(SocketPath, error, StringComparison.Ordinal);
         for (int i = 0; i < 3; i++)
         {
             using Socket daemon = Listen(SocketType.Dgram);
-            Assert.Equal(1, output.Write([Line(5, LogLevel.Information, $"line {i}")], out fault));
-            Assert.Null(fault);
+            Assert.Equal(1, output.Write([Line(5, LogLevel.Information, $"line {i}")], out error));
+            Assert.Null(error);
             Assert.EndsWith($": line {i}\n", Receive(daemon), StringComparison.Ordinal);
             File.Delete(SocketPath);
         }
@@ -71,8 +71,8 @@ public sealed class SyslogTests : IDisposable
     {
         using Socket daemon = Listen(SocketType.Dgram);
         using SyslogOutput output = Open();
-        Assert.Equal(1, output.Write([Line(5, LogLevel.Information, new string('x', 1_000_000))], out string? fault));
-        Assert.Null(fault);
+        Assert.Equal(1, output.Write([Line(5, LogLevel.Information, new string('x', 1_000_000))], out string? error));
+        Assert.Null(error);
         Assert.EndsWith("xxx\n", Receive(daemon), StringComparison.Ordinal);
     }
 

@@ -37,7 +37,7 @@ public sealed partial class QuotingTests
     [Fact]
     public async Task Doctor_commands_receive_names_unchanged()
     {
-        using StubAgent agent = new StubAgent().Answer("GET /v1/internal/ui/nodes?stale=", """
+        using StubAgent agent = new StubAgent().Respond("GET /v1/internal/ui/nodes?stale=", """
             [{"Node":"-prune","Services":[{"ID":"a"}],"Checks":[{"CheckID":"serfHealth","Status":"critical"}]},
             {"Node":"n2","Address":"::1","Services":[{"ID":"a"}],"Checks":[
               {"CheckID":"c","Status":"critical","ServiceID":"web","ServiceName":"web;echo ran;:","Output":"\u001b[2Jdown"},

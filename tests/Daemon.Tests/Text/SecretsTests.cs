@@ -77,8 +77,8 @@ public sealed partial class SecretsTests
     {
         var addresses = new JoinAddresses(static () => 8301, static (host, _) => throw new InvalidOperationException(host));
         ResolvedJoin resolved = Assert.Single(await addresses.ResolveAsync([address], CancellationToken.None));
-        Assert.Contains("discover: ", resolved.Fault, StringComparison.Ordinal);
-        Assert.DoesNotContain(Secret, resolved.Fault, StringComparison.Ordinal);
+        Assert.Contains("discover: ", resolved.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, resolved.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed partial class SecretsTests
     [InlineData($"acl {{ tokens {{ agent = [\"{Secret}\", \"b\"] }} }}")]
     public void Type_error_does_not_repeat_a_secret(string config)
     {
-        string error = ConfigSetup.ParseRefusal(config);
+        string error = ConfigSetup.AssertParseFails(config);
         Assert.Contains("hidden", error, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, error, StringComparison.Ordinal);
     }
@@ -157,19 +157,19 @@ public sealed partial class SecretsTests
         routes.Add("/v1/kv/", "GET", static _ => default, new() { Argument = PathArgument.Key });
         routes.Add("/v1/query/", "GET", static _ => default, new() { Argument = PathArgument.Query });
         routes.Add("/v1/new/", "GET", static _ => default);
-        var look = new RequestLook();
+        var sample = new RequestSample();
         string[] requests =
         [
-            "GET /v1/new/a", "GET /v1/new/b", "GET /v1/kv/a b", "GET /v1/kv/" + new string('k', Tally.NameLengthMax), "KVS.Get",
+            "GET /v1/new/a", "GET /v1/new/b", "GET /v1/kv/a b", "GET /v1/kv/" + new string('k', TopCounter.NameLengthMax), "KVS.Get",
             "GET /v1/query/web/execute", $"GET /v1/query/{Id}/execute", $"GET /v1/query/{Id}/",
         ];
-        foreach (string request in requests) look.Add("client", "", request, 1);
+        foreach (string request in requests) sample.Add("client", "", request, 1);
         Assert.Equal(
             [
                 ("GET /v1/new/<hidden>", 2), ("GET /v1/kv/<hidden>", 1), ("GET /v1/kv/a b", 1), ("GET /v1/query/<hidden>", 1),
                 ("GET /v1/query/<hidden>/execute", 1), ("GET /v1/query/web/execute", 1), ("KVS.Get", 1),
             ],
-            look.Top(10, new TopPaths(routes, Authorizer.ManageAll).Redact).Paths.Select(static use => (use.Name, (int)use.Requests)));
+            sample.Top(10, new TopPaths(routes, Authorizer.ManageAll).Redact).Paths.Select(static use => (use.Name, (int)use.Requests)));
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Request to {Url} failed: args={Args} session={Session}")]

@@ -46,12 +46,12 @@ public sealed class TextFileTests : IDisposable
         Assert.Contains("a CR does not end a comment", Assert.Single(Review(Rules)), StringComparison.Ordinal);
         Assert.Empty(Review(Rules.ReplaceLineEndings("\r\n")));
 
-        static IReadOnlyList<string> Review(string rules) => RulesReview.Of(rules, AccessRules.CurrentSyntax, isStored: false).Warnings;
+        static IReadOnlyList<string> Review(string rules) => RulesReview.Run(rules, AccessRules.CurrentSyntax, isStored: false).Warnings;
     }
 
     [Fact]
     public void Syntax_error_names_its_line_with_cr_line_endings() =>
-        Assert.Equal("failed to parse source: At 3:5: illegal character ?", ConfigSetup.ParseRefusal("# a\r\rb = ?\r"));
+        Assert.Equal("failed to parse source: At 3:5: illegal character ?", ConfigSetup.AssertParseFails("# a\r\rb = ?\r"));
 
     [Fact]
     public void Invalid_bytes_are_reported_with_line_and_column()
@@ -133,7 +133,7 @@ public sealed class TextFileTests : IDisposable
     {
         string file = Save(content);
         string[] args = [.. command.Split(' ').Select(word => word.Replace("FILE", file, StringComparison.Ordinal))];
-        return CliRun.Of(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, content);
+        return CliRun.Create(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, content);
     }
 
     private AgentConfig Load(byte[] content) => new ConfigSetup().Load($"-config-file={Save(content)}").Config;

@@ -52,7 +52,7 @@ public sealed class HandlerTests : IDisposable
     [InlineData(500, "Error: http watch handler failed with output: watch={0} status=500 Internal Server Error output=seen")]
     public async Task Http_handler_sends_the_data(int status, string expected)
     {
-        using StubAgent server = new StubAgent().Answer("PUT /hook", "seen", status);
+        using StubAgent server = new StubAgent().Respond("PUT /hook", "seen", status);
         string url = $"http://{server.Address}/hook";
         var config = new HttpHandlerConfig(url, "PUT", Deadline, [], TlsSkipVerify: false);
         await new HttpHandler(config, new ProbeClient(ProxySettings.None), _log).HandleAsync(Result, CancellationToken.None);
@@ -63,7 +63,7 @@ public sealed class HandlerTests : IDisposable
     [Fact]
     public async Task Http_handler_times_out_without_a_response()
     {
-        using StubAgent server = new StubAgent().Answer("POST /hook", "", status: 0);
+        using StubAgent server = new StubAgent().Respond("POST /hook", "", status: 0);
         string url = $"http://{server.Address}/hook";
         var config = new HttpHandlerConfig(url, "POST", TimeSpan.FromMilliseconds(200), [], TlsSkipVerify: false);
         var handler = new HttpHandler(config, new ProbeClient(ProxySettings.None), _log);

@@ -4,8 +4,8 @@ namespace Consul.Fast.Daemon.Tests.Watch;
 
 public sealed class WatchCommandTests : IDisposable
 {
-    private readonly StubAgent _agent = new StubAgent().Answer("GET /v1/status/leader", "\"127.0.0.1:8300\"")
-        .Answer("GET /v1/kv/k", """[{"Key":"k","Value":"PHg+"}]""", index: 7).Answer("GET /v1/kv/k?index=7", "", status: 0);
+    private readonly StubAgent _agent = new StubAgent().Respond("GET /v1/status/leader", "\"127.0.0.1:8300\"")
+        .Respond("GET /v1/kv/k", """[{"Key":"k","Value":"PHg+"}]""", index: 7).Respond("GET /v1/kv/k?index=7", "", status: 0);
 
     public void Dispose() => _agent.Dispose();
 
@@ -67,5 +67,5 @@ public sealed class WatchCommandTests : IDisposable
     public async Task Unreachable_agent_is_reported_immediately() => Assert.Equal(
         new CliRun(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/status/leader\": "
             + $"dial tcp 127.0.0.1:1: connect: connection refused{CliRun.AddressHint}\n"),
-        await CliRun.Of("watch", "-type=nodes", "-http-addr=127.0.0.1:1"));
+        await CliRun.Create("watch", "-type=nodes", "-http-addr=127.0.0.1:1"));
 }

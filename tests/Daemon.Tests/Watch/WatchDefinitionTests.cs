@@ -29,7 +29,7 @@ public sealed class WatchDefinitionTests
     [InlineData("type = \"service\" service = \"a\" tag = 5", NotParsed + "\"tag\":5}): Expecting tag to be a string or []string")]
     [InlineData("type = \"nodes\" args = [\"a\"] x = true y = [2.5]",
         NotParsed + "\"args\":[]interface {}{\"a\"}, \"x\":true, \"y\":[]interface {}{2.5}}): Invalid parameters: [x y]")]
-    public void Invalid_watch_is_rejected(string watch, string expected) => Assert.Equal(expected, Refusal(watch));
+    public void Invalid_watch_is_rejected(string watch, string expected) => Assert.Equal(expected, AssertRejected(watch));
 
     [Theory]
     [InlineData("", "Handler type 'http' requires 'http_handler_config' to be set")]
@@ -41,7 +41,7 @@ public sealed class WatchDefinitionTests
     [InlineData("http_handler_config { path = \"http://a\" header { A = 5 } }",
         "Failed to parse 'http_handler_config': Expecting header A to be a list of strings")]
     public void Invalid_http_handler_is_rejected(string handler, string expected) =>
-        Assert.EndsWith($"}}): {expected}", Refusal($"type = \"nodes\" handler_type = \"http\" {handler}"));
+        Assert.EndsWith($"}}): {expected}", AssertRejected($"type = \"nodes\" handler_type = \"http\" {handler}"));
 
     [Fact]
     public void Http_handler_has_defaults()
@@ -56,16 +56,17 @@ public sealed class WatchDefinitionTests
 
     [Fact]
     public void Watches_require_an_HTTP_endpoint() => Assert.Equal(
-        "watch plans require an HTTP or HTTPS endpoint", RefusalOf("ports { http = -1 }", "watches { type = \"nodes\" args = [\"a\"] }"));
+        "watch plans require an HTTP or HTTPS endpoint",
+        AssertConfigRejected("ports { http = -1 }", "watches { type = \"nodes\" args = [\"a\"] }"));
 
     [Fact]
     public void Watches_from_all_files_are_merged() => Assert.Equal(["nodes", "services"], AgentWatches.Read(ConfigSetup.Server(
         "watches { type = \"nodes\" args = \"a\" }", "watches = [{ type = \"services\" handler = \"a\" }]").Config)
         .Select(static watch => watch.Plan.Type));
 
-    private static string Refusal(string watch) => RefusalOf($"watches = [{{ {watch} }}]");
+    private static string AssertRejected(string watch) => AssertConfigRejected($"watches = [{{ {watch} }}]");
 
-    private static string RefusalOf(params string[] hcl) =>
+    private static string AssertConfigRejected(params string[] hcl) =>
         Assert.Throws<ConfigException>(() => AgentWatches.Read(ConfigSetup.Server(hcl).Config)).Message;
 
     private static WatchDefinition Read(string watch) =>

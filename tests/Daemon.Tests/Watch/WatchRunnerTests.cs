@@ -27,10 +27,10 @@ public sealed class WatchRunnerTests : IDisposable
     [Fact]
     public async Task Handler_gets_the_first_result_and_each_change()
     {
-        _agent.Answer("GET /v1/catalog/services", """{"b":["x"],"a":null}""", index: 5)
-            .Answer("GET /v1/catalog/services?index=5", """{"a":null,"b":["x"]}""", index: 6)
-            .Answer("GET /v1/catalog/services?index=6", "{}", index: 7)
-            .Answer("GET /v1/catalog/services?index=7", "", status: 0);
+        _agent.Respond("GET /v1/catalog/services", """{"b":["x"],"a":null}""", index: 5)
+            .Respond("GET /v1/catalog/services?index=5", """{"a":null,"b":["x"]}""", index: 6)
+            .Respond("GET /v1/catalog/services?index=6", "{}", index: 7)
+            .Respond("GET /v1/catalog/services?index=7", "", status: 0);
         Task run = Run("services");
         Assert.Equal("5 {\"a\":null,\"b\":[\"x\"]}\n", await Next(_handled));
         // The result did not change at index 6, so the handler is not invoked for it.
@@ -44,13 +44,13 @@ public sealed class WatchRunnerTests : IDisposable
     public async Task Errors_increase_the_backoff_and_unchanged_data_is_then_delivered_again()
     {
         const string Call = "GET /v1/kv/k";
-        _agent.Answer(Call, "[]", index: 5).Answer($"{Call}?index=5", "broken", status: 500);
+        _agent.Respond(Call, "[]", index: 5).Respond($"{Call}?index=5", "broken", status: 500);
         Task run = Run("key", ("key", "/k"));
         Assert.Equal("5 null\n", await Next(_handled));
         Assert.Equal(("Unexpected response code: 500 (broken)", TimeSpan.FromSeconds(5)), await Next(_failed));
         // After an error, the next query starts over without an index.
         Assert.Equal("5 null\n", await Next(_handled));
-        _agent.Answer(Call, "{}", index: 5);
+        _agent.Respond(Call, "{}", index: 5);
         Assert.Equal(TimeSpan.FromSeconds(5), (await Next(_failed)).Retry);
         Assert.Equal(("json: cannot unmarshal object into Go value of type array", TimeSpan.FromSeconds(20)), await Next(_failed));
         Assert.Equal(TimeSpan.FromSeconds(45), (await Next(_failed)).Retry);
@@ -61,8 +61,8 @@ public sealed class WatchRunnerTests : IDisposable
     [Fact]
     public async Task Missing_key_is_null()
     {
-        _agent.Answer("GET /v1/kv/a/?recurse=&stale=", "", status: 404, index: 3)
-            .Answer("GET /v1/kv/a/?index=3&recurse=&stale=", "", status: 0);
+        _agent.Respond("GET /v1/kv/a/?recurse=&stale=", "", status: 404, index: 3)
+            .Respond("GET /v1/kv/a/?index=3&recurse=&stale=", "", status: 0);
         _ = Run("keyprefix", ("prefix", "a/"), ("stale", true));
         Assert.Equal("3 null\n", await Next(_handled));
         await _stop.CancelAsync();
@@ -73,9 +73,9 @@ public sealed class WatchRunnerTests : IDisposable
     {
         // An event's index is the XOR of the two halves of its ID.
         const ulong firstIndex = 0x6f0c8f3e00000000 ^ 1UL, secondIndex = 0x6f0c8f3e00000000 ^ 2UL;
-        _agent.Answer("GET /v1/event/list?name=e", $$"""[{"ID":"{{First}}","Payload":"eA=="}]""", index: firstIndex)
-            .Answer($"GET /v1/event/list?index={firstIndex}&name=e", $$"""[{"ID":"{{First}}"},{"ID":"{{Second}}"}]""", index: secondIndex)
-            .Answer($"GET /v1/event/list?index={secondIndex}&name=e", "", status: 0);
+        _agent.Respond("GET /v1/event/list?name=e", $$"""[{"ID":"{{First}}","Payload":"eA=="}]""", index: firstIndex)
+            .Respond($"GET /v1/event/list?index={firstIndex}&name=e", $$"""[{"ID":"{{First}}"},{"ID":"{{Second}}"}]""", index: secondIndex)
+            .Respond($"GET /v1/event/list?index={secondIndex}&name=e", "", status: 0);
         _ = Run("event", ("name", "e"));
         Assert.Equal($"{firstIndex} [{Event(First, "\"eA==\"")}]\n", await Next(_handled));
         Assert.Equal($"{secondIndex} [{Event(Second, "null")}]\n", await Next(_handled));
@@ -85,7 +85,7 @@ public sealed class WatchRunnerTests : IDisposable
     [Fact]
     public async Task Queries_are_throttled_when_the_agent_does_not_block()
     {
-        _agent.Answer("GET /v1/catalog/nodes", "[]", index: 1).Answer("GET /v1/catalog/nodes?index=1", "[]", index: 1);
+        _agent.Respond("GET /v1/catalog/nodes", "[]", index: 1).Respond("GET /v1/catalog/nodes?index=1", "[]", index: 1);
         Task run = Run("nodes");
         Assert.Equal("1 []\n", await Next(_handled));
         await Until.True(() => _time.PendingTimers > 0, "the runner to pause");

@@ -36,12 +36,12 @@ public sealed class WatchShapeTests
         Written(JsonShape.First(WatchShapes.KeyValue),
             """[{"LockIndex":0,"Key":"k/b","Flags":18446744073709551615,"Value":null,"CreateIndex":16,"ModifyIndex":16}]"""));
 
-    private static string Written(JsonShape shape, string answer)
+    private static string Written(JsonShape shape, string response)
     {
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, new JsonWriterOptions { Encoder = GoJsonEncoder.Instance }))
         {
-            shape.Write(writer, JsonElement.Parse(answer));
+            shape.Write(writer, JsonElement.Parse(response));
         }
 
         return Encoding.UTF8.GetString(buffer.ToArray());

@@ -67,7 +67,7 @@ public sealed class AdsCodecTests
     {
         var buffer = new GrpcMessageBuffer(maxBytes: 50);
         List<byte[]> taken = [];
-        foreach (byte[] chunk in messages.SelectMany(static message => GrpcFrame.Of(message)).Chunk(size))
+        foreach (byte[] chunk in messages.SelectMany(static message => GrpcFrame.Wrap(message)).Chunk(size))
         {
             buffer.Append(chunk);
             while (buffer.TryTake(out ReadOnlySpan<byte> message, out _)) taken.Add(message.ToArray());

@@ -211,7 +211,7 @@ public sealed class DeltaCoreTests
             _nonces[response.Type] = response.Nonce;
             responses.Add(string.Join(' ', (string[])[
                 response.Type == C ? "C" : response.Type == E ? "E" : "L",
-                .. response.Resources.Select(ModelEnvoy.TextOf), .. response.Removed.Select(static name => $"-{name}")]));
+                .. response.Resources.Select(ModelEnvoy.GetText), .. response.Removed.Select(static name => $"-{name}")]));
         }
 
         return string.Join(" | ", responses);

@@ -45,7 +45,7 @@ public sealed class DeltaSimulationTests
             run.Change(invalid: 0);
             run.Settle(() => Assert.All(
                 run.Envoy[ResourceType.Route].Values,
-                route => Assert.Contains(ModelEnvoy.TextOf(route).Split(' ')[1], run.Envoy[ResourceType.Endpoints].Keys)));
+                route => Assert.Contains(ModelEnvoy.GetText(route).Split(' ')[1], run.Envoy[ResourceType.Endpoints].Keys)));
         }
     }, Rounds);
 
@@ -112,7 +112,7 @@ public sealed class DeltaSimulationTests
             Assert.False(Envoy.IsWarming);
             Assert.Empty(_core.InFlight);
             foreach (ResourceType type in ResourceType.All)
-                Assert.Equal(_desired[type].Items.Select(ModelEnvoy.TextOf), Envoy[type].Values.Select(ModelEnvoy.TextOf).Order(StringComparer.Ordinal));
+                Assert.Equal(_desired[type].Items.Select(ModelEnvoy.GetText), Envoy[type].Values.Select(ModelEnvoy.GetText).Order(StringComparer.Ordinal));
         }
 
         private bool Deliver()

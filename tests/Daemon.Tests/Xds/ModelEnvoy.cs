@@ -27,7 +27,7 @@ internal sealed class ModelEnvoy
 
     public IReadOnlyDictionary<string, XdsResource> this[ResourceType type] => _held[type];
 
-    public static string TextOf(XdsResource resource) => Encoding.UTF8.GetString(resource.Encoded);
+    public static string GetText(XdsResource resource) => Encoding.UTF8.GetString(resource.Encoded);
 
     /// <summary>Starts a new stream, and reports what the client holds.</summary>
     public void Connect()
@@ -46,7 +46,7 @@ internal sealed class ModelEnvoy
     {
         ResourceType type = response.Type;
         var reply = new DeltaRequest { TypeUrl = type.Url, Nonce = response.Nonce };
-        XdsResource[] valid = [.. response.Resources.Where(static resource => !TextOf(resource).Contains(Invalid, StringComparison.Ordinal))];
+        XdsResource[] valid = [.. response.Resources.Where(static resource => !GetText(resource).Contains(Invalid, StringComparison.Ordinal))];
         if (valid.Length < response.Resources.Count) reply.Error = Invalid;
         if (valid.Length == response.Resources.Count || type == ResourceType.Cluster || type == ResourceType.Listener)
             Apply(response with { Resources = valid });

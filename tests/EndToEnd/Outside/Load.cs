@@ -10,7 +10,7 @@ internal sealed class Load : IAsyncDisposable
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
 
-    private readonly Func<Task<Answer>> _call;
+    private readonly Func<Task<AgentResponse>> _call;
     private readonly CancellationTokenSource _end = new();
     private readonly Task _running;
     private readonly Lock _gate = new();
@@ -19,7 +19,7 @@ internal sealed class Load : IAsyncDisposable
     private long _since = Stopwatch.GetTimestamp();
     private TimeSpan _slowest;
 
-    public Load(Func<Task<Answer>> call)
+    public Load(Func<Task<AgentResponse>> call)
     {
         _call = call;
         _running = RunAsync();

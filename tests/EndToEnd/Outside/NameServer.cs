@@ -19,7 +19,7 @@ internal sealed class NameServer : IDisposable
 
     private readonly Socket _socket;
     private readonly string _file;
-    private volatile Mood _mood = Mood.Working;
+    private volatile DependencyBehavior _mood = DependencyBehavior.Working;
     private volatile int _calls;
 
     public NameServer()
@@ -28,7 +28,7 @@ internal sealed class NameServer : IDisposable
         IPAddress address = Bind(_socket);
         _file = Path.Combine(Leftovers.NewFolder("names"), "resolv.conf");
         File.WriteAllText(_file, $"nameserver {address}\n");
-        _ = AnswerAsync();
+        _ = RespondAsync();
     }
 
     public int Calls => _calls;
@@ -36,7 +36,7 @@ internal sealed class NameServer : IDisposable
     /// <summary>The command prefix for starting an agent.</summary>
     public string[] Wrapper => ["unshare", "--mount", "sh", "-c", "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"", _file];
 
-    public void Be(Mood mood) => _mood = mood;
+    public void Be(DependencyBehavior behavior) => _mood = behavior;
 
     public void Dispose() => _socket.Dispose();
 
@@ -58,7 +58,7 @@ internal sealed class NameServer : IDisposable
         }
     }
 
-    private async Task AnswerAsync()
+    private async Task RespondAsync()
     {
         byte[] buffer = new byte[1500];
         try
@@ -67,8 +67,9 @@ internal sealed class NameServer : IDisposable
             {
                 SocketReceiveFromResult got = await _socket.ReceiveFromAsync(buffer, new IPEndPoint(IPAddress.Any, 0));
                 Interlocked.Increment(ref _calls);
-                if (_mood == Mood.Silent || got.ReceivedBytes <= HeaderBytes) continue;
-                _ = SendAsync(Answer(buffer.AsSpan(0, got.ReceivedBytes), _mood == Mood.Refusing), got.RemoteEndPoint, _mood == Mood.Slow);
+                if (_mood == DependencyBehavior.Silent || got.ReceivedBytes <= HeaderBytes) continue;
+                _ = SendAsync(CreateResponse(buffer.AsSpan(0, got.ReceivedBytes), _mood == DependencyBehavior.Refusing), got.RemoteEndPoint,
+                    _mood == DependencyBehavior.Slow);
             }
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
@@ -77,12 +78,12 @@ internal sealed class NameServer : IDisposable
         }
     }
 
-    private async Task SendAsync(byte[] answer, EndPoint to, bool later)
+    private async Task SendAsync(byte[] response, EndPoint to, bool later)
     {
         if (later) await Task.Delay(s_slowness);
         try
         {
-            await _socket.SendToAsync(answer, to);
+            await _socket.SendToAsync(response, to);
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
@@ -91,17 +92,17 @@ internal sealed class NameServer : IDisposable
     }
 
     /// <summary>Builds the response: the question plus one A record, no records for other query types, or REFUSED.</summary>
-    private static byte[] Answer(ReadOnlySpan<byte> query, bool refuses)
+    private static byte[] CreateResponse(ReadOnlySpan<byte> query, bool rejects)
     {
         int end = HeaderBytes;
         while (query[end] != 0) end += query[end] + 1;
-        bool hasAddress = !refuses && BinaryPrimitives.ReadUInt16BigEndian(query[(end + 1)..]) == TypeA;
+        bool hasAddress = !rejects && BinaryPrimitives.ReadUInt16BigEndian(query[(end + 1)..]) == TypeA;
         ReadOnlySpan<byte> record = [0xC0, HeaderBytes, 0, TypeA, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1];
-        byte[] answer = [.. query[..(end + 5)], .. hasAddress ? record : []];
-        answer[2] = 0x81;
-        answer[3] = (byte)(0x80 | (refuses ? Refused : 0));
-        answer.AsSpan(6, 6).Clear();
-        answer[7] = (byte)(hasAddress ? 1 : 0);
-        return answer;
+        byte[] response = [.. query[..(end + 5)], .. hasAddress ? record : []];
+        response[2] = 0x81;
+        response[3] = (byte)(0x80 | (rejects ? Refused : 0));
+        response.AsSpan(6, 6).Clear();
+        response[7] = (byte)(hasAddress ? 1 : 0);
+        return response;
     }
 }

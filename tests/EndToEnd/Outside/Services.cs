@@ -17,8 +17,8 @@ internal static class Services
             _ when first.Contains("/exec/e1/json", StringComparison.Ordinal) => ("200 OK", """{"ExitCode":0}"""),
             _ => ("200 OK", "well"),
         };
-        string answer = $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}";
-        await caller.WriteAsync(Encoding.ASCII.GetBytes(answer));
+        string response = $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}";
+        await caller.WriteAsync(Encoding.ASCII.GetBytes(response));
         caller.Socket.Shutdown(SocketShutdown.Send);
         // Closing with unread request data would reset the connection and discard the response.
         await ReadAllAsync(caller);

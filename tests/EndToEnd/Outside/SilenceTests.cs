@@ -35,7 +35,7 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        Be(Mood.Working);
+        Be(DependencyBehavior.Working);
         Launch("s1", Config(), "-bootstrap-expect=1");
         await Leader.WaitForLeader();
         for (int n = 2; n <= 3; n++) Launch($"s{n}", $"{{{Common}}}", $"-retry-join={Leader.LanAddress}");
@@ -60,11 +60,13 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
         await using (var reads = new Load(() => Leader.Api.Get("/v1/kv/load")))
         {
             TimeSpan usual = await SlowestAsync(TimeSpan.FromSeconds(3));
-            foreach ((Mood mood, int seconds) in new[] { (Mood.Silent, 12), (Mood.Slow, 5), (Mood.Refusing, 4), (Mood.Working, 3) })
+            foreach ((DependencyBehavior behavior, int seconds) in new[] { (DependencyBehavior.Silent, 12), (DependencyBehavior.Slow, 5),
+                (DependencyBehavior.Refusing, 4), (DependencyBehavior.Working, 3) })
             {
-                Be(mood);
+                Be(behavior);
                 TimeSpan slowest = await SlowestAsync(TimeSpan.FromSeconds(seconds));
-                Assert.True(slowest < usual + s_extra, $"{mood}: an answer took {slowest}, usually {usual} at most\n{Leader.Output.Text}");
+                Assert.True(
+                    slowest < usual + s_extra, $"{behavior}: an answer took {slowest}, usually {usual} at most\n{Leader.Output.Text}");
             }
 
             async Task<TimeSpan> SlowestAsync(TimeSpan time)
@@ -77,23 +79,23 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
 
         await Until.True(ChecksPassAsync, "the checks pass again");
         Assert.Equal(term, await ServerGroup.RaftAsync(Leader, "term"));
-        int asked = _names.Calls;
-        Be(Mood.Silent);
-        await Until.True(() => _names.Calls > asked, "somebody waits for the name server");
+        int requestCount = _names.Calls;
+        Be(DependencyBehavior.Silent);
+        await Until.True(() => _names.Calls > requestCount, "somebody waits for the name server");
         Leader.Send(Signal.Terminate);
         Assert.Equal(1, await Leader.WaitForExit(TimeSpan.FromSeconds(10)));
     }
 
     private static bool IsVoter(JsonElement server) => server.GetProperty("Voter").GetBoolean();
 
-    private void Be(Mood mood)
+    private void Be(DependencyBehavior behavior)
     {
-        _names.Be(mood);
-        foreach (TcpService service in (TcpService[])[_targets, _docker, _metrics]) service.Be(mood);
+        _names.Be(behavior);
+        foreach (TcpService service in (TcpService[])[_targets, _docker, _metrics]) service.Be(behavior);
         // The join target never responds, in any phase.
-        _pool.Be(Mood.Silent);
+        _pool.Be(DependencyBehavior.Silent);
         // The kernel keeps accepting connections for the stopped process.
-        if (_agents.Count > 1) Other.Send(mood == Mood.Silent ? Signal.Stop : Signal.Continue);
+        if (_agents.Count > 1) Other.Send(behavior == DependencyBehavior.Silent ? Signal.Stop : Signal.Continue);
     }
 
     private void Launch(string name, string config, params string[] flags)

@@ -14,7 +14,7 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
     private readonly ConcurrentBag<Socket> _held = [];
     private readonly CancellationTokenSource _end = new();
     private Socket? _listener;
-    private volatile Mood _mood = Mood.Refusing;
+    private volatile DependencyBehavior _mood = DependencyBehavior.Refusing;
     private volatile int _calls;
 
     public int Port { get; } = Ports.Free();
@@ -23,10 +23,10 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
     public int Calls => _calls;
 
     /// <summary>Sets the behavior for new connections. Connections that are waiting for a response keep waiting.</summary>
-    public void Be(Mood mood)
+    public void Be(DependencyBehavior behavior)
     {
-        _mood = mood;
-        if (mood == Mood.Refusing)
+        _mood = behavior;
+        if (behavior == DependencyBehavior.Refusing)
         {
             _listener?.Dispose();
             _listener = null;
@@ -58,7 +58,7 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
                 Socket socket = await listener.AcceptAsync();
                 Interlocked.Increment(ref _calls);
                 _held.Add(socket);
-                _ = AnswerAsync(socket);
+                _ = RespondAsync(socket);
             }
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
@@ -67,12 +67,12 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
         }
     }
 
-    private async Task AnswerAsync(Socket socket)
+    private async Task RespondAsync(Socket socket)
     {
         try
         {
-            if (_mood == Mood.Silent) return;
-            if (_mood == Mood.Slow) await Task.Delay(s_slowness, _end.Token);
+            if (_mood == DependencyBehavior.Silent) return;
+            if (_mood == DependencyBehavior.Slow) await Task.Delay(s_slowness, _end.Token);
             await using var stream = new NetworkStream(socket, ownsSocket: true);
             await serve(stream);
         }

@@ -28,23 +28,23 @@ internal sealed class ReleasedData
     }
 
     /// <summary>The management token; empty if the archive has no ACLs.</summary>
-    public string Token => File.Exists(PathOf("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "";
+    public string Token => File.Exists(GetPath("config.json")) ? (string)Read("config.json")["acl"]!["tokens"]!["master"]! : "";
 
-    public string PathOf(string name) => Path.Combine(_folder, name);
+    public string GetPath(string name) => Path.Combine(_folder, name);
 
-    public JsonObject Read(string name) => JsonNode.Parse(File.ReadAllText(PathOf(name)))!.AsObject();
+    public JsonObject Read(string name) => JsonNode.Parse(File.ReadAllText(GetPath(name)))!.AsObject();
 
     /// <summary>Starts a server with the archive's configuration.</summary>
     /// <param name="directory">The data directory, beside which the configuration is stored; <c>data</c> is the stored one.</param>
     public Task<Agent> StartAsync(string directory, string address = "127.0.39.1")
     {
-        string config = Path.Combine(Path.GetDirectoryName(PathOf(directory))!, "config.json");
+        string config = Path.Combine(Path.GetDirectoryName(GetPath(directory))!, "config.json");
         return Agent.StartAsync(new AgentOptions
         {
             Server = false,
-            DataDir = PathOf(directory),
+            DataDir = GetPath(directory),
             Config = File.Exists(config) ? File.ReadAllText(config) : null,
-            Flags = ["-server", "-bootstrap-expect=1", "-node=s1", $"-bind={address}", "-client=127.0.0.1", $"-data-dir={PathOf(directory)}"],
+            Flags = ["-server", "-bootstrap-expect=1", "-node=s1", $"-bind={address}", "-client=127.0.0.1", $"-data-dir={GetPath(directory)}"],
         });
     }
 
@@ -55,7 +55,8 @@ internal sealed class ReleasedData
         try
         {
             await Until.True(async () => (await GetAsync(agent, "/v1/acl/token/self")).Status == 200, "ACLs are ready");
-            Answer restore = await agent.Api.Put($"/v1/snapshot?token={Token}", await File.ReadAllBytesAsync(PathOf("snapshot.snap")));
+            AgentResponse restore = await agent.Api.Put(
+                $"/v1/snapshot?token={Token}", await File.ReadAllBytesAsync(GetPath("snapshot.snap")));
             Assert.Equal((200, ""), (restore.Status, restore.Text));
             return agent;
         }
@@ -66,10 +67,11 @@ internal sealed class ReleasedData
         }
     }
 
-    public Task<Answer> GetAsync(Agent agent, string path) => agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={Token}");
+    public Task<AgentResponse> GetAsync(Agent agent, string path) =>
+        agent.Api.Get($"{path}{(path.Contains('?') ? '&' : '?')}token={Token}");
 
     /// <summary>Sends the token in a header, because the URL is a part of the request that an idempotency key identifies.</summary>
-    public async Task<Answer> PutAsync(Agent agent, string path, string body = "", string? key = null)
+    public async Task<AgentResponse> PutAsync(Agent agent, string path, string body = "", string? key = null)
     {
         using var content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
         content.Headers.Add("X-Consul-Token", Token);
@@ -81,7 +83,7 @@ internal sealed class ReleasedData
     /// <param name="source"><c>data</c> or <c>snapshot</c>.</param>
     public async Task AwaitExpiryAsync(Agent agent, string source)
     {
-        if (!File.Exists(PathOf("level2.json"))) return;
+        if (!File.Exists(GetPath("level2.json"))) return;
         TimeSpan left = TimeSpan.FromSeconds((int)Read("level2.json")[source]!["seconds_left"]!);
         await Until.True(async () => (await GetAsync(agent, "/v1/kv/expiring")).Status == 404, "the key expires", left + s_deadline);
     }
@@ -106,7 +108,7 @@ internal sealed class ReleasedData
 
     private async Task<string> CompareAsync(Agent agent, string path, JsonNode? expected)
     {
-        Answer response = await GetAsync(agent, path);
+        AgentResponse response = await GetAsync(agent, path);
         if (response.Status != 200) return $"{path}: {response.Status} {response.Text}";
         JsonNode? actual = JsonNode.Parse(response.Text);
         // Only one field of these two responses was recorded.
@@ -118,7 +120,7 @@ internal sealed class ReleasedData
     /// <summary>The stored result of a TTL check expires at a fixed time, after which the check would restart as critical.</summary>
     private void ExtendCheckTtls()
     {
-        foreach (string file in Directory.GetFiles(PathOf("data/checks/state")))
+        foreach (string file in Directory.GetFiles(GetPath("data/checks/state")))
         {
             JsonNode state = JsonNode.Parse(File.ReadAllText(file))!;
             state["Expires"] = DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds();
@@ -127,19 +129,19 @@ internal sealed class ReleasedData
     }
 
     /// <summary>Returns the first difference, or an empty string if there is none. Additional fields are allowed.</summary>
-    public static string Compare(JsonNode? expected, JsonNode? actual, string place)
+    public static string Compare(JsonNode? expected, JsonNode? actual, string path)
     {
         switch (expected, actual)
         {
             case (JsonObject old, JsonObject now):
                 return old.Where(member => !IsVolatile(old, member.Key)).Select(member => now.ContainsKey(member.Key)
-                    ? Compare(member.Value, now[member.Key], $"{place}.{member.Key}")
-                    : $"{place}.{member.Key} is gone").FirstOrDefault(static text => text.Length > 0, "");
+                    ? Compare(member.Value, now[member.Key], $"{path}.{member.Key}")
+                    : $"{path}.{member.Key} is gone").FirstOrDefault(static text => text.Length > 0, "");
             case (JsonArray old, JsonArray now) when old.Count == now.Count:
-                return old.Select((item, index) => Compare(item, now[index], $"{place}[{index}]"))
+                return old.Select((item, index) => Compare(item, now[index], $"{path}[{index}]"))
                     .FirstOrDefault(static text => text.Length > 0, "");
             default:
-                return JsonNode.DeepEquals(expected, actual) ? "" : $"{place}: {expected?.ToJsonString()} became {actual?.ToJsonString()}";
+                return JsonNode.DeepEquals(expected, actual) ? "" : $"{path}: {expected?.ToJsonString()} became {actual?.ToJsonString()}";
         }
     }
 

@@ -32,10 +32,10 @@ public sealed class ReleasedDataTests
         (await agent.Api.Get($"/v1/agent/self?token={secrets["agent_master"]}")).Expect(200);
         (await agent.Api.Send(
             HttpMethod.Post, "/v1/acl/login", new StringContent($$"""{"AuthMethod":"jwt-snapshot","BearerToken":"{{secrets["jwt"]}}"}"""))).Expect(200);
-        Answer query = (await agent.Api.Get($"/v1/query/web-snapshot/execute?token={data.Token}")).Expect(200);
+        AgentResponse query = (await agent.Api.Get($"/v1/query/web-snapshot/execute?token={data.Token}")).Expect(200);
         Assert.Equal(7, query.Json.GetProperty("Nodes").GetArrayLength());
 
-        Answer leaf = (await agent.Api.Get($"/v1/agent/connect/ca/leaf/web?token={data.Token}")).Expect(200);
+        AgentResponse leaf = (await agent.Api.Get($"/v1/agent/connect/ca/leaf/web?token={data.Token}")).Expect(200);
         using var certificate = X509Certificate2.CreateFromPem(leaf.Json.GetProperty("CertPEM").GetString());
         using var root = X509Certificate2.CreateFromPem((string)data.Read("facts.json")["/v1/connect/ca/roots"]!["Roots"]![0]!["RootCert"]!);
         using var chain = new X509Chain();

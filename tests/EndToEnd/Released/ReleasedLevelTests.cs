@@ -25,13 +25,13 @@ public sealed class ReleasedLevelTests
             [{"name":"shop","port":80,"token":"{{{data.Token}}}",
             "connect":{"sidecar_service":{"proxy":{"mode":"transparent"},"checks":[{"ttl":"1h"}]} } }]
             """);
-        await File.WriteAllTextAsync(data.PathOf("config.json"), config.ToJsonString());
+        await File.WriteAllTextAsync(data.GetPath("config.json"), config.ToJsonString());
         using Agent agent = await data.StartAsync("data");
         await Until.True(() => agent.Output.Contains("transparent proxies have no virtual IPs yet"), "the sidecar is registered");
         await Until.True(() => agent.Output.Contains("localities need state level 1"), "the node is registered");
         Assert.Equal("true", (await data.PutAsync(agent, "/v1/kv/keyed", "1", key: "first")).Text);
         Assert.Contains("an hour after an older server", (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(400).Text, StringComparison.Ordinal);
-        Assert.StartsWith("2", await File.ReadAllTextAsync(data.PathOf("data/raft/version")), StringComparison.Ordinal);
+        Assert.StartsWith("2", await File.ReadAllTextAsync(data.GetPath("data/raft/version")), StringComparison.Ordinal);
 
         Assert.Equal(0, (await agent.Run("operator", "raft", "raise-level", $"-token={data.Token}", "2")).Exit);
         (await data.PutAsync(agent, "/v1/kv/a?ttl=1m")).Expect(200);
@@ -54,7 +54,7 @@ public sealed class ReleasedLevelTests
         Assert.Equal("critical", check.GetProperty("Status").GetString());
 
         (await data.PutAsync(agent, "/v1/agent/token/default", """{"Token":""}""")).Expect(200);
-        Assert.Single((await DnsClient.Ask(agent.DnsPort, "n5.node.consul", "A")).Answers);
+        Assert.Single((await DnsClient.QueryAsync(agent.DnsPort, "n5.node.consul", "A")).Answers);
     }
 
     [Theory]
@@ -70,15 +70,15 @@ public sealed class ReleasedLevelTests
         foreach (JsonNode? write in data.Read("level2.json")[source]!["retries"]!.AsArray())
         {
             (string path, string body, string key) = ((string)write!["Path"]!, (string)write["Body"]!, (string)write["Key"]!);
-            Answer retry = (await data.PutAsync(agent, path, body, key)).Expect(200);
+            AgentResponse retry = (await data.PutAsync(agent, path, body, key)).Expect(200);
             Assert.Equal("", ReleasedData.Compare(write["Response"], JsonNode.Parse(retry.Text), path));
             (await data.PutAsync(agent, path, body + " ", key)).Expect(422);
         }
 
         (await data.PutAsync(agent, "/v1/kv-rollback/history-snapshot/tree/?recurse&at=95")).Expect(200);
-        Answer restored = (await data.GetAsync(agent, "/v1/kv/history-snapshot/tree/ttl")).Expect(200);
+        AgentResponse restored = (await data.GetAsync(agent, "/v1/kv/history-snapshot/tree/ttl")).Expect(200);
         Assert.Equal("8760h0m0s", restored.Json[0].GetProperty("TTL").GetString());
-        Answer history = await data.GetAsync(agent, "/v1/kv-history/history-snapshot/tree/ttl");
+        AgentResponse history = await data.GetAsync(agent, "/v1/kv-history/history-snapshot/tree/ttl");
         Assert.Equal(restored.Json[0].GetProperty("ModifyIndex").GetUInt64(), history.Json[0].GetProperty("Index").GetUInt64());
         Assert.Equal(level, (await data.GetAsync(agent, "/v1/operator/raft/configuration")).Json.GetProperty("StateLevel").GetInt32());
     }

@@ -114,7 +114,7 @@ public sealed class ProxylessProtocolTests(ProxylessProtocolTests.Cluster cluste
     {
         byte[] response = await call.ReceiveAsync() ?? throw new InvalidOperationException($"The stream ended with status {call.Status}");
         Assert.Equal(DeltaClient.Endpoints, Proto.Text(response, 4));
-        return DeltaClient.PortsOf(new DeltaResource("", "", Assert.Single(Proto.Find(response, 2, 2))));
+        return DeltaClient.GetPorts(new DeltaResource("", "", Assert.Single(Proto.Find(response, 2, 2))));
     }
 
     private static async Task<string?> ReceiveStatusAsync(AdsCall call)

@@ -74,44 +74,44 @@ public sealed class BroadcastQueueTests
     public void Queue_agrees_with_a_plain_list_under_random_use()
     {
         Random random = new(3);
-        List<Broadcast> twin = [];
+        List<Broadcast> model = [];
         for (int round = 0; round < 5000; round++)
         {
-            if (random.Next(3) > 0) twin.Add(Add(random.Next(1, 40)));
-            if (twin.Count > 0 && random.Next(6) == 0)
+            if (random.Next(3) > 0) model.Add(Add(random.Next(1, 40)));
+            if (model.Count > 0 && random.Next(6) == 0)
             {
-                Broadcast gone = twin[random.Next(twin.Count)];
-                twin.Remove(gone);
-                _queue.Remove(gone);
-                _pool.Return(gone);
+                Broadcast removed = model[random.Next(model.Count)];
+                model.Remove(removed);
+                _queue.Remove(removed);
+                _pool.Return(removed);
             }
 
-            if (random.Next(3) == 0) Exchange(twin, random.Next(150));
-            Assert.Equal(twin.Count, _queue.Count);
+            if (random.Next(3) == 0) Exchange(model, random.Next(150));
+            Assert.Equal(model.Count, _queue.Count);
         }
     }
 
-    private void Exchange(List<Broadcast> twin, int room)
+    private void Exchange(List<Broadcast> model, int available)
     {
         _taken.Clear();
-        int left = _queue.Take(room, 2, _taken);
+        int left = _queue.Take(available, 2, _taken);
         List<Broadcast> expected = [];
-        foreach (int transmits in twin.Select(b => b.Transmits).Distinct().Order().ToList())
+        foreach (int transmits in model.Select(b => b.Transmits).Distinct().Order().ToList())
         {
-            while (twin.Where(b => b.Transmits == transmits && b.Size + 2 <= room && !expected.Contains(b))
+            while (model.Where(b => b.Transmits == transmits && b.Size + 2 <= available && !expected.Contains(b))
                        .OrderByDescending(b => b.Size).ThenByDescending(b => b.Id).FirstOrDefault() is { } next)
             {
                 expected.Add(next);
-                room -= next.Size + 2;
+                available -= next.Size + 2;
             }
         }
 
         Assert.Equal(expected, Taken());
-        Assert.Equal(room, left);
+        Assert.Equal(available, left);
         foreach (Broadcast broadcast in expected)
         {
             if (_queue.TryPutBack(broadcast, 5)) continue;
-            twin.Remove(broadcast);
+            model.Remove(broadcast);
             _pool.Return(broadcast);
         }
     }

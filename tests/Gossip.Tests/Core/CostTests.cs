@@ -15,7 +15,7 @@ public sealed class CostCollection;
 [Collection(nameof(CostTests))]
 public sealed class CostTests
 {
-    private static readonly GossipAddress Stranger = GossipAddress.IPv4(10, 1, 0, 1, 8301);
+    private static readonly GossipAddress Outsider = GossipAddress.IPv4(10, 1, 0, 1, 8301);
 
     [Fact]
     public void Packets_of_a_steady_state_allocate_nothing()
@@ -71,10 +71,10 @@ public sealed class CostTests
     private static GossipCore Pool(int members, NullOutput output)
     {
         GossipCoreSettings settings = new(
-            SwimOptions.ConsulLan, SerfOptions.Consul, "me"u8.ToArray(), Stranger, "role=node"u8.ToArray(), VersionVector.Consul, 8301, 1);
+            SwimOptions.ConsulLan, SerfOptions.Consul, "me"u8.ToArray(), Outsider, "role=node"u8.ToArray(), VersionVector.Consul, 8301, 1);
         GossipCore core = new(settings, PlainCodec.Instance, OpenPolicy.Instance, output);
         core.Start(TimeSpan.Zero);
-        for (int i = 1; i < members; i++) core.OnAlive(TimeSpan.Zero, Member(i, 1), Stranger);
+        for (int i = 1; i < members; i++) core.OnAlive(TimeSpan.Zero, Member(i, 1), Outsider);
         return core;
     }
 
@@ -93,13 +93,13 @@ public sealed class CostTests
             {
                 now += TimeSpan.FromMilliseconds(20);
                 Alive member = _members[i % _members.Length];
-                core.OnPing(now, new Ping(_round, _me, member.Addr, member.Node), Stranger);
-                core.OnIndirectPing(now, new IndirectPing(_round, member.Addr, member.Node, true, Stranger, member.Node), Stranger);
+                core.OnPing(now, new Ping(_round, _me, member.Addr, member.Node), Outsider);
+                core.OnIndirectPing(now, new IndirectPing(_round, member.Addr, member.Node, true, Outsider, member.Node), Outsider);
                 core.OnAckResp(now, new AckResp(output.LastPing, _payload), now);
-                core.OnAlive(now, member, Stranger);
+                core.OnAlive(now, member, Outsider);
                 core.OnSuspect(now, new Suspect(0, member.Node, _me));
-                core.OnRelay(now, new Relay(Stranger, member.Node, _relayed));
-                if (i % 50 == 0) core.OnAlive(now, member with { Incarnation = ++_round + 1 }, Stranger);
+                core.OnRelay(now, new Relay(Outsider, member.Node, _relayed));
+                if (i % 50 == 0) core.OnAlive(now, member with { Incarnation = ++_round + 1 }, Outsider);
                 core.Tick(now);
                 core.OnAckResp(now, new AckResp(output.LastPing, _payload), now);
             }

@@ -12,8 +12,8 @@ public sealed class GossipAddressTests
         byte[] mapped = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 77, 0, 9];
         Assert.True(GossipAddress.TryFrom(mapped, 8301, out GossipAddress v6));
         Assert.NotEqual(V4, v6);
-        Assert.True(V4.IsSamePlace(v6));
-        Assert.False(V4.IsSamePlace(v6.WithPort(1)));
+        Assert.True(V4.IsSameEndPoint(v6));
+        Assert.False(V4.IsSameEndPoint(v6.WithPort(1)));
         Assert.Equal("10.77.0.9:8301", v6.ToString());
     }
 

@@ -14,7 +14,7 @@ public sealed class GossipInvariantTests
     public Task Freeing_a_probed_member_aborts() => AssertViolatesAsync("gossip member slot 0 freed while in use", static () =>
     {
         MemberTable table = CreateTable();
-        table.Enlist(0, new SeededRandom(1));
+        table.AddToProbeList(0, new SeededRandom(1));
         table.Remove(0);
         return Task.CompletedTask;
     });
@@ -32,8 +32,8 @@ public sealed class GossipInvariantTests
     public Task Listing_a_member_twice_aborts() => AssertViolatesAsync("gossip member slot 0 added to the probe list twice", static () =>
     {
         MemberTable table = CreateTable();
-        table.Enlist(0, new SeededRandom(1));
-        table.Enlist(0, new SeededRandom(1));
+        table.AddToProbeList(0, new SeededRandom(1));
+        table.AddToProbeList(0, new SeededRandom(1));
         return Task.CompletedTask;
     });
 
@@ -61,7 +61,7 @@ public sealed class GossipInvariantTests
     private static MemberTable CreateTable()
     {
         var table = new MemberTable();
-        table.Add(NodeIdentity.Of(new Alive(1, "a"u8.ToArray(), GossipAddress.IPv4(10, 0, 0, 1, 7946), default, VersionVector.Consul)));
+        table.Add(NodeIdentity.From(new Alive(1, "a"u8.ToArray(), GossipAddress.IPv4(10, 0, 0, 1, 7946), default, VersionVector.Consul)));
         return table;
     }
 }

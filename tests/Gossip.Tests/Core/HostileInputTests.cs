@@ -24,7 +24,7 @@ public sealed class HostileInputTests
     {
         NullOutput output = new();
         GossipCoreSettings settings = new(
-            SwimOptions.Lan, SerfOptions.Default, "a"u8.ToArray(), ScriptBed.AddressOf('a'), "m"u8.ToArray(), VersionVector.Consul, 7946, (ulong)seed);
+            SwimOptions.Lan, SerfOptions.Default, "a"u8.ToArray(), ScriptFixture.GetAddress('a'), "m"u8.ToArray(), VersionVector.Consul, 7946, (ulong)seed);
         GossipCore core = new(settings, PlainCodec.Instance, OpenPolicy.Instance, output);
         core.Start(TimeSpan.Zero);
         Attacker attacker = new(core, output, new Random(seed));
@@ -65,10 +65,10 @@ public sealed class HostileInputTests
                     core.OnDead(_now, new Dead(Number(), Name(), Name()));
                     break;
                 case 4:
-                    core.OnPing(_now, new Ping(Number(), Name(), Address(), Name()), ScriptBed.AddressOf('z'));
+                    core.OnPing(_now, new Ping(Number(), Name(), Address(), Name()), ScriptFixture.GetAddress('z'));
                     break;
                 case 5:
-                    core.OnIndirectPing(_now, new IndirectPing(Number(), Address(), Name(), Flip(), Address(), Name()), ScriptBed.AddressOf('z'));
+                    core.OnIndirectPing(_now, new IndirectPing(Number(), Address(), Name(), Flip(), Address(), Name()), ScriptFixture.GetAddress('z'));
                     break;
                 case 6:
                     core.OnAckResp(_now, new AckResp(Flip() ? output.LastPing : Number(), Meta()), _now);
@@ -80,7 +80,7 @@ public sealed class HostileInputTests
                     Merge();
                     break;
                 case 9:
-                    core.OnStreamPingAnswered(_now, output.LastPing);
+                    core.OnStreamPingAck(_now, output.LastPing);
                     core.OnPingNotSent(_now, output.LastPing, Flip());
                     break;
                 default:
@@ -91,14 +91,14 @@ public sealed class HostileInputTests
 
         private byte[] Serf() => random.Next(6) switch
         {
-            0 => _messages.Of(new JoinIntent(Time(), Name())),
-            1 => _messages.Of(new LeaveIntent(Time(), Name(), Flip())),
-            2 => _messages.Of(new SerfUserEvent(Time(), Name(), Meta(), Flip())),
-            3 => _messages.Of(new Query(
+            0 => _messages.Create(new JoinIntent(Time(), Name())),
+            1 => _messages.Create(new LeaveIntent(Time(), Name(), Flip())),
+            2 => _messages.Create(new SerfUserEvent(Time(), Name(), Meta(), Flip())),
+            3 => _messages.Create(new Query(
                 Time(), Number(), Address(), Name(), Filters(), (QueryFlags)random.Next(4), (byte)random.Next(256),
                 TimeSpan.FromTicks(random.NextInt64(-1000, 1_000_000_000)), QueryName(), Meta())),
-            4 => _messages.Of(new QueryResponse(Time(), Number(), Name(), (QueryFlags)random.Next(4), Meta())),
-            _ => _messages.Of(new Relay(Address(), Name(), _messages.Of(new JoinIntent(1, Name())))),
+            4 => _messages.Create(new QueryResponse(Time(), Number(), Name(), (QueryFlags)random.Next(4), Meta())),
+            _ => _messages.Create(new Relay(Address(), Name(), _messages.Create(new JoinIntent(1, Name())))),
         };
 
         private void Merge()
@@ -140,7 +140,7 @@ public sealed class HostileInputTests
         private GossipAddress Address()
         {
             Assert.True(GossipAddress.TryFrom(new byte[random.Next(5) switch { 0 => 0, 1 => 16, _ => 4 }], (ushort)random.Next(3), out GossipAddress odd));
-            return random.Next(4) == 0 ? odd : ScriptBed.AddressOf((char)('a' + random.Next(5)));
+            return random.Next(4) == 0 ? odd : ScriptFixture.GetAddress((char)('a' + random.Next(5)));
         }
 
         private ReadOnlyMemory<ReadOnlyMemory<byte>> Filters()

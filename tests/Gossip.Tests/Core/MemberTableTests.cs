@@ -12,27 +12,27 @@ public sealed class MemberTableTests
     {
         Random random = new(5);
         MemberTable table = new();
-        Dictionary<string, int> twin = [];
+        Dictionary<string, int> model = [];
         for (int i = 0; i < 20_000; i++)
         {
             string name = "node-" + random.Next(400);
             byte[] key = Encoding.UTF8.GetBytes(name);
             int slot = table.Find(key);
-            Assert.Equal(twin.GetValueOrDefault(name, MemberSlot.None), slot);
+            Assert.Equal(model.GetValueOrDefault(name, MemberSlot.None), slot);
             if (slot == MemberSlot.None)
             {
-                twin[name] = table.Add(Identity(name));
+                model[name] = table.Add(Identity(name));
             }
             else if (random.Next(2) == 0)
             {
                 table.Remove(slot);
-                twin.Remove(name);
+                model.Remove(name);
             }
 
-            Assert.Equal(twin.Count, table.Count);
+            Assert.Equal(model.Count, table.Count);
         }
 
-        Assert.All(twin, pair => Assert.Equal(pair.Key, Encoding.UTF8.GetString(table[pair.Value].Identity.Name)));
+        Assert.All(model, pair => Assert.Equal(pair.Key, Encoding.UTF8.GetString(table[pair.Value].Identity.Name)));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class MemberTableTests
     {
         MemberTable table = new();
         SeededRandom random = new(1);
-        for (int i = 0; i < 100; i++) table.Enlist(table.Add(Identity("n" + i)), random);
+        for (int i = 0; i < 100; i++) table.AddToProbeList(table.Add(Identity("n" + i)), random);
         int[] list = table.List.ToArray();
         Assert.Equal(Enumerable.Range(0, 100), list.Order());
         Assert.NotEqual(Enumerable.Range(0, 100), list);
@@ -51,5 +51,5 @@ public sealed class MemberTableTests
         Assert.Equal(48, System.Runtime.CompilerServices.Unsafe.SizeOf<MemberSlot>());
 
     private static NodeIdentity Identity(string name) =>
-        NodeIdentity.Of(new Alive(1, Encoding.UTF8.GetBytes(name), GossipAddress.IPv4(10, 0, 0, 1, 7946), default, VersionVector.Consul));
+        NodeIdentity.From(new Alive(1, Encoding.UTF8.GetBytes(name), GossipAddress.IPv4(10, 0, 0, 1, 7946), default, VersionVector.Consul));
 }

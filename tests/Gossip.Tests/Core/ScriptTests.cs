@@ -25,14 +25,14 @@ public sealed class ScriptTests
 
     private static string Run(string script)
     {
-        ScriptBed bed = new();
+        ScriptFixture fixture = new();
         StringBuilder actual = new();
         foreach (string line in script.TrimEnd('\n').Split('\n'))
         {
             if (line.StartsWith("> ", StringComparison.Ordinal))
             {
                 actual.Append(line).Append('\n');
-                string trace = bed.Run(line[2..]);
+                string trace = fixture.Run(line[2..]);
                 if (trace.Length > 0) actual.Append(trace).Append('\n');
             }
             else if (line.Length == 0 || line.StartsWith('#'))

@@ -14,7 +14,7 @@ public sealed class VivaldiTests
     public void Reference_run_is_reproduced()
     {
         VivaldiClient client = new(new SeededRandom(1));
-        PeerPlace a = default, b = default;
+        PeerCoordinate a = default, b = default;
         Step(client, ref a, A, 25, 1.4530221, -0.0006298077742674442, 0.00001, 0.0009503835458120393, 0.003801534183248157, 49.762504, 39.052827);
         Step(client, ref b, B, 12, 1.5, -0.0011767286833495952, 0.00001, -0.0020324906325576175, 0.003260278583750535, 51.282069, 32.900108);
         Step(client, ref a, A, 90, 1.3176475965909091, -0.0003998158488828287, 0.000075041490435569, -0.00356702182264016, -0.001425225130221149, 58.723669, 31.575783);
@@ -27,22 +27,22 @@ public sealed class VivaldiTests
     public void Invalid_measurements_are_rejected()
     {
         VivaldiClient client = new(new SeededRandom(1));
-        PeerPlace place = default;
+        PeerCoordinate peer = default;
         VivaldiCoordinate broken = A;
         broken.Vec[3] = double.NaN;
-        Assert.False(client.TryUpdate(ref place, broken, TimeSpan.FromMilliseconds(5)));
-        Assert.False(client.TryUpdate(ref place, A, TimeSpan.FromMilliseconds(-1)));
-        Assert.False(client.TryUpdate(ref place, A, TimeSpan.FromSeconds(10.1)));
-        Assert.True(client.TryUpdate(ref place, A, TimeSpan.Zero));
-        Assert.True(client.TryUpdate(ref place, A, TimeSpan.FromSeconds(10)));
+        Assert.False(client.TryUpdate(ref peer, broken, TimeSpan.FromMilliseconds(5)));
+        Assert.False(client.TryUpdate(ref peer, A, TimeSpan.FromMilliseconds(-1)));
+        Assert.False(client.TryUpdate(ref peer, A, TimeSpan.FromSeconds(10.1)));
+        Assert.True(client.TryUpdate(ref peer, A, TimeSpan.Zero));
+        Assert.True(client.TryUpdate(ref peer, A, TimeSpan.FromSeconds(10)));
     }
 
     [Fact]
     public void Two_nodes_at_one_place_are_pushed_apart()
     {
         VivaldiClient client = new(new SeededRandom(1));
-        PeerPlace place = default;
-        Assert.True(client.TryUpdate(ref place, CoordinateMath.Origin, TimeSpan.FromMilliseconds(20)));
+        PeerCoordinate peer = default;
+        Assert.True(client.TryUpdate(ref peer, CoordinateMath.Origin, TimeSpan.FromMilliseconds(20)));
         Assert.True(CoordinateMath.RawDistance(client.Own, CoordinateMath.Origin) > 0.001);
     }
 
@@ -50,19 +50,20 @@ public sealed class VivaldiTests
     public void Invalid_coordinate_is_reset()
     {
         VivaldiClient client = new(new SeededRandom(1));
-        PeerPlace place = default;
+        PeerCoordinate peer = default;
         VivaldiCoordinate far = A;
         far.Vec[0] = double.MaxValue;
-        Assert.True(client.TryUpdate(ref place, far, TimeSpan.FromMilliseconds(5)));
+        Assert.True(client.TryUpdate(ref peer, far, TimeSpan.FromMilliseconds(5)));
         Assert.Equal(1, client.Resets);
         Assert.True(CoordinateMath.IsValid(client.Own));
     }
 
     private static void Step(
-        VivaldiClient client, ref PeerPlace place, in VivaldiCoordinate other, double ms, double error, double adjustment, double height,
+        VivaldiClient client, ref PeerCoordinate peer, in VivaldiCoordinate other, double ms, double error, double adjustment,
+        double height,
         double first, double fourth, double toA, double toB)
     {
-        Assert.True(client.TryUpdate(ref place, other, TimeSpan.FromMilliseconds(ms)));
+        Assert.True(client.TryUpdate(ref peer, other, TimeSpan.FromMilliseconds(ms)));
         VivaldiCoordinate own = client.Own;
         Assert.Equal(error, own.Error, 1e-15);
         Assert.Equal(adjustment, own.Adjustment, 1e-15);

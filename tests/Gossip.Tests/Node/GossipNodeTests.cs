@@ -10,31 +10,31 @@ namespace Consul.Fast.Gossip.Tests.Node;
 /// <summary>Tests complete gossip nodes over loopback sockets.</summary>
 public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly NodeBed _bed = new(output);
+    private readonly NodeFixture _fixture = new(output);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => _bed.StopAsync();
+    public Task DisposeAsync() => _fixture.StopAsync();
 
     [Fact]
     public async Task Joined_nodes_see_each_other_and_their_tags()
     {
-        GossipNode[] nodes = await _bed.PoolAsync(3);
+        GossipNode[] nodes = await _fixture.PoolAsync(3);
         foreach (GossipNode node in nodes)
         {
             Assert.Equal(["a", "b", "c"], node.Members.Select(static member => member.Name));
             Assert.Equal(["a", "b", "c"], node.Members.Select(static member => member.Tag("zone")));
         }
 
-        Assert.Equal("3", (await NodeBed.InTime(nodes[0].StatisticsAsync(), "StatisticsAsync"))["members"]);
+        Assert.Equal("3", (await NodeFixture.InTime(nodes[0].StatisticsAsync(), "StatisticsAsync"))["members"]);
     }
 
     [Fact]
     public async Task Join_to_a_closed_port_fails()
     {
-        GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a"));
         IPEndPoint closed = Loopback.ClosedPort();
-        JoinReport report = await NodeBed.InTime(node.JoinAsync([new JoinAddress(closed)]), "join");
+        JoinReport report = await NodeFixture.InTime(node.JoinAsync([new JoinAddress(closed)]), "join");
         JoinFailure failure = Assert.Single(report.Failures);
         Assert.Equal((0, closed), (report.Joined, failure.Address));
         Assert.Equal($"dial tcp {closed}: connect: connection refused", failure.Reason);
@@ -43,28 +43,29 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Events_reach_all_members_and_queries_get_responses()
     {
-        GossipNode[] nodes = await _bed.PoolAsync(3);
-        Assert.Null(await NodeBed.InTime(nodes[0].FireEventAsync("deploy", NodeBed.Bytes("v2"), canCoalesce: false), "FireEventAsync"));
+        GossipNode[] nodes = await _fixture.PoolAsync(3);
+        Assert.Null(
+            await NodeFixture.InTime(nodes[0].FireEventAsync("deploy", NodeFixture.Bytes("v2"), canCoalesce: false), "FireEventAsync"));
         foreach (GossipNode node in nodes)
         {
-            UserPoolEvent fired = await NodeBed.EventAsync<UserPoolEvent>(node, static e => e.Name == "deploy");
+            UserPoolEvent fired = await NodeFixture.EventAsync<UserPoolEvent>(node, static e => e.Name == "deploy");
             Assert.Equal("v2", Encoding.UTF8.GetString(fired.Payload.Span));
         }
 
-        PoolQuery? query = await NodeBed.InTime(nodes[1].QueryAsync(new PoolQueryRequest("load", default) { Tags = [new("zone", "^[ac]$")], WantsAck = true }), "QueryAsync");
+        PoolQuery? query = await NodeFixture.InTime(nodes[1].QueryAsync(new PoolQueryRequest("load", default) { Tags = [new("zone", "^[ac]$")], WantsAck = true }), "QueryAsync");
         Assert.NotNull(query);
         foreach (GossipNode node in new[] { nodes[0], nodes[2] })
         {
-            QueryPoolEvent asked = await NodeBed.EventAsync<QueryPoolEvent>(node, static e => e.Name == "load");
-            Assert.Equal("b", asked.From);
-            Assert.Null(await NodeBed.InTime(asked.RespondAsync(NodeBed.Bytes("0.5")), "RespondAsync"));
-            Assert.NotNull(await NodeBed.InTime(asked.RespondAsync(NodeBed.Bytes("0.5")), "RespondAsync"));
+            QueryPoolEvent requested = await NodeFixture.EventAsync<QueryPoolEvent>(node, static e => e.Name == "load");
+            Assert.Equal("b", requested.From);
+            Assert.Null(await NodeFixture.InTime(requested.RespondAsync(NodeFixture.Bytes("0.5")), "RespondAsync"));
+            Assert.NotNull(await NodeFixture.InTime(requested.RespondAsync(NodeFixture.Bytes("0.5")), "RespondAsync"));
         }
 
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        HashSet<string> answers = [];
-        await foreach (PoolAnswer answer in query.Answers.ReadAllAsync(limit.Token)) answers.Add(answer.From);
-        Assert.Equal(["a", "c"], answers.Order());
+        HashSet<string> responses = [];
+        await foreach (PoolQueryResponse response in query.Responses.ReadAllAsync(limit.Token)) responses.Add(response.From);
+        Assert.Equal(["a", "c"], responses.Order());
         List<string> acks = [];
         await foreach (string ack in query.Acks.ReadAllAsync(limit.Token)) acks.Add(ack);
         Assert.Equal(["a", "c"], acks.Order());
@@ -73,46 +74,46 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task A_stopped_node_is_marked_failed_and_can_be_pruned()
     {
-        GossipNode[] nodes = await _bed.PoolAsync(3);
+        GossipNode[] nodes = await _fixture.PoolAsync(3);
         await nodes[2].DisposeAsync();
-        await Until.True(() => NodeBed.StatusOf(nodes[0], "c") == MemberStatus.Failed, "failure seen by a");
-        await Until.True(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.Failed, "failure seen by b");
-        Assert.True(await NodeBed.InTime(nodes[0].ForceLeaveAsync("c", prune: true), "ForceLeaveAsync"));
-        await Until.True(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.None, "pruned");
+        await Until.True(() => NodeFixture.GetStatus(nodes[0], "c") == MemberStatus.Failed, "failure seen by a");
+        await Until.True(() => NodeFixture.GetStatus(nodes[1], "c") == MemberStatus.Failed, "failure seen by b");
+        Assert.True(await NodeFixture.InTime(nodes[0].ForceLeaveAsync("c", prune: true), "ForceLeaveAsync"));
+        await Until.True(() => NodeFixture.GetStatus(nodes[1], "c") == MemberStatus.None, "pruned");
     }
 
     [Fact]
     public async Task A_node_that_leaves_is_left_not_failed()
     {
-        GossipNode[] nodes = await _bed.PoolAsync(3);
-        Assert.True(await NodeBed.InTime(nodes[1].LeaveAsync(), "LeaveAsync"));
+        GossipNode[] nodes = await _fixture.PoolAsync(3);
+        Assert.True(await NodeFixture.InTime(nodes[1].LeaveAsync(), "LeaveAsync"));
         await nodes[1].DisposeAsync();
-        await Until.True(() => NodeBed.StatusOf(nodes[0], "b") == MemberStatus.Left, "left at a");
-        await Until.True(() => NodeBed.StatusOf(nodes[2], "b") == MemberStatus.Left, "left at c");
+        await Until.True(() => NodeFixture.GetStatus(nodes[0], "b") == MemberStatus.Left, "left at a");
+        await Until.True(() => NodeFixture.GetStatus(nodes[2], "b") == MemberStatus.Left, "left at c");
     }
 
     [Fact]
     public async Task New_tags_spread()
     {
-        GossipNode[] nodes = await _bed.PoolAsync(2);
-        Assert.True(await NodeBed.InTime(nodes[0].UpdateTagsAsync([new("zone", "moved")]), "UpdateTagsAsync"));
+        GossipNode[] nodes = await _fixture.PoolAsync(2);
+        Assert.True(await NodeFixture.InTime(nodes[0].UpdateTagsAsync([new("zone", "moved")]), "UpdateTagsAsync"));
         await Until.True(() => nodes[1].Members[0].Tag("zone") == "moved", "new tags");
-        Assert.False(await NodeBed.InTime(nodes[0].UpdateTagsAsync([new("zone", new string('x', 600))]), "UpdateTagsAsync"));
+        Assert.False(await NodeFixture.InTime(nodes[0].UpdateTagsAsync([new("zone", new string('x', 600))]), "UpdateTagsAsync"));
     }
 
     [Fact]
     public async Task Keys_are_rotated_through_the_pool()
     {
         GossipKey first = GossipKey.Generate(), second = GossipKey.Generate(16);
-        GossipNode[] nodes = await _bed.PoolAsync(3, () => new Keyring(first));
-        GossipNode stranger = await _bed.StartAsync(NodeBed.Options("z"));
-        Assert.Equal(0, (await NodeBed.JoinAsync(stranger, nodes[0])).Joined);
+        GossipNode[] nodes = await _fixture.PoolAsync(3, () => new Keyring(first));
+        GossipNode stranger = await _fixture.StartAsync(NodeFixture.Options("z"));
+        Assert.Equal(0, (await NodeFixture.JoinAsync(stranger, nodes[0])).Joined);
 
-        Assert.Equal(0, (await NodeBed.InTime(nodes[0].InstallKeyAsync(second), "InstallKeyAsync"))!.Errors);
-        Assert.Equal(0, (await NodeBed.InTime(nodes[1].UseKeyAsync(second), "UseKeyAsync"))!.Errors);
-        Assert.Equal(0, (await NodeBed.InTime(nodes[2].RemoveKeyAsync(first), "RemoveKeyAsync"))!.Errors);
-        KeyReport list = (await NodeBed.InTime(nodes[0].ListKeysAsync(), "ListKeysAsync"))!;
-        Assert.Equal(3, list.Answers);
+        Assert.Equal(0, (await NodeFixture.InTime(nodes[0].InstallKeyAsync(second), "InstallKeyAsync"))!.Errors);
+        Assert.Equal(0, (await NodeFixture.InTime(nodes[1].UseKeyAsync(second), "UseKeyAsync"))!.Errors);
+        Assert.Equal(0, (await NodeFixture.InTime(nodes[2].RemoveKeyAsync(first), "RemoveKeyAsync"))!.Errors);
+        KeyReport list = (await NodeFixture.InTime(nodes[0].ListKeysAsync(), "ListKeysAsync"))!;
+        Assert.Equal(3, list.ResponseCount);
         Assert.Equal(3, Assert.Single(list.PrimaryKeys, pair => pair.Key == second.ToBase64()).Value);
         Assert.DoesNotContain(first.ToBase64(), list.Keys.Keys);
     }
@@ -123,17 +124,17 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
         string path = Path.Combine(Path.GetTempPath(), $"gossip-snapshot-{Guid.NewGuid():N}");
         try
         {
-            GossipNode first = await _bed.StartAsync(NodeBed.Options("a"));
+            GossipNode first = await _fixture.StartAsync(NodeFixture.Options("a"));
             IPEndPoint bind = new(Loopback.PrivateAddress(), 0);
-            GossipNode second = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path, Bind = bind });
-            Assert.Equal(1, (await NodeBed.JoinAsync(second, first)).Joined);
+            GossipNode second = await _fixture.StartAsync(NodeFixture.Options("b") with { SnapshotPath = path, Bind = bind });
+            Assert.Equal(1, (await NodeFixture.JoinAsync(second, first)).Joined);
             await Until.True(() => second.Members.Count == 2, "joined");
             await second.DisposeAsync();
-            GossipNode again = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path, Bind = second.Bound });
-            await Until.True(() => NodeBed.StatusOf(again, "a") == MemberStatus.Alive, "rejoined");
-            await Until.True(() => NodeBed.StatusOf(first, "b") == MemberStatus.Alive, "seen again");
+            GossipNode again = await _fixture.StartAsync(NodeFixture.Options("b") with { SnapshotPath = path, Bind = second.Bound });
+            await Until.True(() => NodeFixture.GetStatus(again, "a") == MemberStatus.Alive, "rejoined");
+            await Until.True(() => NodeFixture.GetStatus(first, "b") == MemberStatus.Alive, "seen again");
 
-            Assert.True(await NodeBed.InTime(again.LeaveAsync(), "LeaveAsync"));
+            Assert.True(await NodeFixture.InTime(again.LeaveAsync(), "LeaveAsync"));
             await again.DisposeAsync();
             Assert.Contains("leave\n", await File.ReadAllTextAsync(path), StringComparison.Ordinal);
         }

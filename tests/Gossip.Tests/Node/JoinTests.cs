@@ -9,28 +9,29 @@ namespace Consul.Fast.Gossip.Tests.Node;
 /// <summary>Tests how a join reports the addresses that failed, and that a join always completes.</summary>
 public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private readonly NodeBed _bed = new(output);
+    private readonly NodeFixture _fixture = new(output);
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => _bed.StopAsync();
+    public Task DisposeAsync() => _fixture.StopAsync();
 
     [Fact]
     public async Task Addresses_are_tried_in_order_and_failures_are_reported()
     {
-        GossipNode node = await _bed.StartAsync(NodeBed.Options("a")), other = await _bed.StartAsync(NodeBed.Options("b"));
-        IPEndPoint nobody = new(IPAddress.Loopback, 1);
-        JoinReport report = await NodeBed.InTime(node.JoinAsync([new(nobody), new(other.Advertised, "b"), new(nobody)]), "join");
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a")), other = await _fixture.StartAsync(NodeFixture.Options("b"));
+        IPEndPoint unreachable = new(IPAddress.Loopback, 1);
+        JoinReport report = await NodeFixture.InTime(
+            node.JoinAsync([new(unreachable), new(other.Advertised, "b"), new(unreachable)]), "join");
         Assert.Equal(1, report.Joined);
-        Assert.Equal([nobody, nobody], report.Failures.Select(static failure => failure.Address));
-        Assert.All(report.Failures, failure => Assert.Equal($"dial tcp {nobody}: connect: connection refused", failure.Reason));
+        Assert.Equal([unreachable, unreachable], report.Failures.Select(static failure => failure.Address));
+        Assert.All(report.Failures, failure => Assert.Equal($"dial tcp {unreachable}: connect: connection refused", failure.Reason));
     }
 
     [Fact]
     public async Task Encrypted_and_unencrypted_nodes_cannot_join()
     {
-        GossipNode plain = await _bed.StartAsync(NodeBed.Options("a"));
-        GossipNode secret = await _bed.StartAsync(NodeBed.Options("b", new Keyring(GossipKey.Generate())));
+        GossipNode plain = await _fixture.StartAsync(NodeFixture.Options("a"));
+        GossipNode secret = await _fixture.StartAsync(NodeFixture.Options("b", new Keyring(GossipKey.Generate())));
         Assert.Equal("Remote state is encrypted and encryption is not configured", await ReasonAsync(plain, secret.Advertised));
         Assert.Equal("Encryption is configured but remote state is not encrypted", await ReasonAsync(secret, plain.Advertised));
     }
@@ -38,8 +39,8 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Local_merge_rejection_is_reported_with_its_reason()
     {
-        GossipNode strict = await _bed.StartAsync(NodeBed.Options("a") with { Admission = new OnlyMyself() });
-        GossipNode other = await _bed.StartAsync(NodeBed.Options("b"));
+        GossipNode strict = await _fixture.StartAsync(NodeFixture.Options("a") with { Admission = new OnlyMyself() });
+        GossipNode other = await _fixture.StartAsync(NodeFixture.Options("b"));
         Assert.Equal("Member 'b' is not wanted", await ReasonAsync(strict, other.Advertised));
         Assert.Single(strict.Members);
     }
@@ -48,8 +49,8 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task An_unresponsive_peer_times_out()
     {
         using Listener mute = new();
-        GossipNodeOptions options = NodeBed.Options("a");
-        GossipNode node = await _bed.StartAsync(options with
+        GossipNodeOptions options = NodeFixture.Options("a");
+        GossipNode node = await _fixture.StartAsync(options with
         {
             Swim = options.Swim with { StreamTimeout = TimeSpan.FromMilliseconds(300) },
         });
@@ -62,7 +63,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_peer_that_hangs_up_is_reported_as_EOF()
     {
         using Listener mute = new();
-        GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a"));
         Task<string> reason = ReasonAsync(node, mute.Address);
         await mute.HangUpAsync();
         Assert.Equal("EOF", await reason);
@@ -72,29 +73,29 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Pending_operations_are_cancelled_when_the_node_stops()
     {
         using Listener mute = new();
-        GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a"));
         Task<JoinReport> join = node.JoinAsync([new JoinAddress(mute.Address)]);
-        PoolQuery? query = await NodeBed.InTime(node.QueryAsync(new PoolQueryRequest("q", default)), "query");
+        PoolQuery? query = await NodeFixture.InTime(node.QueryAsync(new PoolQueryRequest("q", default)), "query");
         await mute.ConnectedAsync();
         await node.DisposeAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeBed.InTime(join, "join"));
-        Assert.False(await NodeBed.InTime(query!.Answers.WaitToReadAsync().AsTask(), "answers"));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeBed.InTime(node.StatisticsAsync(), "statistics"));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeBed.InTime(node.LeaveAsync(), "leave"));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeFixture.InTime(join, "join"));
+        Assert.False(await NodeFixture.InTime(query!.Responses.WaitToReadAsync().AsTask(), "answers"));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeFixture.InTime(node.StatisticsAsync(), "statistics"));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => NodeFixture.InTime(node.LeaveAsync(), "leave"));
     }
 
     [Fact]
     public async Task Join_fails_after_leave()
     {
-        GossipNode node = await _bed.StartAsync(NodeBed.Options("a")), other = await _bed.StartAsync(NodeBed.Options("b"));
-        Assert.True(await NodeBed.InTime(node.LeaveAsync(), "leave"));
+        GossipNode node = await _fixture.StartAsync(NodeFixture.Options("a")), other = await _fixture.StartAsync(NodeFixture.Options("b"));
+        Assert.True(await NodeFixture.InTime(node.LeaveAsync(), "leave"));
         Assert.Equal("Serf can't join after Leave or Shutdown", await ReasonAsync(node, other.Advertised));
-        Assert.False(await NodeBed.InTime(node.LeaveAsync(), "second leave"));
+        Assert.False(await NodeFixture.InTime(node.LeaveAsync(), "second leave"));
     }
 
     private static async Task<string> ReasonAsync(GossipNode node, IPEndPoint address)
     {
-        JoinReport report = await NodeBed.InTime(node.JoinAsync([new JoinAddress(address)]), "join");
+        JoinReport report = await NodeFixture.InTime(node.JoinAsync([new JoinAddress(address)]), "join");
         Assert.Equal(0, report.Joined);
         return Assert.Single(report.Failures).Reason;
     }
@@ -113,13 +114,13 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
 
         public IPEndPoint Address => (IPEndPoint)_listener.LocalEndpoint;
 
-        public Task<Socket> ConnectedAsync() => NodeBed.InTime(_accepted, "connection");
+        public Task<Socket> ConnectedAsync() => NodeFixture.InTime(_accepted, "connection");
 
         /// <summary>Reads the request, then closes the connection gracefully.</summary>
         public async Task HangUpAsync()
         {
             using Socket socket = await ConnectedAsync();
-            Assert.True(await NodeBed.InTime(socket.ReceiveAsync(new byte[65536]), "request") > 0);
+            Assert.True(await NodeFixture.InTime(socket.ReceiveAsync(new byte[65536]), "request") > 0);
             socket.Shutdown(SocketShutdown.Both);
         }
 

@@ -31,9 +31,9 @@ public sealed class NodeAllocationTests
     [InlineData(true)]
     public Task Packets_between_sockets_cost_no_allocation(bool encrypted) => OwnProcess.RunAsync(encrypted, static async encrypted =>
     {
-        NodeBed bed = new(output: null);
+        NodeFixture fixture = new(output: null);
         GossipKey key = GossipKey.Generate();
-        GossipNode[] nodes = await bed.PoolAsync(3, encrypted ? () => new Keyring(key) : null, static options => options with
+        GossipNode[] nodes = await fixture.PoolAsync(3, encrypted ? () => new Keyring(key) : null, static options => options with
         {
             // Use a probe timeout that suits a loaded machine: a suspicion is a new update, and storing it allocates.
             Swim = options.Swim with { ProbeInterval = TimeSpan.FromMilliseconds(100), ProbeTimeout = TimeSpan.FromMilliseconds(100) },
@@ -48,27 +48,27 @@ public sealed class NodeAllocationTests
         long least = long.MaxValue;
         for (int run = 0; run < 40 && least > NoiseMax; run++)
         {
-            long packets = PacketsOf(nodes);
+            long packets = GetPackets(nodes);
             long before = GC.GetTotalAllocatedBytes(precise: true);
             Exchange(socket, ping, Rounds);
             long allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
-            packets = PacketsOf(nodes) - packets;
+            packets = GetPackets(nodes) - packets;
             Assert.True(packets >= PacketsMin, $"{packets} packets only");
             least = Math.Min(least, allocated);
         }
 
-        await bed.StopAsync();
+        await fixture.StopAsync();
         Assert.True(least <= NoiseMax, $"{least} bytes");
     });
 
     /// <summary>Returns the total number of packets that the nodes have received and sent.</summary>
-    private static long PacketsOf(GossipNode[] nodes) =>
+    private static long GetPackets(GossipNode[] nodes) =>
         nodes.Sum(static node => node.PacketCounts.Received) + nodes.Sum(static node => node.PacketsSent);
 
     /// <summary>Encodes a packet with a ping, an indirect ping, and updates that the node already has.</summary>
     private static byte[] Encode(PacketWriter writer, IPEndPoint own, GossipNode other)
     {
-        GossipAddress from = AddressForms.From(own), target = AddressForms.From(other.Advertised);
+        GossipAddress from = AddressConversion.From(own), target = AddressConversion.From(other.Advertised);
         byte[] client = "client"u8.ToArray(), name = "b"u8.ToArray();
         writer.Begin();
         writer.Add(new Ping(7, "a"u8.ToArray(), from, client));
@@ -81,12 +81,12 @@ public sealed class NodeAllocationTests
 
     private static void Exchange(Socket socket, byte[] packet, int rounds)
     {
-        Span<byte> answer = stackalloc byte[2048];
+        Span<byte> response = stackalloc byte[2048];
         for (int i = 0; i < rounds; i++)
         {
             socket.Send(packet);
-            Assert.True(socket.Receive(answer) > 0, "own acknowledgement");
-            Assert.True(socket.Receive(answer) > 0, "relayed acknowledgement");
+            Assert.True(socket.Receive(response) > 0, "own acknowledgement");
+            Assert.True(socket.Receive(response) > 0, "relayed acknowledgement");
         }
     }
 }

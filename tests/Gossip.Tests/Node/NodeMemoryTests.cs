@@ -24,7 +24,7 @@ public sealed class NodeMemoryTests
         // A node allocates its buffers some time after startup, so they are measured together with the members.
         long before = OwnProcess.Held();
         // Use a null logger, so that retained log lines are not counted.
-        await using GossipNode node = await GossipNode.StartAsync(NodeBed.Options("a") with { EventsMax = 16 }, NullLogger.Instance);
+        await using GossipNode node = await GossipNode.StartAsync(NodeFixture.Options("a") with { EventsMax = 16 }, NullLogger.Instance);
         await SendStateAsync(node);
         await Until.True(() => node.Members.Count == Members + 1, "all members");
         Assert.Equal(Members + 1, node.Members.Select(static member => member.Name).Distinct().Count());
@@ -36,7 +36,7 @@ public sealed class NodeMemoryTests
     private static async Task SendStateAsync(GossipNode node)
     {
         WireSettings wire = new();
-        PushNodeState[] nodes = [.. Enumerable.Range(0, Members).Select(StateOf)];
+        PushNodeState[] nodes = [.. Enumerable.Range(0, Members).Select(GetState)];
         StreamMessageWriter writer = new(wire, null);
         PushPullState state = new(IsJoin: true, nodes, HasUserState: false, default);
         using TcpClient client = new();
@@ -50,7 +50,7 @@ public sealed class NodeMemoryTests
         }
     }
 
-    private static PushNodeState StateOf(int index)
+    private static PushNodeState GetState(int index)
     {
         KeyValuePair<string, string>[] tags =
         [

@@ -8,9 +8,9 @@ internal sealed class OnlyMyself : IPoolAdmission
 {
     public bool Admits(Member candidate) => candidate.Name == "a";
 
-    public bool AdmitsMerge(IReadOnlyList<Member> members) => MergeRefusal(members) is null;
+    public bool AdmitsMerge(IReadOnlyList<Member> members) => ValidateMerge(members) is null;
 
-    public string? MergeRefusal(IReadOnlyList<Member> members)
+    public string? ValidateMerge(IReadOnlyList<Member> members)
     {
         string? stranger = members.FirstOrDefault(static member => member.Name != "a")?.Name;
         return stranger is null ? null : $"Member '{stranger}' is not wanted";

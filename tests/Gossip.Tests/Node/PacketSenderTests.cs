@@ -23,7 +23,7 @@ public sealed class PacketSenderTests : IDisposable
     public void Acks_refutations_and_probes_are_sent_first()
     {
         Add(Urgency.Gossip, 1);
-        Add(Urgency.Answer, 2);
+        Add(Urgency.ProbeResponse, 2);
         Add(Urgency.Response, 3);
         Add(Urgency.Refutation, 4);
         _sender.Flush();
@@ -37,7 +37,7 @@ public sealed class PacketSenderTests : IDisposable
         Add(Urgency.Gossip, 1);
         _sender.Flush();
         for (int i = 0; i < 600; i++) Add(Urgency.Gossip, 2);
-        Add(Urgency.Answer, 3);
+        Add(Urgency.ProbeResponse, 3);
         Assert.Equal(600 - 512, _sender.Dropped);
         TaskCompletionSource gate = _endpoint.Gate;
         _endpoint.Gate = null;
@@ -57,14 +57,14 @@ public sealed class PacketSenderTests : IDisposable
         sender.Add(Urgency.Probe, PeerAddress.From(real.LocalEndPoint), [1], 76);
         sender.Add(Urgency.Probe, PeerAddress.From(new IPEndPoint(IPAddress.IPv6Loopback, 9)), [1], 77);
         sender.Flush();
-        Assert.True(sender.TryTakeUnsentPing(out uint seqNo, out bool isLocalFault));
-        Assert.Equal((77u, false), (seqNo, isLocalFault));
+        Assert.True(sender.TryTakeUnsentPing(out uint seqNo, out bool isLocalError));
+        Assert.Equal((77u, false), (seqNo, isLocalError));
         Assert.False(sender.TryTakeUnsentPing(out _, out _));
         real.Dispose();
         sender.Add(Urgency.Probe, s_peer, [1], 78);
         sender.Flush();
-        Assert.True(sender.TryTakeUnsentPing(out seqNo, out isLocalFault));
-        Assert.Equal((78u, true), (seqNo, isLocalFault));
+        Assert.True(sender.TryTakeUnsentPing(out seqNo, out isLocalError));
+        Assert.Equal((78u, true), (seqNo, isLocalError));
     }
 
     private void Add(Urgency urgency, byte mark, uint ping = 0) => _sender.Add(urgency, s_peer, [mark], ping);

@@ -12,9 +12,9 @@ public sealed class SaturatedPoolTests
     public Task Live_members_stay_alive_and_a_stopped_member_fails() => OwnProcess.RunAsync(static async () =>
     {
         await using GossipNode a = await StartAsync("a"), b = await StartAsync("b"), c = await StartAsync("c");
-        await NodeBed.JoinAsync(b, a);
-        await NodeBed.JoinAsync(c, a);
-        await NodeBed.JoinAsync(c, b);
+        await NodeFixture.JoinAsync(b, a);
+        await NodeFixture.JoinAsync(c, a);
+        await NodeFixture.JoinAsync(c, b);
         await Until.True(() => new[] { a, b, c }.All(static node => node.Members.Count == 3), "all members known");
 
         await SaturatedPool.RunAsync(() =>
@@ -22,15 +22,16 @@ public sealed class SaturatedPoolTests
             // The loop stops immediately; the rest of the disposal waits for the pool.
             _ = c.DisposeAsync().AsTask();
             SaturatedPool.WaitUntil(
-                () => NodeBed.StatusOf(a, "c") == MemberStatus.Failed && NodeBed.StatusOf(b, "c") == MemberStatus.Failed, "c to fail");
+                () => NodeFixture.GetStatus(a, "c") == MemberStatus.Failed && NodeFixture.GetStatus(b, "c") == MemberStatus.Failed,
+                "c to fail");
             foreach (GossipNode node in new[] { a, b })
             {
-                Assert.Equal(MemberStatus.Alive, NodeBed.StatusOf(node, "a"));
-                Assert.Equal(MemberStatus.Alive, NodeBed.StatusOf(node, "b"));
+                Assert.Equal(MemberStatus.Alive, NodeFixture.GetStatus(node, "a"));
+                Assert.Equal(MemberStatus.Alive, NodeFixture.GetStatus(node, "b"));
             }
         });
     });
 
     private static Task<GossipNode> StartAsync(string name) =>
-        GossipNode.StartAsync(NodeBed.Options(name) with { Swim = SwimOptions.ConsulLan }, NullLogger.Instance);
+        GossipNode.StartAsync(NodeFixture.Options(name) with { Swim = SwimOptions.ConsulLan }, NullLogger.Instance);
 }

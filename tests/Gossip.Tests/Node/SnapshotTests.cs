@@ -153,13 +153,13 @@ public sealed class SnapshotTests : IDisposable
     public void An_unusable_path_is_reported()
     {
         Directory.CreateDirectory(File1);
-        IOException fault = Assert.Throws<IOException>(() => Open());
-        Assert.StartsWith("failed to open snapshot: ", fault.Message, StringComparison.Ordinal);
+        IOException ex = Assert.Throws<IOException>(() => Open());
+        Assert.StartsWith("failed to open snapshot: ", ex.Message, StringComparison.Ordinal);
         string below = Path.Combine(_folder, "file");
         File.WriteAllText(below, "");
         below = Path.Combine(below, "snapshot");
-        fault = Assert.Throws<IOException>(() => Snapshot.Open(below, rejoinAfterLeave: false, _log));
-        Assert.Equal($"failed to open snapshot: open {below}: file exists", fault.Message);
+        ex = Assert.Throws<IOException>(() => Snapshot.Open(below, rejoinAfterLeave: false, _log));
+        Assert.Equal($"failed to open snapshot: open {below}: file exists", ex.Message);
     }
 
     private Task FireAsync(Snapshot snapshot)

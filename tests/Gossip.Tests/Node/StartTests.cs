@@ -17,16 +17,16 @@ public sealed class StartTests
     [Fact]
     public async Task Peer_heard_before_startup_is_not_mistaken_for_the_local_node()
     {
-        GossipNodeOptions options = NodeBed.Options("self");
+        GossipNodeOptions options = NodeFixture.Options("self");
         using IDatagramEndpoint endpoint = DatagramEndpoint.Bind(new DatagramOptions { LocalEndPoint = options.Bind }, NullLogger.Instance);
         using Socket peer = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         peer.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        peer.SendTo(News("other", (IPEndPoint)peer.LocalEndPoint!), endpoint.LocalEndPoint);
+        peer.SendTo(CreateAliveMessage("other", (IPEndPoint)peer.LocalEndPoint!), endpoint.LocalEndPoint);
         GossipCoreSettings settings = new(
-            options.Swim, options.Serf, "self"u8.ToArray(), AddressForms.From(endpoint.LocalEndPoint), [], VersionVector.Consul,
+            options.Swim, options.Serf, "self"u8.ToArray(), AddressConversion.From(endpoint.LocalEndPoint), [], VersionVector.Consul,
             (ushort)endpoint.LocalEndPoint.Port, Seed: 1);
         await using NodeLoop loop = new(options, settings, endpoint, snapshot: null, NullLogger.Instance);
-        await NodeBed.InTime(Task.Run(async () =>
+        await NodeFixture.InTime(Task.Run(async () =>
         {
             await loop.StartAsync();
             return true;
@@ -35,11 +35,11 @@ public sealed class StartTests
         Assert.Equal(["other", "self"], loop.Members.Keys.Order(StringComparer.Ordinal));
     }
 
-    private static byte[] News(string name, IPEndPoint address)
+    private static byte[] CreateAliveMessage(string name, IPEndPoint address)
     {
         PacketWriter writer = new(new WireSettings(), cipher: null);
         writer.Begin();
-        writer.Add(new Alive(7, System.Text.Encoding.UTF8.GetBytes(name), AddressForms.From(address), default, VersionVector.Consul));
+        writer.Add(new Alive(7, System.Text.Encoding.UTF8.GetBytes(name), AddressConversion.From(address), default, VersionVector.Consul));
         Assert.True(writer.TryEnd(checksum: true, out ReadOnlyMemory<byte> packet));
         return packet.ToArray();
     }

@@ -22,10 +22,10 @@ public sealed class AllocationTests
         PacketWriter writer = new(settings, cipher);
         PacketReader reader = new(settings, cipher);
         Memory<byte> datagram = new byte[WireLimits.DatagramBytesMax];
-        byte[] first = new VectorWalk(Vector.Of("ml-01-ping")).Leaves[0];
-        byte[] ack = new VectorWalk(Vector.Of("ml-02-ack-coordinate")).Leaves[0];
-        byte[] alive = new VectorWalk(Vector.Of("consul-06-lan-alive-server-client")).Leaves[0];
-        byte[] user = new VectorWalk(Vector.Of("serf-03-crc-user-event")).Leaves[0];
+        byte[] first = new VectorWalk(Vector.Create("ml-01-ping")).Leaves[0];
+        byte[] ack = new VectorWalk(Vector.Create("ml-02-ack-coordinate")).Leaves[0];
+        byte[] alive = new VectorWalk(Vector.Create("consul-06-lan-alive-server-client")).Leaves[0];
+        byte[] user = new VectorWalk(Vector.Create("serf-03-crc-user-event")).Leaves[0];
         int read = 0;
         for (int i = 0; i < 50; i++) read = Run(writer, reader, datagram, first, ack, alive, user);
         Assert.Equal(4, read);
@@ -38,7 +38,7 @@ public sealed class AllocationTests
         WireSettings settings = new() { Keyring = new Keyring(Vector.K2) };
         using GossipCipher cipher = new(settings.Keyring);
         PacketReader reader = new(settings, cipher);
-        byte[] foreign = Vector.Of("enc-01-k1-packet-ping").Bytes;
+        byte[] foreign = Vector.Create("enc-01-k1-packet-ping").Bytes;
         for (int i = 0; i < 50; i++) reader.Open(foreign);
         Assert.Equal(0, Quietest(() => reader.Open(foreign)));
     }
@@ -46,7 +46,7 @@ public sealed class AllocationTests
     [Fact]
     public void States_are_decoded_without_allocation_once_warm()
     {
-        byte[] state = new VectorWalk(Vector.Of("consul-05-lan-pushpull-with-events")).Leaves[0];
+        byte[] state = new VectorWalk(Vector.Create("consul-05-lan-pushpull-with-events")).Leaves[0];
         DecodeScratch scratch = new();
         bool decoded = PushPullDecoder.TryDecode(state, scratch, out PushPullState _);
         Assert.True(decoded);

@@ -110,30 +110,30 @@ public sealed class FuzzTests
         List<byte> bytes = [.. original];
         for (int changes = random.Next(1, 6); changes > 0 && bytes.Count > 0; changes--)
         {
-            int place = random.Next(bytes.Count);
+            int index = random.Next(bytes.Count);
             switch (random.Next(6))
             {
                 case 0:
-                    bytes[place] ^= (byte)(1 << random.Next(8));
+                    bytes[index] ^= (byte)(1 << random.Next(8));
                     break;
                 case 1:
-                    bytes[place] = (byte)random.Next(256);
+                    bytes[index] = (byte)random.Next(256);
                     break;
                 case 2:
-                    bytes.RemoveRange(place, Math.Min(random.Next(1, 9), bytes.Count - place));
+                    bytes.RemoveRange(index, Math.Min(random.Next(1, 9), bytes.Count - index));
                     break;
                 case 3:
-                    bytes.Insert(place, (byte)random.Next(0x80, 0x100));
+                    bytes.Insert(index, (byte)random.Next(0x80, 0x100));
                     break;
                 case 4:
                     byte[] other = s_messages[random.Next(s_messages.Length)];
                     int from = random.Next(other.Length);
-                    bytes.InsertRange(place, other.Skip(from).Take(random.Next(40)));
+                    bytes.InsertRange(index, other.Skip(from).Take(random.Next(40)));
                     break;
                 default:
                     // Insert a 32-bit length or count that is at or near the maximum.
-                    bytes[place] = new byte[] { 0xdb, 0xdd, 0xdf, 0xc6, 0xce, 0xcf }[random.Next(6)];
-                    for (int i = 1; i < 5 && place + i < bytes.Count; i++) bytes[place + i] = (byte)(random.Next(2) * 255);
+                    bytes[index] = new byte[] { 0xdb, 0xdd, 0xdf, 0xc6, 0xce, 0xcf }[random.Next(6)];
+                    for (int i = 1; i < 5 && index + i < bytes.Count; i++) bytes[index + i] = (byte)(random.Next(2) * 255);
                     break;
             }
         }

@@ -29,10 +29,10 @@ public sealed class KeyringTests
     public void Rejected_changes_have_error_messages()
     {
         Keyring ring = new(Vector.K1);
-        Assert.Equal("key size must be 16, 24 or 32 bytes", Keyring.TextOf(ring.Add(new byte[17])));
-        Assert.Equal("Requested key is not in the keyring", Keyring.TextOf(ring.Use(Key(9, 16))));
-        Assert.Equal("Removing the primary key is not allowed", Keyring.TextOf(ring.Remove(Vector.K1.Bytes.Span)));
-        Assert.Equal(string.Empty, Keyring.TextOf(KeyringResult.Done));
+        Assert.Equal("key size must be 16, 24 or 32 bytes", Keyring.GetText(ring.Add(new byte[17])));
+        Assert.Equal("Requested key is not in the keyring", Keyring.GetText(ring.Use(Key(9, 16))));
+        Assert.Equal("Removing the primary key is not allowed", Keyring.GetText(ring.Remove(Vector.K1.Bytes.Span)));
+        Assert.Equal(string.Empty, Keyring.GetText(KeyringResult.Done));
         Assert.Same(Vector.K1, Assert.Single(ring.Keys));
     }
 
@@ -71,7 +71,7 @@ public sealed class KeyringTests
         using GossipCipher receiver = new(ours);
         for (int length = 0; length < s_message.Length; length++)
         {
-            byte[] encrypted = new byte[GossipCipher.SizeOf(length, version)];
+            byte[] encrypted = new byte[GossipCipher.GetSize(length, version)];
             Assert.Equal(encrypted.Length, sender.Encrypt(s_message.AsSpan(0, length), "ad"u8, version, encrypted));
             byte[] plain = new byte[encrypted.Length];
             Assert.False(receiver.TryDecrypt(encrypted, "ad"u8, plain, out _));
@@ -89,7 +89,7 @@ public sealed class KeyringTests
     public void Any_changed_or_missing_byte_is_noticed(byte version)
     {
         using GossipCipher cipher = new(new Keyring(Vector.K1, Vector.K2));
-        byte[] encrypted = new byte[GossipCipher.SizeOf(s_message.Length, version)];
+        byte[] encrypted = new byte[GossipCipher.GetSize(s_message.Length, version)];
         cipher.Encrypt(s_message, [], version, encrypted);
         byte[] plain = new byte[encrypted.Length];
         for (int i = 0; i < encrypted.Length; i++)
@@ -113,7 +113,7 @@ public sealed class KeyringTests
         {
             byte[] block = new byte[16];
             block[^1] = last;
-            byte[] encrypted = new byte[GossipCipher.SizeOf(16, GossipCipher.CurrentVersion)];
+            byte[] encrypted = new byte[GossipCipher.GetSize(16, GossipCipher.CurrentVersion)];
             cipher.Encrypt(block, [], GossipCipher.CurrentVersion, encrypted);
             encrypted[0] = GossipCipher.PaddedVersion;
             Assert.False(cipher.TryDecrypt(encrypted, [], plain, out _));

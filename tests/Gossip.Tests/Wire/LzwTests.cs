@@ -52,7 +52,7 @@ public sealed class LzwTests
         byte[] plain = new byte[500];
         new Random(1).NextBytes(plain);
         int needed = Encode(plain).Length;
-        for (int room = 0; room < needed; room++) Assert.Equal(-1, _encoder.Encode(plain, new byte[room]));
+        for (int available = 0; available < needed; available++) Assert.Equal(-1, _encoder.Encode(plain, new byte[available]));
         Assert.Equal(needed, _encoder.Encode(plain, new byte[needed]));
     }
 

@@ -34,7 +34,7 @@ public sealed class PacketTests
             Assert.True(writer.TryEnd(checksum, out ReadOnlyMemory<byte> datagram));
             Assert.Equal(PacketStatus.Open, reader.Open(datagram.ToArray()));
             Assert.Equal(sent, Take(reader).Select(message => message.Bytes.ToArray()));
-            Assert.Equal(PacketFaults.None, reader.Faults);
+            Assert.Equal(PacketErrors.None, reader.Errors);
         }
     }
 
@@ -47,7 +47,7 @@ public sealed class PacketTests
         writer.Begin();
         writer.Add(s_nack);
         writer.TryEnd(checksum: false, out ReadOnlyMemory<byte> datagram);
-        Assert.Equal(WireSize.Of(s_nack) + settings.PacketOverhead, datagram.Length);
+        Assert.Equal(WireSize.Measure(s_nack) + settings.PacketOverhead, datagram.Length);
         Assert.Equal(6, (settings with { VerifyOutgoing = false }).PacketOverhead);
         Assert.Equal(6, (settings with { Keyring = new Keyring() }).PacketOverhead);
     }
@@ -58,7 +58,7 @@ public sealed class PacketTests
         WireSettings settings = new() { Keyring = new Keyring(Vector.K1), VerifyOutgoing = false };
         using GossipCipher cipher = new(settings.Keyring);
         byte[] plain = Build(new PacketWriter(settings, cipher));
-        Assert.Equal(Vector.Of("ml-10-nack").Bytes, plain);
+        Assert.Equal(Vector.Create("ml-10-nack").Bytes, plain);
         Assert.Equal(PacketStatus.Undecryptable, new PacketReader(settings, cipher).Open(plain));
         PacketReader lenient = new(settings with { VerifyIncoming = false }, cipher);
         Assert.Equal(PacketStatus.Open, lenient.Open(plain));
@@ -84,7 +84,7 @@ public sealed class PacketTests
     [Fact]
     public void A_wrong_checksum_drops_the_datagram()
     {
-        byte[] datagram = [.. Vector.Of("ml-11-crc-suspect").Bytes];
+        byte[] datagram = [.. Vector.Create("ml-11-crc-suspect").Bytes];
         datagram[^1] ^= 1;
         PacketReader reader = new(new WireSettings(), null);
         Assert.Equal(PacketStatus.WrongChecksum, reader.Open(datagram));
@@ -93,24 +93,24 @@ public sealed class PacketTests
     }
 
     [Theory]
-    [InlineData("0702000200020bc00bc0", nameof(PacketFaults.None), 2)]
-    [InlineData("0702000200020bc00b", nameof(PacketFaults.Truncated), 1)]
-    [InlineData("0702000200", nameof(PacketFaults.Truncated), 0)]
-    [InlineData("07", nameof(PacketFaults.Truncated), 0)]
-    [InlineData("0700", nameof(PacketFaults.None), 0)]
-    [InlineData("07020000" + "0002" + "0bc0", nameof(PacketFaults.EmptyPart), 1)]
-    [InlineData("07010005" + "0c00000000", nameof(PacketFaults.WrongType), 0)]
-    [InlineData("06c0", nameof(PacketFaults.WrongType), 0)]
-    [InlineData("ffc0", nameof(PacketFaults.WrongType), 0)]
-    [InlineData("0982a4416c676f01a3427566a0", nameof(PacketFaults.Uncompressible), 0)]
-    [InlineData("0982a4416c676f00a3427566a0", nameof(PacketFaults.Uncompressible), 0)]
-    [InlineData("0982a4416c676f00a3427566a300030200", nameof(PacketFaults.EmptyPart), 0)]
-    public void Corrupt_parts_are_dropped_and_the_others_accepted(string hex, string faults, int messages)
+    [InlineData("0702000200020bc00bc0", nameof(PacketErrors.None), 2)]
+    [InlineData("0702000200020bc00b", nameof(PacketErrors.Truncated), 1)]
+    [InlineData("0702000200", nameof(PacketErrors.Truncated), 0)]
+    [InlineData("07", nameof(PacketErrors.Truncated), 0)]
+    [InlineData("0700", nameof(PacketErrors.None), 0)]
+    [InlineData("07020000" + "0002" + "0bc0", nameof(PacketErrors.EmptyPart), 1)]
+    [InlineData("07010005" + "0c00000000", nameof(PacketErrors.WrongType), 0)]
+    [InlineData("06c0", nameof(PacketErrors.WrongType), 0)]
+    [InlineData("ffc0", nameof(PacketErrors.WrongType), 0)]
+    [InlineData("0982a4416c676f01a3427566a0", nameof(PacketErrors.Uncompressible), 0)]
+    [InlineData("0982a4416c676f00a3427566a0", nameof(PacketErrors.Uncompressible), 0)]
+    [InlineData("0982a4416c676f00a3427566a300030200", nameof(PacketErrors.EmptyPart), 0)]
+    public void Corrupt_parts_are_dropped_and_the_others_accepted(string hex, string errors, int messages)
     {
         PacketReader reader = new(new WireSettings(), null);
         Assert.Equal(PacketStatus.Open, reader.Open(Convert.FromHexString(hex)));
         Assert.Equal(messages, Take(reader).Count);
-        Assert.Equal(faults, reader.Faults.ToString());
+        Assert.Equal(errors, reader.Errors.ToString());
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class PacketTests
             Assert.Equal(PacketStatus.Open, reader.Open(message));
             bool allowed = depth <= WireLimits.DatagramDepthMax;
             Assert.Equal(allowed ? 1 : 0, Take(reader).Count);
-            Assert.Equal(allowed ? PacketFaults.None : PacketFaults.TooDeep, reader.Faults);
+            Assert.Equal(allowed ? PacketErrors.None : PacketErrors.TooDeep, reader.Errors);
             message = depth % 2 == 0 ? [0x07, 1, 0, (byte)message.Length, .. message] : Compressed(message);
         }
     }
@@ -137,7 +137,7 @@ public sealed class PacketTests
         PacketReader reader = new(new WireSettings(), null);
         Assert.Equal(PacketStatus.Open, reader.Open(datagram));
         Assert.Equal(2, Take(reader).Count);
-        Assert.Equal(PacketFaults.TooLarge, reader.Faults);
+        Assert.Equal(PacketErrors.TooLarge, reader.Errors);
     }
 
     [Fact]
@@ -169,8 +169,8 @@ public sealed class PacketTests
         WireSettings settings = new() { Keyring = ring };
         using GossipCipher cipher = new(ring);
         PacketReader reader = new(settings, cipher);
-        byte[] ping = Vector.Of("enc-01-k1-packet-ping").Bytes;
-        byte[] query = Vector.Of("enc-11-k2-use-key-query").Bytes;
+        byte[] ping = Vector.Create("enc-01-k1-packet-ping").Bytes;
+        byte[] query = Vector.Create("enc-11-k2-use-key-query").Bytes;
         Assert.Equal((PacketStatus.Open, PacketStatus.Undecryptable), (reader.Open(ping), reader.Open(query)));
         ring.Add(Vector.K2.Bytes.Span);
         Assert.Equal((PacketStatus.Open, PacketStatus.Open), (reader.Open(ping), reader.Open(query)));
@@ -183,8 +183,8 @@ public sealed class PacketTests
     {
         WireBuffer buffer = new(64);
         buffer.Reset(Compression.HeadBytesMax);
-        int room = LzwCode.EncodedBytesMax(message.Length);
-        buffer.Advance(new LzwEncoder().Encode(message, buffer.GetSpan(room)[..room]));
+        int available = LzwCode.EncodedBytesMax(message.Length);
+        buffer.Advance(new LzwEncoder().Encode(message, buffer.GetSpan(available)[..available]));
         Compression.PrependHead(buffer, buffer.Length);
         return buffer.Span.ToArray();
     }

@@ -18,16 +18,16 @@ public sealed class RoundTripTests
     public void Messages_round_trip(int seed)
     {
         WireSamples samples = new(seed);
-        Check(samples.Ping(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.IndirectPing(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
+        Check(samples.Ping(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.IndirectPing(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
         Check(samples.AckResp(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => m.SeqNo + Convert.ToHexString(m.Payload.Span));
-        Check(samples.NackResp(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.Suspect(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.Dead(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.Alive(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.UserEvent(), SerfEncoder.Encode, SerfDecoder.TryDecode, m => Show.Of(m));
-        Check(samples.Query(), SerfEncoder.Encode, DecodeQuery, m => Show.Of(m));
-        Check(samples.KeyResponse(), SerfEncoder.Encode, SerfDecoder.TryDecode, m => Show.Of(m));
+        Check(samples.NackResp(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.Suspect(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.Dead(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.Alive(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.UserEvent(), SerfEncoder.Encode, SerfDecoder.TryDecode, m => Show.Format(m));
+        Check(samples.Query(), SerfEncoder.Encode, DecodeQuery, m => Show.Format(m));
+        Check(samples.KeyResponse(), SerfEncoder.Encode, SerfDecoder.TryDecode, m => Show.Format(m));
     }
 
     [Theory]
@@ -41,8 +41,8 @@ public sealed class RoundTripTests
         PushPullEncoder.Encode(state, userState.WrittenSpan, output);
         Assert.True(PushPullDecoder.TryDecode(output.WrittenMemory, new DecodeScratch(), out PushPullState decoded));
         Assert.Equal(state.IsJoin, decoded.IsJoin);
-        Assert.Equal(state.Nodes.ToArray().Select(node => Show.Of(node)), decoded.Nodes.ToArray().Select(node => Show.Of(node)));
-        Assert.Equal(Show.Of(state.UserState), Show.Of(decoded.UserState));
+        Assert.Equal(state.Nodes.ToArray().Select(node => Show.Format(node)), decoded.Nodes.ToArray().Select(node => Show.Format(node)));
+        Assert.Equal(Show.Format(state.UserState), Show.Format(decoded.UserState));
     }
 
     [Theory]
@@ -53,9 +53,9 @@ public sealed class RoundTripTests
         (Ping ping, IndirectPing indirect, AckResp ack) = (samples.Ping(), samples.IndirectPing(), samples.AckResp());
         (NackResp nack, Suspect suspect, Dead dead, Alive alive) = (samples.NackResp(), samples.Suspect(), samples.Dead(), samples.Alive());
         Assert.Equal(Encoded(ping, SwimEncoder.Encode).Length, GossipCodec.Instance.Size(ping));
-        Assert.Equal(Encoded(indirect, SwimEncoder.Encode).Length, WireSize.Of(indirect));
+        Assert.Equal(Encoded(indirect, SwimEncoder.Encode).Length, WireSize.Measure(indirect));
         Assert.Equal(Encoded(ack, SwimEncoder.Encode).Length, GossipCodec.Instance.Size(ack));
-        Assert.Equal(Encoded(nack, SwimEncoder.Encode).Length, WireSize.Of(nack));
+        Assert.Equal(Encoded(nack, SwimEncoder.Encode).Length, WireSize.Measure(nack));
         Assert.Equal(Encoded(suspect, SwimEncoder.Encode).Length, GossipCodec.Instance.Size(suspect));
         Assert.Equal(Encoded(dead, SwimEncoder.Encode).Length, GossipCodec.Instance.Size(dead));
         Assert.Equal(Encoded(alive, SwimEncoder.Encode).Length, GossipCodec.Instance.Size(alive));

@@ -33,7 +33,7 @@ public sealed class StreamTests
             Assert.Equal(StreamStatus.Complete, reader.Append(bytes.AsSpan(cut)));
             Assert.Equal(MessageType.PushPull, reader.Type);
             Assert.True(PushPullDecoder.TryDecode(reader.Message, new DecodeScratch(), out PushPullState decoded));
-            Assert.Equal(Show.Of(state.UserState), Show.Of(decoded.UserState));
+            Assert.Equal(Show.Format(state.UserState), Show.Format(decoded.UserState));
             Assert.Equal(StreamStatus.Complete, reader.Append("ignored"u8));
             Assert.Equal(StreamStatus.Complete, reader.End());
         }
@@ -48,7 +48,7 @@ public sealed class StreamTests
         Check(MessageType.Err, writer.Write(new ErrResp("no"u8.ToArray())));
         Check(MessageType.User, writer.WriteUser("\u0003\u0080"u8));
         using StreamMessageReader reader = new(s_plain, null, isReply: false);
-        reader.Append(Vector.Of("ml-29-stream-user-message").Bytes);
+        reader.Append(Vector.Create("ml-29-stream-user-message").Bytes);
         Assert.True(SerfDecoder.TryDecode(reader.UserMessage, out SerfUserEvent message));
         Assert.Equal("viatcp"u8.ToArray(), message.Name.ToArray());
         return;
@@ -64,8 +64,8 @@ public sealed class StreamTests
     [Fact]
     public void Encryption_mismatch_is_reported_to_the_peer()
     {
-        byte[] plain = Vector.Of("ml-26-stream-ping-uncompressed").Bytes;
-        byte[] encrypted = Vector.Of("enc-16-k1-stream-ping-v1").Bytes;
+        byte[] plain = Vector.Create("ml-26-stream-ping-uncompressed").Bytes;
+        byte[] encrypted = Vector.Create("enc-16-k1-stream-ping-v1").Bytes;
         Assert.Equal(StreamStatus.NotEncrypted, Read(s_encrypting, plain[..1]));
         Assert.Equal(StreamStatus.NoKeys, Read(s_plain, encrypted[..1]));
         Assert.Equal(StreamStatus.Complete, Read(s_encrypting, encrypted));
@@ -159,5 +159,5 @@ public sealed class StreamTests
         return reader.Append(bytes);
     }
 
-    private static string Text(StreamStatus status) => Encoding.ASCII.GetString(StreamErrors.TextOf(status).Span);
+    private static string Text(StreamStatus status) => Encoding.ASCII.GetString(StreamErrors.GetText(status).Span);
 }

@@ -12,8 +12,8 @@ internal sealed record Vector(string Name, bool IsStream, string KeyName, byte[]
 
     public static readonly IReadOnlyDictionary<string, string> Outlines = ReadOutlines();
 
-    public static readonly GossipKey K1 = KeyOf(0x00, 16);
-    public static readonly GossipKey K2 = KeyOf(0x20, 32);
+    public static readonly GossipKey K1 = GetKey(0x00, 16);
+    public static readonly GossipKey K2 = GetKey(0x20, 32);
 
     /// <summary>The names and bytes of stored inputs that no well-behaved peer would send.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Hostile =>
@@ -28,9 +28,9 @@ internal sealed record Vector(string Name, bool IsStream, string KeyName, byte[]
 
     public static TheoryData<string> Names(Func<Vector, bool> filter) => [.. All.Where(filter).Select(vector => vector.Name)];
 
-    public static Vector Of(string name) => All.Single(vector => vector.Name == name);
+    public static Vector Create(string name) => All.Single(vector => vector.Name == name);
 
-    private static GossipKey KeyOf(byte first, int length)
+    private static GossipKey GetKey(byte first, int length)
     {
         byte[] bytes = [.. Enumerable.Range(first, length).Select(value => (byte)value)];
         Assert.True(GossipKey.TryFrom(bytes, out GossipKey? key));

@@ -24,7 +24,7 @@ public sealed partial class VectorTests
     public void Vector_decodes_to_its_outline(string name)
     {
         string expected = NilSlots().Replace(Vector.Outlines[name], "[$1]");
-        string actual = new VectorWalk(Vector.Of(name)).Outline;
+        string actual = new VectorWalk(Vector.Create(name)).Outline;
         int cut = expected.IndexOf(" ...", StringComparison.Ordinal);
         if (cut < 0) Assert.Equal(expected, actual);
         else Assert.StartsWith(expected[..cut].Replace("[512 entries, non-nil: ", "[", StringComparison.Ordinal), actual, StringComparison.Ordinal);
@@ -32,19 +32,19 @@ public sealed partial class VectorTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Every_layer_re_encodes_to_the_same_bytes(string name) => Assert.Empty(new VectorWalk(Vector.Of(name)).Differences);
+    public void Every_layer_re_encodes_to_the_same_bytes(string name) => Assert.Empty(new VectorWalk(Vector.Create(name)).Differences);
 
     [Theory]
     [MemberData(nameof(Datagrams))]
     public void Packet_reader_gives_the_messages_in_order(string name)
     {
-        Vector vector = Vector.Of(name);
+        Vector vector = Vector.Create(name);
         using GossipCipher? cipher = vector.Cipher();
         PacketReader reader = new(vector.Settings, cipher);
         Assert.Equal(PacketStatus.Open, reader.Open(vector.Bytes.ToArray()));
         List<byte[]> messages = [];
         while (reader.TryNext(out PacketMessage message)) messages.Add(message.Bytes.ToArray());
-        Assert.Equal(PacketFaults.None, reader.Faults);
+        Assert.Equal(PacketErrors.None, reader.Errors);
         Assert.Equal(new VectorWalk(vector).Leaves, messages);
     }
 
@@ -52,7 +52,7 @@ public sealed partial class VectorTests
     [MemberData(nameof(Datagrams))]
     public void Packet_writer_builds_the_recorded_datagram(string name)
     {
-        VectorWalk walk = new(Vector.Of(name));
+        VectorWalk walk = new(Vector.Create(name));
         PacketWriter writer = new(new WireSettings(), null);
         writer.Begin();
         foreach (byte[] leaf in walk.Leaves) Add(writer, leaf);
@@ -64,7 +64,7 @@ public sealed partial class VectorTests
     [MemberData(nameof(Streams))]
     public void Stream_reader_returns_the_message_for_any_chunk_size(string name)
     {
-        Vector vector = Vector.Of(name);
+        Vector vector = Vector.Create(name);
         byte[] expected = Assert.Single(new VectorWalk(vector).Leaves);
         foreach (int step in new[] { 1, 7, vector.Bytes.Length })
         {
@@ -85,7 +85,7 @@ public sealed partial class VectorTests
     [MemberData(nameof(Streams))]
     public void Stream_writer_builds_the_recorded_message(string name)
     {
-        VectorWalk walk = new(Vector.Of(name));
+        VectorWalk walk = new(Vector.Create(name));
         byte[] leaf = Assert.Single(walk.Leaves);
         bool isCompressed = walk.Plain[0] == (byte)MessageType.Compress;
         StreamMessageWriter writer = new(new WireSettings { Compress = isCompressed }, null);

@@ -76,7 +76,7 @@ internal sealed class VectorWalk
         Assert.True(cipher.TryDecrypt(payload, associated, output, out int length));
         Assert.Equal(before, payload);
         byte[] plain = output[..length];
-        byte[] again = new byte[GossipCipher.SizeOf(length, payload[0])];
+        byte[] again = new byte[GossipCipher.GetSize(length, payload[0])];
         using GossipCipher recorded = new(new Keyring(_vector.KeyName == "K1" ? Vector.K1 : Vector.K2));
         recorded.Encrypt(plain, associated, payload[0], payload.AsSpan(1, GossipCipher.NonceBytes), again);
         Compare("encryption", payload, again);
@@ -111,8 +111,8 @@ internal sealed class VectorWalk
         Line($"compress(9) algo=0 {compressed.Length}->{length}");
         WireBuffer again = new(64);
         again.Reset(Compression.HeadBytesMax);
-        int room = LzwCode.EncodedBytesMax(length);
-        again.Advance(new LzwEncoder().Encode(expanded, again.GetSpan(room)[..room]));
+        int available = LzwCode.EncodedBytesMax(length);
+        again.Advance(new LzwEncoder().Encode(expanded, again.GetSpan(available)[..available]));
         Compression.PrependHead(again, again.Length);
         Compare("compression", message, again.Memory);
         _depth++;
@@ -164,16 +164,18 @@ internal sealed class VectorWalk
         WireBuffer again = new(64);
         string line = (MessageType)message[0] switch
         {
-            MessageType.Ping when SwimDecoder.TryDecode(message, out Ping m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
+            MessageType.Ping when SwimDecoder.TryDecode(message, out Ping m) => Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
             MessageType.IndirectPing when SwimDecoder.TryDecode(message, out IndirectPing m) =>
-                Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
-            MessageType.AckResp when SwimDecoder.TryDecode(message, out AckResp m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
+            MessageType.AckResp when SwimDecoder.TryDecode(message, out AckResp m) =>
+                Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
             MessageType.NackResp when SwimDecoder.TryDecode(message, out NackResp m) =>
-                Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
-            MessageType.Suspect when SwimDecoder.TryDecode(message, out Suspect m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
-            MessageType.Dead when SwimDecoder.TryDecode(message, out Dead m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
-            MessageType.Alive when SwimDecoder.TryDecode(message, out Alive m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
-            MessageType.Err when SwimDecoder.TryDecode(message, out ErrResp m) => Again(() => SwimEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
+            MessageType.Suspect when SwimDecoder.TryDecode(message, out Suspect m) =>
+                Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
+            MessageType.Dead when SwimDecoder.TryDecode(message, out Dead m) => Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
+            MessageType.Alive when SwimDecoder.TryDecode(message, out Alive m) => Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
+            MessageType.Err when SwimDecoder.TryDecode(message, out ErrResp m) => Again(() => SwimEncoder.Encode(m, again), Show.Format(m)),
             _ => "undecodable",
         };
         Line(line);
@@ -190,7 +192,7 @@ internal sealed class VectorWalk
         SerfEncoder.EncodePingPayload(coordinate, again);
         Compare("ping payload", ack.Payload, again.WrittenMemory);
         _depth++;
-        Line(Show.Of(coordinate));
+        Line(Show.Format(coordinate));
         _depth--;
     }
 
@@ -201,38 +203,38 @@ internal sealed class VectorWalk
         string line = (SerfMessageType)message.Span[0] switch
         {
             SerfMessageType.Leave when SerfDecoder.TryDecode(message, out LeaveIntent m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             SerfMessageType.Join when SerfDecoder.TryDecode(message, out JoinIntent m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             SerfMessageType.UserEvent when SerfDecoder.TryDecode(message, out SerfUserEvent m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             SerfMessageType.Query when SerfDecoder.TryDecode(message, _scratch, out Query m) => Again(
                 () =>
                 {
                     SerfEncoder.Encode(m, again);
                     if (m.Name.Span.EndsWith("key"u8) || m.Name.Span.EndsWith("keys"u8)) inner = m.Payload;
                 },
-                Show.Of(m)),
+                Show.Format(m)),
             SerfMessageType.QueryResponse when SerfDecoder.TryDecode(message, out QueryResponse m) => Again(
                 () =>
                 {
                     SerfEncoder.Encode(m, again);
                     if (m.Payload.Length > 0 && m.Payload.Span[0] < 32) inner = m.Payload;
                 },
-                Show.Of(m)),
+                Show.Format(m)),
             SerfMessageType.Relay when SerfDecoder.TryDecode(message, out Relay m) => Again(
                 () =>
                 {
                     SerfEncoder.Encode(m, again);
                     inner = m.Inner;
                 },
-                Show.Of(m)),
+                Show.Format(m)),
             SerfMessageType.KeyRequest when SerfDecoder.TryDecode(message, out SerfKeyRequest m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             SerfMessageType.KeyResponse when SerfDecoder.TryDecode(message, out SerfKeyResponse m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             SerfMessageType.ConflictResponse when SerfDecoder.TryDecode(message, out ConflictResponse m) =>
-                Again(() => SerfEncoder.Encode(m, again), Show.Of(m)),
+                Again(() => SerfEncoder.Encode(m, again), Show.Format(m)),
             _ => "undecodable",
         };
         Line(line);
@@ -269,8 +271,8 @@ internal sealed class VectorWalk
         Compare("push/pull", message, again.WrittenMemory);
         Line($"pushPull(6) {{Join: {state.IsJoin}, Nodes: {header.Nodes}, UserStateLen: {header.UserStateLen}}}");
         _depth++;
-        foreach (PushNodeState node in state.Nodes.ToArray()) Line(Show.Of(node));
-        string outline = Show.Of(state.UserState);
+        foreach (PushNodeState node in state.Nodes.ToArray()) Line(Show.Format(node));
+        string outline = Show.Format(state.UserState);
         Line(outline);
         _depth--;
 
@@ -279,7 +281,7 @@ internal sealed class VectorWalk
         SerfEncoder.Encode(state.UserState, userState);
         if (state.UserState.Events.IsEmpty) Compare("user state", WithoutNilEvents(recordedState), userState.Memory);
         Assert.True(PushPullDecoder.TryDecode(userState.Memory, new DecodeScratch(), out SerfPushPull decodedAgain));
-        Assert.Equal(outline, Show.Of(decodedAgain));
+        Assert.Equal(outline, Show.Format(decodedAgain));
     }
 
     private static byte[] WithoutNilEvents(byte[] userState)

@@ -8,7 +8,7 @@ internal enum Verdict
     Linearizable,
 
     /// <summary>No order of the operations explains every result.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>The search exceeded its budget. This does not mean that the history is linearizable.</summary>
     Undecided,
@@ -61,9 +61,9 @@ internal static class Linearizability
             RegisterSearch search = new(operations, budget);
             Verdict verdict = search.Run();
             visited += search.Visited;
-            if (verdict == Verdict.Refused)
+            if (verdict == Verdict.Rejected)
             {
-                return new HistoryCheck(Verdict.Refused, register.Key, Reduction.Reduce(operations, budget), visited);
+                return new HistoryCheck(Verdict.Rejected, register.Key, Reduction.Reduce(operations, budget), visited);
             }
 
             if (verdict == Verdict.Undecided) undecided ??= register.Key;

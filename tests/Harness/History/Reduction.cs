@@ -6,16 +6,16 @@ internal static class Reduction
     /// <summary>Limits the shrinking attempts, because a smaller result only helps readability.</summary>
     private const int MaxTries = 1000;
 
-    public static IReadOnlyList<Operation> Reduce(Operation[] refused, int budget)
+    public static IReadOnlyList<Operation> Reduce(Operation[] rejected, int budget)
     {
-        Operation[] small = ShortestPrefix(refused, budget);
+        Operation[] small = ShortestPrefix(rejected, budget);
         int tries = 0;
         for (int size = Math.Max(1, small.Length / 2); ; size /= 2)
         {
             for (int start = Math.Max(0, small.Length - size); ; start = Math.Max(0, start - size))
             {
                 Operation[] without = Without(small, start, size);
-                if (without.Length < small.Length && IsRefused(without, budget)) small = without;
+                if (without.Length < small.Length && IsRejected(without, budget)) small = without;
                 if (start == 0 || ++tries >= MaxTries) break;
             }
 
@@ -27,19 +27,19 @@ internal static class Reduction
     /// Returns the shortest non-linearizable prefix. A prefix drops operations invoked later and marks those that returned later as
     /// unknown. Extending a prefix never removes a violation, so binary search works.
     /// </summary>
-    private static Operation[] ShortestPrefix(Operation[] refused, int budget)
+    private static Operation[] ShortestPrefix(Operation[] rejected, int budget)
     {
-        long[] ends = [.. refused.Where(o => !o.IsUnknown).Select(o => o.Returned).Order()];
+        long[] ends = [.. rejected.Where(o => !o.IsUnknown).Select(o => o.Returned).Order()];
         int low = 0;
         int high = ends.Length - 1;
         while (low < high)
         {
             int middle = (low + high) / 2;
-            if (IsRefused(Until(refused, ends[middle]), budget)) high = middle;
+            if (IsRejected(Until(rejected, ends[middle]), budget)) high = middle;
             else low = middle + 1;
         }
 
-        return Until(refused, ends[high]);
+        return Until(rejected, ends[high]);
     }
 
     private static Operation[] Until(Operation[] history, long moment) =>
@@ -66,5 +66,5 @@ internal static class Reduction
             o.Kind == OperationKind.Read || !o.Succeeded || (!anyMismatch && !seen.Contains(o.Value ?? ""));
     }
 
-    private static bool IsRefused(Operation[] history, int budget) => new RegisterSearch(history, budget).Run() == Verdict.Refused;
+    private static bool IsRejected(Operation[] history, int budget) => new RegisterSearch(history, budget).Run() == Verdict.Rejected;
 }

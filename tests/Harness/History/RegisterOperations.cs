@@ -57,20 +57,20 @@ internal sealed class RegisterOperations
             return unknown;
         }
 
-        HashSet<Operation> kept = new(ReferenceEqualityComparer.Instance);
+        HashSet<Operation> retained = new(ReferenceEqualityComparer.Instance);
         bool grown = true;
         while (grown)
         {
             grown = false;
             foreach (Operation operation in unknown)
             {
-                if ((operation.Value is { } value && !_seen.Contains(value)) || !kept.Add(operation)) continue;
+                if ((operation.Value is { } value && !_seen.Contains(value)) || !retained.Add(operation)) continue;
                 grown = true;
                 if (operation.Kind == OperationKind.CompareAndSet && operation.Expected is { } expected) _seen.Add(expected);
             }
         }
 
-        return [.. unknown.Where(kept.Contains)];
+        return [.. unknown.Where(retained.Contains)];
     }
 
     private Step Encode(Operation operation) => new(

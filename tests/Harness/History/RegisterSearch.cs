@@ -49,7 +49,7 @@ internal sealed class RegisterSearch
         while (_left > 0)
         {
             if (Visited > _budget) return Verdict.Undecided;
-            if (!_frames.TryPop(out Frame frame)) return Verdict.Refused;
+            if (!_frames.TryPop(out Frame frame)) return Verdict.Rejected;
             if (frame.Next == frame.ChoicesEnd)
             {
                 Undo(frame.PlacedBefore, frame.ValueBefore);
@@ -61,7 +61,7 @@ internal sealed class RegisterSearch
             _frames.Push(frame with { Next = frame.Next + 1 });
             int value = _value;
             int placed = _placed.Count;
-            Place(_choices[frame.Next]);
+            Insert(_choices[frame.Next]);
             Enter(value, placed);
         }
 
@@ -74,7 +74,7 @@ internal sealed class RegisterSearch
     /// </summary>
     private void Enter(int valueBefore, int placedBefore = 0)
     {
-        PlaceFree();
+        InsertFree();
         int start = _choices.Count;
         if (_left > 0 && _dead.Add(_hash ^ Mix(_value, uint.MaxValue)))
         {
@@ -89,7 +89,7 @@ internal sealed class RegisterSearch
     /// Greedily linearizes eligible operations that never change the value. This is safe because a valid order stays valid when such an
     /// operation is moved to the front.
     /// </summary>
-    private void PlaceFree()
+    private void InsertFree()
     {
         int head = _known.Length;
         for (bool again = true; again;)
@@ -100,7 +100,7 @@ internal sealed class RegisterSearch
             {
                 if (_known[i].ChangesNothing && _known[i].IsPossible(_value))
                 {
-                    Place(i);
+                    Insert(i);
                     again = true;
                 }
                 else
@@ -154,7 +154,7 @@ internal sealed class RegisterSearch
         }
     }
 
-    private void Place(int operation)
+    private void Insert(int operation)
     {
         _placed.Add(operation);
         if (operation < 0)

@@ -45,13 +45,13 @@ public sealed class DnsPeerTests
                 foreach (int? payload in (int?[])[null, 4096])
                 {
                     byte[] question = DnsMessage.Query(name, type, payload: payload);
-                    expected.Append(Sorted(await DnsClient.Ask(port, question)));
-                    actual.Append(Sorted(await DnsClient.Ask(ours.DnsPort, question)));
+                    expected.Append(Sorted(await DnsClient.QueryAsync(port, question)));
+                    actual.Append(Sorted(await DnsClient.QueryAsync(ours.DnsPort, question)));
                 }
 
                 byte[] overTcp = DnsMessage.Query(name, type);
-                expected.Append("tcp ").Append(Sorted((await DnsClient.AskTogether(port, overTcp))[0]));
-                actual.Append("tcp ").Append(Sorted((await DnsClient.AskTogether(ours.DnsPort, overTcp))[0]));
+                expected.Append("tcp ").Append(Sorted((await DnsClient.QueryTogetherAsync(port, overTcp))[0]));
+                actual.Append("tcp ").Append(Sorted((await DnsClient.QueryTogetherAsync(ours.DnsPort, overTcp))[0]));
             }
         }
 
@@ -61,14 +61,14 @@ public sealed class DnsPeerTests
     /// <summary>
     /// Normalizes a response. Both agents order the records of a section randomly and drop arbitrary records when truncating.
     /// </summary>
-    private static string Sorted(DnsMessage answer)
+    private static string Sorted(DnsMessage response)
     {
-        bool isCut = answer.Flags.Contains("tc", StringComparison.Ordinal);
+        bool isCut = response.Flags.Contains("tc", StringComparison.Ordinal);
         string[][] records =
         [
-            .. answer.Records.Select(section => section.Select(record => isCut ? string.Join(' ', record.Split(' ')[..4]) : record)
+            .. response.Records.Select(section => section.Select(record => isCut ? string.Join(' ', record.Split(' ')[..4]) : record)
                 .Order(StringComparer.Ordinal).ToArray()),
         ];
-        return (answer with { Records = records }).Text + "\n";
+        return (response with { Records = records }).Text + "\n";
     }
 }

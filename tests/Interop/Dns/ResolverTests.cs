@@ -129,9 +129,9 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
             {
                 await Until.True(async () => (seen = await ServersAsync(socket)) == servers, servers);
             }
-            catch (TimeoutException fault)
+            catch (TimeoutException ex)
             {
-                throw new TimeoutException($"{fault.Message}, but saw: {seen}\n{haproxy.Output.Text}", fault);
+                throw new TimeoutException($"{ex.Message}, but saw: {seen}\n{haproxy.Output.Text}", ex);
             }
         }
     }
@@ -161,9 +161,9 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
 
     private static async Task ResolvesThrough(int port, string service, string address)
     {
-        string answer = "";
-        await Until.True(async () => (answer = await DnsProgram.DigAsync(port, "+short", $"{service}.service.consul")).StartsWith(address, StringComparison.Ordinal), service);
-        Assert.Equal($"{address}\n", answer);
+        string response = "";
+        await Until.True(async () => (response = await DnsProgram.DigAsync(port, "+short", $"{service}.service.consul")).StartsWith(address, StringComparison.Ordinal), service);
+        Assert.Equal($"{address}\n", response);
         Assert.Contains($" {address.Split('.').Select(int.Parse).Aggregate("", static (text, part) => text + part.ToString("x2"))}.addr.dc1.consul.",
             await DnsProgram.DigAsync(port, "+short", $"{service}.service.consul", "SRV"));
         Assert.Contains("status: NXDOMAIN", await DnsProgram.DigAsync(port, "nothing.service.consul"));

@@ -21,13 +21,13 @@ public sealed class ConsulServerXdsTests
             {"DestinationServiceName":"web","LocalServicePort":80,"Mode":"transparent",
              "Upstreams":[{"DestinationType":"prepared_query","DestinationName":"q","LocalBindPort":9191}]}
             """);
-        await sidecar.FollowAsync(() => PortsOf(sidecar, "db.") is [1] && PortsOf(sidecar, "q.").Contains(2));
+        await sidecar.FollowAsync(() => GetPorts(sidecar, "db.") is [1] && GetPorts(sidecar, "q.").Contains(2));
         using DeltaClient egress = await ConnectAsync("terminating-gateway", "out"), mesh = await ConnectAsync("mesh-gateway", "mesh");
-        await egress.FollowAsync(() => PortsOf(egress, "queue.") is [2]);
-        await mesh.FollowAsync(() => PortsOf(mesh, "db.") is [1]);
+        await egress.FollowAsync(() => GetPorts(egress, "queue.") is [2]);
+        await mesh.FollowAsync(() => GetPorts(mesh, "db.") is [1]);
 
         await AddInstanceAsync(server, "db", 3);
-        await sidecar.FollowAsync(() => PortsOf(sidecar, "db.") is [1, 3]);
+        await sidecar.FollowAsync(() => GetPorts(sidecar, "db.") is [1, 3]);
         (await server.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"deny"}""")).Expect(200);
         await sidecar.FollowAsync(
             () => !sidecar[DeltaClient.Clusters].Keys.Any(static name => name.StartsWith("db.", StringComparison.Ordinal)));
@@ -64,9 +64,9 @@ public sealed class ConsulServerXdsTests
         $$"""{"Node":"n{{port}}","Address":"10.0.0.{{port}}","Service":{"Service":"{{service}}","Port":{{port}},"Connect":{"Native":true} } }"""))
         .Expect(200);
 
-    private static int[] PortsOf(DeltaClient proxy, string clusterPrefix) =>
+    private static int[] GetPorts(DeltaClient proxy, string clusterPrefix) =>
     [
         .. proxy[DeltaClient.Endpoints].Values.Where(resource => resource.Name.StartsWith(clusterPrefix, StringComparison.Ordinal))
-            .SelectMany(DeltaClient.PortsOf),
+            .SelectMany(DeltaClient.GetPorts),
     ];
 }

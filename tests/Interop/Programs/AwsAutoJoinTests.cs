@@ -50,7 +50,7 @@ public sealed class AwsAutoJoinTests : IDisposable
     private async Task JoinAsync(string entry, string secret)
     {
         using var cluster = new ClosedCluster();
-        await File.WriteAllTextAsync(cluster.IntroFile("configured"), cluster.Issuer.TokenOf("configured"));
+        await File.WriteAllTextAsync(cluster.IntroFile("configured"), cluster.Issuer.GetToken("configured"));
         _lab.StartAgent("server", Server, "-server", "-bootstrap", cluster.ServerFlag, "-hcl=auto_encrypt { allow_tls = true }");
         RunningProgram encrypted = _lab.StartAgent(
             "encrypted", "127.0.0.20", cluster.TrustFlag, $"-retry-join={entry}", $"-encrypt={ClosedCluster.GossipKey}",

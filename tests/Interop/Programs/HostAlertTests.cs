@@ -29,8 +29,8 @@ public sealed class HostAlertTests : IDisposable
         foreach (string query in ReadDashboardQueries()) await prometheus.WaitForSeriesAsync(query);
 
         // Snapshots fail while a directory has the name of their temporary file. A file from the future must not hide the failure.
-        string obstacle = Path.Combine(backups, ".server-1-next.snap.part");
-        await Until.True(() => TryCreateDirectory(obstacle));
+        string blocker = Path.Combine(backups, ".server-1-next.snap.part");
+        await Until.True(() => TryCreateDirectory(blocker));
         await File.WriteAllTextAsync(Path.Combine(backups, "server-1-29991231T000000Z.snap"), "");
         _cluster.IssueCertificate(expiring, daysOld: 360, daysLeft: 5);
         string ballast = Path.Combine(disk.Path, "ballast");
@@ -41,7 +41,7 @@ public sealed class HostAlertTests : IDisposable
         Assert.Contains(
             await prometheus.ReadSummariesAsync(), static summary => summary.Contains("expires in 4d 23h", StringComparison.Ordinal));
 
-        Directory.Delete(obstacle);
+        Directory.Delete(blocker);
         _cluster.IssueCertificate(expiring, daysOld: 1, daysLeft: 365);
         File.Delete(ballast);
         await prometheus.WaitUntilHealthyAsync();

@@ -25,21 +25,21 @@ internal sealed class IsolatedApi : IDisposable
     /// <summary>Sets the bearer token for later requests. Consul.Fast and Vault both accept this form.</summary>
     public void UseToken(string token) => _http.DefaultRequestHeaders.Authorization = new("Bearer", token);
 
-    public Task<Answer> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
+    public Task<AgentResponse> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 
-    public Task<Answer> PutAsync(string path, string body = "") => SendAsync(HttpMethod.Put, path, body);
+    public Task<AgentResponse> PutAsync(string path, string body = "") => SendAsync(HttpMethod.Put, path, body);
 
-    public Task<Answer> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path, null);
+    public Task<AgentResponse> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path, null);
 
     /// <summary>Returns the JSON body. Throws unless the status is 200.</summary>
     public async Task<JsonElement> ReadAsync(string path) => (await GetAsync(path)).Expect(200).Json;
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<Answer> SendAsync(HttpMethod method, string path, string? body)
+    private async Task<AgentResponse> SendAsync(HttpMethod method, string path, string? body)
     {
         using var request = new HttpRequestMessage(method, path) { Content = body is null ? null : new StringContent(body) };
         using HttpResponseMessage response = await _http.SendAsync(request);
-        return await Answer.Read(response);
+        return await AgentResponse.Read(response);
     }
 }

@@ -14,13 +14,13 @@ public sealed class KubernetesAutoJoinTests : IDisposable
     private const string Pods = "/api/v1/namespaces/default/pods";
     private const string Entry = "provider=k8s label_selector=\"app=consul,component in (server)\"";
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly AutoJoinLab _lab;
 
     public KubernetesAutoJoinTests()
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.Add(_authority.Certificate);
+        policy.CustomTrustStore.Add(_ca.Certificate);
         _lab = new AutoJoinLab(Api, new SslClientAuthenticationOptions { CertificateChainPolicy = policy });
     }
 
@@ -29,7 +29,7 @@ public sealed class KubernetesAutoJoinTests : IDisposable
     public void Dispose()
     {
         _lab.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [PeerFact(PeerProgram.KubeApiServer)]
@@ -40,7 +40,7 @@ public sealed class KubernetesAutoJoinTests : IDisposable
         await CreatePodAsync("unready", "server", "127.0.0.11", "False");
         await CreatePodAsync("other", "client", "127.0.0.12", "True");
 
-        Fixture.WriteFile("serviceaccount/ca.crt", _authority.Pem);
+        Fixture.WriteFile("serviceaccount/ca.crt", _ca.Pem);
         Fixture.WriteFile("serviceaccount/token", "pod-token");
         Assert.EndsWith("HTTP 403 Forbidden", await Fixture.FailAsync(Entry), StringComparison.Ordinal);
         await GrantAsync();
@@ -63,7 +63,7 @@ public sealed class KubernetesAutoJoinTests : IDisposable
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        using X509Certificate2 certificate = _authority.Issue("kubernetes", [], more: [names.Build()]);
+        using X509Certificate2 certificate = _ca.Issue("kubernetes", [], more: [names.Build()]);
         using ECDsa key = certificate.GetECDsaPrivateKey()!;
         string keyFile = Fixture.WriteFile("api-key.pem", key.ExportECPrivateKeyPem());
         await _lab.StartNetworkAsync();
@@ -74,7 +74,7 @@ public sealed class KubernetesAutoJoinTests : IDisposable
             "--service-cluster-ip-range=10.0.0.0/24", "--service-account-issuer=test", $"--service-account-key-file={keyFile}",
             $"--service-account-signing-key-file={keyFile}", $"--tls-private-key-file={keyFile}",
             $"--tls-cert-file={Fixture.WriteFile("api.pem", certificate.ExportCertificatePem())}",
-            $"--client-ca-file={Fixture.WriteFile("ca.pem", _authority.Pem)}",
+            $"--client-ca-file={Fixture.WriteFile("ca.pem", _ca.Pem)}",
             $"--token-auth-file={Fixture.WriteFile("tokens.csv", "admin-token,admin,1,system:masters\npod-token,pod,2\n")}");
         await _lab.WaitAsync(async () => (await SendAsync(HttpMethod.Get, "/api/v1/namespaces/default", "")).Length > 0, "the API server");
     }
@@ -106,7 +106,7 @@ public sealed class KubernetesAutoJoinTests : IDisposable
 
     private string WriteKubeconfig()
     {
-        using X509Certificate2 client = _authority.Client();
+        using X509Certificate2 client = _ca.Client();
         using ECDsa key = client.GetECDsaPrivateKey()!;
         Fixture.WriteFile("client.pem", client.ExportCertificatePem());
         Fixture.WriteFile("client-key.pem", key.ExportECPrivateKeyPem());

@@ -27,15 +27,15 @@ internal sealed class SecuredCluster : IDisposable
     private const int LogLinesShown = 25;
 
     private readonly string _folder = Leftovers.NewFolder("secured");
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _callerCertificate;
     private readonly List<RunningProgram> _programs = [];
     private readonly List<IsolatedApi> _apis = [];
 
     public SecuredCluster()
     {
-        _callerCertificate = _authority.Client();
-        File.WriteAllText(CaFile, _authority.Pem);
+        _callerCertificate = _ca.Client();
+        File.WriteAllText(CaFile, _ca.Pem);
         Save(_callerCertificate, CertFile, KeyFile);
     }
 
@@ -107,7 +107,7 @@ internal sealed class SecuredCluster : IDisposable
     public IsolatedApi CreateApi(string root)
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.Add(_authority.Certificate);
+        policy.CustomTrustStore.Add(_ca.Certificate);
         var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = policy, ClientCertificates = [_callerCertificate] };
         _apis.Add(new IsolatedApi(Network, root, tls));
         return _apis[^1];
@@ -120,7 +120,7 @@ internal sealed class SecuredCluster : IDisposable
         names.AddDnsName(agent.IsServer ? "server.dc1.consul" : "client.dc1.consul");
         names.AddIpAddress(IPAddress.Loopback);
         names.AddIpAddress(IPAddress.Parse(agent.Address));
-        using X509Certificate2 certificate = _authority.Issue(agent.Name, [], fromDays: -daysOld, toDays: daysLeft, more: [names.Build()]);
+        using X509Certificate2 certificate = _ca.Issue(agent.Name, [], fromDays: -daysOld, toDays: daysLeft, more: [names.Build()]);
         Save(certificate, Path.Combine(agent.Program.Folder, "agent.pem"), Path.Combine(agent.Program.Folder, "agent-key.pem"));
     }
 
@@ -160,7 +160,7 @@ internal sealed class SecuredCluster : IDisposable
         foreach (IsolatedApi api in _apis) api.Dispose();
         Network.Dispose();
         _callerCertificate.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     private static void Save(X509Certificate2 certificate, string certFile, string keyFile)

@@ -88,7 +88,7 @@ public sealed class TraefikTests : IDisposable
             var reached = new SortedSet<string>(StringComparer.Ordinal);
             for (int i = 0; i < 6; i++)
             {
-                Answer response = await proxy.GetAsync("/");
+                AgentResponse response = await proxy.GetAsync("/");
                 reached.Add(response.Status == 200 ? response.Text : $"{response.Status}");
             }
 

@@ -39,7 +39,7 @@ public sealed class VaultTests : IDisposable
         (await first.Api.PutAsync("/v1/secret/database", """{"password":"hunter2"}""")).Expect(204);
         await WaitForSecretAsync(first);
 
-        Answer rejected = await first.Api.PutAsync("/v1/secret/large", $$"""{"value":"{{new string('x', 900_000)}}"}""")
+        AgentResponse rejected = await first.Api.PutAsync("/v1/secret/large", $$"""{"value":"{{new string('x', 900_000)}}"}""")
             .WaitAsync(s_rejectionDeadline);
         Assert.Contains("too large", rejected.Text, StringComparison.Ordinal);
         (await first.Api.PutAsync("/v1/secret/large", $$"""{"value":"{{new string('x', 300_000)}}"}""")).Expect(204);

@@ -72,7 +72,7 @@ public sealed class ProxylessCluster : IDisposable
     internal async Task RegisterAsync(string service, string backend, string status = "passing", int weight = 1) =>
         (await Server.PutAsync("/v1/catalog/register", $$"""
             {"Node": "node-{{backend}}", "Address": "127.0.0.1",
-             "Service": {"ID": "{{service}}", "Service": "{{service}}", "Port": {{PortOf(backend)}}, "Tags": ["{{backend}}"],
+             "Service": {"ID": "{{service}}", "Service": "{{service}}", "Port": {{GetPort(backend)}}, "Tags": ["{{backend}}"],
                          "Weights": {"Passing": {{weight}}, "Warning": 1},
                          "Connect": {"Native": {{(backend == "tls" ? "true" : "false")}} } },
              "Check": {"CheckID": "{{service}}", "Name": "health", "ServiceID": "{{service}}", "Status": "{{status}}"} }
@@ -98,7 +98,7 @@ public sealed class ProxylessCluster : IDisposable
         if (_cluster.IsValueCreated) Cluster.Dispose();
     }
 
-    private static int PortOf(string backend) => 9000 + Array.IndexOf(s_backends, backend);
+    private static int GetPort(string backend) => 9000 + Array.IndexOf(s_backends, backend);
 
     private async Task StartAsync()
     {
@@ -111,7 +111,7 @@ public sealed class ProxylessCluster : IDisposable
         await SaveCertificateAsync("caller", "caller");
         JsonElement roots = await Server.ReadAsync("/v1/agent/connect/ca/roots");
         _backends.WriteFile("roots.pem", roots.GetProperty("Roots")[0].GetProperty("RootCert").GetString()!);
-        IEnumerable<string> addresses = s_backends.Select(static name => $"{name}=127.0.0.1:{PortOf(name)}");
+        IEnumerable<string> addresses = s_backends.Select(static name => $"{name}=127.0.0.1:{GetPort(name)}");
         _backends.Start(["env", .. GrpcClient.NodeCommand("grpc_backends.js"), .. addresses]);
         await Cluster.WaitAsync(() => Task.FromResult(_backends.Log.Split("is listening").Length > s_backends.Length), "the backends");
     }

@@ -33,17 +33,17 @@ internal sealed class GoRaftPeer : IRaftPeer
     public Task BootstrapAsync(IReadOnlyList<IRaftPeer> servers) =>
         OkAsync("bootstrap " + string.Join(' ', servers.Select(static server => $"{server.Id}={server.Address}")));
 
-    public async Task<bool> LeadsAsync() => (await AskAsync("state")).StartsWith("leader ", StringComparison.Ordinal);
+    public async Task<bool> LeadsAsync() => (await QueryAsync("state")).StartsWith("leader ", StringComparison.Ordinal);
 
     public Task<string?> ApplyAsync(string[] words) => TryAsync("apply " + string.Join(' ', words));
 
     public Task<string?> VerifyAsync() => TryAsync("verify");
 
-    public async Task<string[]> WordsAsync() => (await AskAsync("dump")).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    public async Task<string[]> WordsAsync() => (await QueryAsync("dump")).Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     public Task<string?> SnapshotAsync() => TryAsync("snapshot");
 
-    public async Task<ulong> SnapshotIndexAsync() => ulong.Parse((await AskAsync("state")).Split(' ')[2], CultureInfo.InvariantCulture);
+    public async Task<ulong> SnapshotIndexAsync() => ulong.Parse((await QueryAsync("state")).Split(' ')[2], CultureInfo.InvariantCulture);
 
     public Task<string?> TransferAsync(IRaftPeer target) => TryAsync($"transfer {target.Id} {target.Address}");
 
@@ -53,7 +53,7 @@ internal sealed class GoRaftPeer : IRaftPeer
     public Task<string?> RemoveAsync(string id) => TryAsync("remove " + id);
 
     public async Task<string[]> ServersAsync() =>
-        [.. (await AskAsync("servers")).Split(' ').Select(static server => server.Replace("=Voter", "").Replace("=Nonvoter", "?"))];
+        [.. (await QueryAsync("servers")).Split(' ').Select(static server => server.Replace("=Voter", "").Replace("=Nonvoter", "?"))];
 
     public async Task KillAsync()
     {
@@ -86,11 +86,11 @@ internal sealed class GoRaftPeer : IRaftPeer
     /// <summary>Sends a command. Returns null on success, otherwise the error.</summary>
     private async Task<string?> TryAsync(string command)
     {
-        string answer = await AskAsync(command);
-        return answer == "ok" ? null : answer;
+        string response = await QueryAsync(command);
+        return response == "ok" ? null : response;
     }
 
-    private async Task<string> AskAsync(string command)
+    private async Task<string> QueryAsync(string command)
     {
         await _turn.WaitAsync();
         try

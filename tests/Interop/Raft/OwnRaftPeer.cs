@@ -25,7 +25,7 @@ internal sealed class OwnRaftPeer(string id) : IRaftPeer
     /// <summary>Starts the node with no state, so that it can be added to a cluster.</summary>
     public Task StartAsync() => Server.Node.StartAsync();
 
-    public Task<bool> LeadsAsync() => Task.FromResult(Server.Leads);
+    public Task<bool> LeadsAsync() => Task.FromResult(Server.IsLeader);
 
     public async Task<string?> ApplyAsync(string[] words)
     {

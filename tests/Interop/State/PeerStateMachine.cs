@@ -36,17 +36,17 @@ internal sealed class PeerStateMachine : IDisposable
     /// </returns>
     public string Apply(LogEntry entry)
     {
-        string result = Ask($"{entry.Index} {entry.Term} {Convert.ToHexString(entry.Data.Span)} {Convert.ToHexString(entry.Extensions.Span)}");
+        string result = Query($"{entry.Index} {entry.Term} {Convert.ToHexString(entry.Data.Span)} {Convert.ToHexString(entry.Extensions.Span)}");
         if (result.StartsWith("fatal ", StringComparison.Ordinal)) return "fatal";
         if (result.StartsWith(Whole, StringComparison.Ordinal)) result = result[Whole.Length..^1];
         return result.StartsWith("error ", StringComparison.Ordinal) ? "error: " + JsonSerializer.Deserialize<string>(result[6..]) : result;
     }
 
     /// <summary>Takes a snapshot and returns its state stream.</summary>
-    public byte[] Save() => Convert.FromHexString(Ask("snapshot"));
+    public byte[] Save() => Convert.FromHexString(Query("snapshot"));
 
     /// <summary>Restores the state from a snapshot.</summary>
-    public void Restore(byte[] stream) => Assert.Equal("null", Ask($"restore {Convert.ToHexString(stream)}"));
+    public void Restore(byte[] stream) => Assert.Equal("null", Query($"restore {Convert.ToHexString(stream)}"));
 
     public void Dispose()
     {
@@ -55,7 +55,7 @@ internal sealed class PeerStateMachine : IDisposable
         _process.Dispose();
     }
 
-    private string Ask(string line)
+    private string Query(string line)
     {
         _process.StandardInput.WriteLine(line);
         return _process.StandardOutput.ReadLine() ?? throw new InvalidOperationException($"it ended at: {line}");

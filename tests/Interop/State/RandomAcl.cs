@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>Generates random ACL commands, some of them invalid. Uses a small set of names so that commands collide.</summary>
-internal sealed class RandomAcl(Random random, StateTwin twin)
+internal sealed class RandomAcl(Random random, StateModel model)
 {
     private const int Ids = 5;
 
@@ -24,44 +24,44 @@ internal sealed class RandomAcl(Random random, StateTwin twin)
                     ProhibitUnprivileged = Rarely(),
                     FromReplication = Rarely(),
                 };
-                twin.Apply(CommandType.AclTokenSet, tokens, AclTokenSetRequestCodec.Write);
+                model.Apply(CommandType.AclTokenSet, tokens, AclTokenSetRequestCodec.Write);
                 break;
             case 4:
-                twin.Apply(CommandType.AclTokenDelete, new AclTokenDeleteRequest(Some(Id)), AclTokenDeleteRequestCodec.Write);
+                model.Apply(CommandType.AclTokenDelete, new AclTokenDeleteRequest(Some(Id)), AclTokenDeleteRequestCodec.Write);
                 break;
             case 5:
-                twin.Apply(
-                    CommandType.AclBootstrap, new AclBootstrapRequest(Token(), (ulong)random.Next((int)twin.Index)), AclBootstrapRequestCodec.Write);
+                model.Apply(
+                    CommandType.AclBootstrap, new AclBootstrapRequest(Token(), (ulong)random.Next((int)model.Index)), AclBootstrapRequestCodec.Write);
                 break;
             case 6 or 7:
-                twin.Apply(CommandType.AclPolicySet, new AclPolicySetRequest(Some(Policy)), AclPolicySetRequestCodec.Write);
+                model.Apply(CommandType.AclPolicySet, new AclPolicySetRequest(Some(Policy)), AclPolicySetRequestCodec.Write);
                 break;
             case 8:
-                twin.Apply(CommandType.AclPolicyDelete, new AclPolicyDeleteRequest(Some(Id)), AclPolicyDeleteRequestCodec.Write);
+                model.Apply(CommandType.AclPolicyDelete, new AclPolicyDeleteRequest(Some(Id)), AclPolicyDeleteRequestCodec.Write);
                 break;
             case 9:
-                twin.Apply(CommandType.AclRoleSet, new AclRoleSetRequest(Some(Role), Often()), AclRoleSetRequestCodec.Write);
+                model.Apply(CommandType.AclRoleSet, new AclRoleSetRequest(Some(Role), Often()), AclRoleSetRequestCodec.Write);
                 break;
             case 10:
-                twin.Apply(CommandType.AclRoleDelete, new AclRoleDeleteRequest(Some(Id)), AclRoleDeleteRequestCodec.Write);
+                model.Apply(CommandType.AclRoleDelete, new AclRoleDeleteRequest(Some(Id)), AclRoleDeleteRequestCodec.Write);
                 break;
             case 11:
-                twin.Apply(CommandType.AclBindingRuleSet, new AclBindingRuleSetRequest(Some(Rule)), AclBindingRuleSetRequestCodec.Write);
+                model.Apply(CommandType.AclBindingRuleSet, new AclBindingRuleSetRequest(Some(Rule)), AclBindingRuleSetRequestCodec.Write);
                 break;
             case 12:
-                twin.Apply(
+                model.Apply(
                     CommandType.AclBindingRuleDelete, new AclBindingRuleDeleteRequest(Some(Id)), AclBindingRuleDeleteRequestCodec.Write);
                 break;
             case 13:
-                twin.Apply(CommandType.AclAuthMethodSet, new AclAuthMethodSetRequest(Some(Method)), AclAuthMethodSetRequestCodec.Write);
+                model.Apply(CommandType.AclAuthMethodSet, new AclAuthMethodSetRequest(Some(Method)), AclAuthMethodSetRequestCodec.Write);
                 break;
             case 14 when Rarely():
-                twin.Apply(
+                model.Apply(
                     CommandType.AclAuthMethodDelete, new AclAuthMethodDeleteRequest(Some(Name)), AclAuthMethodDeleteRequestCodec.Write);
                 break;
             default:
                 var legacy = new LegacyAclRequest { Op = One("set", "force-set", "delete", "bootstrap-init", "bootstrap-now", "x"), Acl = Legacy() };
-                twin.Apply(CommandType.AclLegacy, legacy, LegacyAclRequestCodec.Write);
+                model.Apply(CommandType.AclLegacy, legacy, LegacyAclRequestCodec.Write);
                 break;
         }
     }
@@ -81,7 +81,7 @@ internal sealed class RandomAcl(Random random, StateTwin twin)
         ExpirationTime = Rarely() ? Time() : null,
         CreateTime = Time(),
         Hash = Often() ? null : [1, 2, 3],
-        ModifyIndex = Rarely() ? (ulong)random.Next((int)twin.Index + 1) : 0,
+        ModifyIndex = Rarely() ? (ulong)random.Next((int)model.Index + 1) : 0,
     };
 
     private AclPolicy Policy()

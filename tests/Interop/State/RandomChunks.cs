@@ -9,7 +9,7 @@ namespace Consul.Fast.Interop.Tests.State;
 /// Generates chunks of a few commands: out of order, duplicated, and with undecodable headers. Omits chunks numbered past the end of their
 /// command, which crash Consul, and empty chunks, which the peer's line protocol cannot represent.
 /// </summary>
-internal sealed class RandomChunks(Random random, StateTwin twin)
+internal sealed class RandomChunks(Random random, StateModel model)
 {
     private const int Operations = 4;
 
@@ -40,7 +40,7 @@ internal sealed class RandomChunks(Random random, StateTwin twin)
         if (isBroken) header = [.. header, 0x08];
         byte[] whole = Command(operation);
         byte[] data = whole[(piece * whole.Length / (operation + 1))..((piece + 1) * whole.Length / (operation + 1))];
-        twin.Apply(data, header, _term, anyFault: true);
+        model.Apply(data, header, _term, anyError: true);
         if (isBroken) return;
         if (come is null) _come[operation] = come = new bool[operation + 1];
         come[piece] = true;

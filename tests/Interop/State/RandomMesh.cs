@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>Generates random service mesh commands, some of them invalid. Uses a small set of names so that commands collide.</summary>
-internal sealed class RandomMesh(Random random, StateTwin twin)
+internal sealed class RandomMesh(Random random, StateModel model)
 {
     private const int Ids = 5;
 
@@ -23,29 +23,29 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
                 ChangeIntention();
                 break;
             case 8:
-                ChangeAuthority();
+                ChangeCa();
                 break;
             case 9 when Often():
-                var gone = new DeregisterRequest { Node = Node(), ServiceId = Often() ? Name() : "" };
-                twin.Apply(CommandType.Deregister, gone, DeregisterRequestCodec.Write);
+                var removed = new DeregisterRequest { Node = Node(), ServiceId = Often() ? Name() : "" };
+                model.Apply(CommandType.Deregister, removed, DeregisterRequestCodec.Write);
                 break;
             default:
                 var service = new RegisterRequest { Node = Node(), Address = "10.0.0.1", Service = Service() };
-                twin.Apply(CommandType.Register, service, RegisterRequestCodec.Write);
+                model.Apply(CommandType.Register, service, RegisterRequestCodec.Write);
                 break;
         }
     }
 
     /// <summary>Changes a config entry. If the change has several errors, Consul may report any of them.</summary>
-    private void ChangeEntry() => twin.Apply(
+    private void ChangeEntry() => model.Apply(
         CommandType.ConfigEntry,
         new ConfigEntryRequest { Op = One("upsert", "upsert", "upsert", "upsert-cas", "delete", Rarely() ? "swap" : "upsert"), Entry = Entry() },
         ConfigEntryRequestCodec.Write,
-        anyFault: true);
+        anyError: true);
 
     private IConfigEntry Entry()
     {
-        ulong index = Rarely() ? (ulong)random.Next((int)twin.Index + 1) : 0;
+        ulong index = Rarely() ? (ulong)random.Next((int)model.Index + 1) : 0;
         IConfigEntry entry = random.Next(10) switch
         {
             0 => new ProxyConfigEntry
@@ -134,8 +134,8 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
     {
         // Legacy intentions apply until a leader migrates them to config entries.
         string op = One("create", "update", "delete", "upsert", "upsert", "delete", Rarely() ? "delete-all" : "create", Rarely() ? "x" : "upsert");
-        bool isOld = Rarely() || twin.Index < 300;
-        if (twin.Index < 300 && op == "delete-all") op = "create";
+        bool isOld = Rarely() || model.Index < 300;
+        if (model.Index < 300 && op == "delete-all") op = "create";
         bool hasId = op is "create" or "update" || Rarely();
         SourceIntention value = Source();
         if (op == "create" && Often()) value = value with { LegacyId = Id(), LegacyCreateTime = Time(), LegacyUpdateTime = Time(), Permissions = null };
@@ -146,8 +146,8 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
             Mutation = isOld ? null : new IntentionMutation(hasId ? value.LegacyId : "", new ServiceName(NameOrAll()), new ServiceName(value.Name), value),
         };
         var transaction = new TxnRequest { Ops = [new TxnOp { Intention = request }] };
-        if (isOld && Rarely()) twin.Apply(CommandType.Txn, transaction, TxnRequestCodec.Write);
-        else twin.Apply(CommandType.Intention, request, IntentionRequestCodec.Write, anyFault: true);
+        if (isOld && Rarely()) model.Apply(CommandType.Txn, transaction, TxnRequestCodec.Write);
+        else model.Apply(CommandType.Intention, request, IntentionRequestCodec.Write, anyError: true);
     }
 
     private Intention Old() => new()
@@ -167,14 +167,14 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
         DefaultPort = Rarely() ? 80 : 0,
     };
 
-    private void ChangeAuthority()
+    private void ChangeCa()
     {
         var request = new CARequest
         {
             Op = One(
                 "set-roots", "set-config", "set-roots-config", "set-provider-state", "delete-provider-state", "increment-provider-serial",
                 Rarely() ? "x" : "set-roots"),
-            Index = Often() ? twin.IndexOf("connect-ca-roots") : 7,
+            Index = Often() ? model.IndexOf("connect-ca-roots") : 7,
             Roots = [Root() with { Active = Often() }, .. Some(Root) ?? []],
             Configuration = new CAConfiguration
             {
@@ -186,8 +186,8 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
             },
             ProviderState = new CAConsulProviderState { Id = One("p1", "p2", Rarely() ? "" : "p1"), PrivateKey = "k" },
         };
-        string result = twin.Apply(CommandType.ConnectCa, request, CARequestCodec.Write);
-        if (request.Op is "set-config" or "set-roots-config" && result is "true" or "null") _configurationIndex = twin.Index;
+        string result = model.Apply(CommandType.ConnectCa, request, CARequestCodec.Write);
+        if (request.Op is "set-config" or "set-roots-config" && result is "true" or "null") _configurationIndex = model.Index;
     }
 
     private CARoot Root() => new() { Id = One("r1", "r2", "R2", Rarely() ? "" : "r3"), NotBefore = Time(), IntermediateCerts = Some(Name), PrivateKeyBits = 256 };

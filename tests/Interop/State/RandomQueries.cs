@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>Generates random prepared queries, many of them templates, and the sessions that some of them are bound to.</summary>
-internal sealed class RandomQueries(Random random, StateTwin twin)
+internal sealed class RandomQueries(Random random, StateModel model)
 {
     private const string Node = "n1";
 
@@ -26,7 +26,7 @@ internal sealed class RandomQueries(Random random, StateTwin twin)
         "[[:alpha:]]", "[[:nope:]]", "é", "(?s-i:", "(?U)", "(?x)", ",", "\\z", "\\C", "\\1", "(?", "(?=",
     ];
 
-    public void Begin() => twin.Apply(
+    public void Begin() => model.Apply(
         CommandType.Register, new RegisterRequest { Node = Node, Address = "127.0.0.1", Datacenter = "dc1" }, RegisterRequestCodec.Write);
 
     public void Next()
@@ -38,12 +38,12 @@ internal sealed class RandomQueries(Random random, StateTwin twin)
                 Op = One(SessionRequest.Create, SessionRequest.Destroy),
                 Session = new Session { Id = Id("bbbbbbbb"), Node = Node },
             };
-            twin.Apply(CommandType.Session, session, SessionRequestCodec.Write);
+            model.Apply(CommandType.Session, session, SessionRequestCodec.Write);
             return;
         }
 
         string op = random.Next(40) == 0 ? "swap" : One(PreparedQueryRequest.Create, PreparedQueryRequest.Update, PreparedQueryRequest.Delete);
-        twin.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = op, Query = Query() }, PreparedQueryRequestCodec.Write);
+        model.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = op, Query = Query() }, PreparedQueryRequestCodec.Write);
     }
 
     /// <summary>Creates and deletes a template that can be rejected only because of its expressions.</summary>
@@ -51,8 +51,8 @@ internal sealed class RandomQueries(Random random, StateTwin twin)
     {
         PreparedQuery query = Query() with { Id = Id("aaaaaaaa"), Name = One("7", "geo-", "1.5", "true"), Session = "" };
         if (!query.IsTemplate) return;
-        twin.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = "create", Query = query }, PreparedQueryRequestCodec.Write);
-        twin.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = "delete", Query = query }, PreparedQueryRequestCodec.Write);
+        model.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = "create", Query = query }, PreparedQueryRequestCodec.Write);
+        model.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = "delete", Query = query }, PreparedQueryRequestCodec.Write);
     }
 
     private PreparedQuery Query() => new()

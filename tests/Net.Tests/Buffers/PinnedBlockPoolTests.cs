@@ -6,7 +6,7 @@ namespace Consul.Fast.Net.Tests.Buffers;
 
 public sealed class PinnedBlockPoolTests
 {
-    private const int Kept = 2;
+    private const int Retained = 2;
 
     private readonly TimerCountingTime _time = new();
 
@@ -34,7 +34,7 @@ public sealed class PinnedBlockPoolTests
         _time.Advance(PinnedBlockPool.TrimInterval);
         Assert.Equal(6, pool.Retained);
         _time.Advance(PinnedBlockPool.TrimInterval);
-        Assert.Equal(Kept, pool.Retained);
+        Assert.Equal(Retained, pool.Retained);
         Assert.Equal(0, _time.PendingTimers);
         Burst(pool, 10);
         Assert.Equal(1, _time.PendingTimers);
@@ -54,9 +54,9 @@ public sealed class PinnedBlockPoolTests
     public void Pool_at_the_retained_minimum_arms_no_timer()
     {
         PinnedBlockPool pool = NewPool();
-        Burst(pool, Kept);
+        Burst(pool, Retained);
         Assert.Equal(0, _time.PendingTimers);
-        Assert.Equal(Kept, pool.Retained);
+        Assert.Equal(Retained, pool.Retained);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class PinnedBlockPoolTests
         });
         Assert.Equal(0, pool.Outstanding);
         for (int i = 0; i < 2; i++) _time.Advance(PinnedBlockPool.TrimInterval);
-        Assert.InRange(pool.Retained, 0, Kept);
+        Assert.InRange(pool.Retained, 0, Retained);
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class PinnedBlockPoolTests
     private static byte[] NewArray(int length = PinnedBlockPool.LargeBlock) =>
         GC.AllocateUninitializedArray<byte>(length, pinned: true);
 
-    private PinnedBlockPool NewPool() => new(PinnedBlockPool.LargeBlock, Kept, _time);
+    private PinnedBlockPool NewPool() => new(PinnedBlockPool.LargeBlock, Retained, _time);
 
     private static void Burst(PinnedBlockPool pool, int blocks)
     {

@@ -59,8 +59,8 @@ public sealed class Capture
             string[] words = line.Split(' ');
             bool isCut = line.EndsWith(CutMark, StringComparison.Ordinal);
             byte[] Bytes() => Convert.FromHexString(isCut ? words[^1][..^CutMark.Length] : words[^1]);
-            if (words[0] is "C" or "S") wire.Add(new CapturedBytes(SideOf(words[0]), Bytes(), isCut));
-            else if (words[0] == "M") messages.Add(new CapturedMessage(SideOf(words[1]), words[2], Bytes(), isCut));
+            if (words[0] is "C" or "S") wire.Add(new CapturedBytes(GetSide(words[0]), Bytes(), isCut));
+            else if (words[0] == "M") messages.Add(new CapturedMessage(GetSide(words[1]), words[2], Bytes(), isCut));
         }
 
         return new Capture(name, wire, messages, wire[0].Bytes is [4]);
@@ -83,7 +83,7 @@ public sealed class Capture
         return from == Side.Caller ? all[1..] : all;
     }
 
-    private static Side SideOf(string letter) => letter == "C" ? Side.Caller : Side.Server;
+    private static Side GetSide(string letter) => letter == "C" ? Side.Caller : Side.Server;
 
     private IEnumerable<(Side From, uint Stream, byte[] Data)> Frames() =>
         from bytes in Wire

@@ -27,7 +27,7 @@ public sealed class DatagramAllocationTests
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
         DatagramBatch output = fixture.Batch(slotBytes: 200), input = fixture.Batch();
-        PeerAddress to = DatagramFixture.AddressOf(receiver);
+        PeerAddress to = DatagramFixture.GetAddress(receiver);
         for (int i = 0; i < Warmup; i++) Turn();
         long quietest = Quietest(() =>
         {
@@ -53,7 +53,7 @@ public sealed class DatagramAllocationTests
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
         DatagramBatch output = fixture.Batch(Wave, slotBytes: 200), input = fixture.Batch();
-        while (!output.IsFull) output.Append(DatagramFixture.AddressOf(receiver), 200);
+        while (!output.IsFull) output.Append(DatagramFixture.GetAddress(receiver), 200);
         Task receiving = Task.Run(async () =>
         {
             while (await receiver.ReceiveAsync(input) > 0) continue;

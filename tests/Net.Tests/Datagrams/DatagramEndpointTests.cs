@@ -17,7 +17,7 @@ public sealed class DatagramEndpointTests
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
         DatagramBatch output = fixture.Batch(capacity: 50, slotBytes: 300), input = fixture.Batch(capacity: 7);
-        PeerAddress from = DatagramFixture.AddressOf(sender);
+        PeerAddress from = DatagramFixture.GetAddress(sender);
         int expected = 0;
         for (int round = 0; round < 20; round++)
         {
@@ -27,7 +27,7 @@ public sealed class DatagramEndpointTests
                 int length = 4 + output.Count;
                 output.NextSlot[..length].Fill((byte)output.Count);
                 BinaryPrimitives.WriteInt32LittleEndian(output.NextSlot, (round * output.Capacity) + output.Count);
-                output.Append(DatagramFixture.AddressOf(receiver), length);
+                output.Append(DatagramFixture.GetAddress(receiver), length);
             }
 
             Assert.Equal(50, await sender.SendAsync(output));
@@ -65,7 +65,7 @@ public sealed class DatagramEndpointTests
         {
             Task<int> waiting = DatagramFixture.ReceiveAsync(receiver, input);
             Assert.False(waiting.IsCompleted);
-            Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.AddressOf(receiver), new byte[length]));
+            Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.GetAddress(receiver), new byte[length]));
             Assert.Equal(1, await waiting);
             Assert.Equal(length, input[0].Length);
         }
@@ -85,7 +85,7 @@ public sealed class DatagramEndpointTests
         {
             byte[] bytes = new byte[length];
             bytes.AsSpan().Fill((byte)length);
-            Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.AddressOf(receiver), bytes));
+            Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.GetAddress(receiver), bytes));
         }
 
         for (int seen = 0; seen < lengths.Length;)
@@ -111,7 +111,7 @@ public sealed class DatagramEndpointTests
         byte[] bytes = new byte[65_507];
         new Random(1).NextBytes(bytes);
         DatagramBatch input = fixture.Batch();
-        Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.AddressOf(receiver), bytes));
+        Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.GetAddress(receiver), bytes));
         Assert.Equal(1, await DatagramFixture.ReceiveAsync(receiver, input));
         Assert.False(input[0].IsTruncated);
         Assert.True(bytes.AsSpan().SequenceEqual(input.Payload(0)));
@@ -123,7 +123,7 @@ public sealed class DatagramEndpointTests
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
-        PeerAddress to = DatagramFixture.AddressOf(receiver);
+        PeerAddress to = DatagramFixture.GetAddress(receiver);
         DatagramBatch output = fixture.Batch();
         (PeerAddress To, int Length, DatagramStatus Expected)[] cases =
         [
@@ -170,12 +170,12 @@ public sealed class DatagramEndpointTests
         endpoint.Dispose();
         Assert.Equal(0, await waiting);
 
-        output.TryAppend(DatagramFixture.AddressOf(endpoint), "x"u8);
+        output.TryAppend(DatagramFixture.GetAddress(endpoint), "x"u8);
         Assert.Equal(0, await DatagramFixture.ReceiveAsync(endpoint, fixture.Batch()));
         Assert.Equal(0, await DatagramFixture.ReceiveAsync(endpoint, fixture.Batch()));
         Assert.Equal(0, await endpoint.SendAsync(output));
         Assert.Equal(DatagramStatus.Closed, output[0].Status);
-        Assert.Equal(DatagramStatus.Closed, endpoint.Send(DatagramFixture.AddressOf(endpoint), "x"u8));
+        Assert.Equal(DatagramStatus.Closed, endpoint.Send(DatagramFixture.GetAddress(endpoint), "x"u8));
     }
 
     [Theory]
@@ -233,7 +233,7 @@ public sealed class DatagramEndpointTests
         {
             Assert.Equal(DatagramStatus.Sent, peer.Send(PeerAddress.From(address, port), "ping"u8));
             Assert.Equal(1, await DatagramFixture.ReceiveAsync(receiver, batch));
-            Assert.Equal(DatagramFixture.AddressOf(peer), batch[0].Address);
+            Assert.Equal(DatagramFixture.GetAddress(peer), batch[0].Address);
             Assert.Equal(peer == v4, batch[0].Address.IsIPv4);
 
             // Both send methods can reply to the received address.
@@ -259,13 +259,13 @@ public sealed class DatagramEndpointTests
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint receiver = fixture.Bind();
         IDatagramEndpoint[] senders = [.. Enumerable.Range(0, Senders).Select(_ => fixture.Bind())];
-        PeerAddress to = DatagramFixture.AddressOf(receiver);
+        PeerAddress to = DatagramFixture.GetAddress(receiver);
         Task[] sending = [.. senders.Select((sender, number) => Task.Run(() =>
         {
             for (int i = 0; i < Each; i++) Assert.Equal(DatagramStatus.Sent, sender.Send(to, [(byte)number, (byte)i]));
         }))];
         var next = new Dictionary<PeerAddress, (int Number, int Next)>();
-        for (int i = 0; i < Senders; i++) next.Add(DatagramFixture.AddressOf(senders[i]), (i, 0));
+        for (int i = 0; i < Senders; i++) next.Add(DatagramFixture.GetAddress(senders[i]), (i, 0));
         DatagramBatch input = fixture.Batch(slotBytes: 64);
         for (int seen = 0; seen < Senders * Each;)
         {
@@ -287,12 +287,12 @@ public sealed class DatagramEndpointTests
     public async Task Errors_of_earlier_datagrams_are_counted_and_ignored(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
-        IDatagramEndpoint endpoint = fixture.Bind(), gone = fixture.Bind(Loopback.PrivateAddress());
-        PeerAddress to = DatagramFixture.AddressOf(gone);
+        IDatagramEndpoint endpoint = fixture.Bind(), closed = fixture.Bind(Loopback.PrivateAddress());
+        PeerAddress to = DatagramFixture.GetAddress(closed);
         DatagramBatch input = fixture.Batch(), output = fixture.Batch();
         // Only a connected socket gets an error when the peer's port is closed.
-        DatagramFixture.SocketOf(endpoint).Connect(gone.LocalEndPoint);
-        gone.Dispose();
+        DatagramFixture.GetSocket(endpoint).Connect(closed.LocalEndPoint);
+        closed.Dispose();
 
         Task<int> waiting = DatagramFixture.ReceiveAsync(endpoint, input);
         Assert.Equal(DatagramStatus.Sent, endpoint.Send(to, "x"u8));
@@ -321,7 +321,7 @@ public sealed class DatagramEndpointTests
         const int Packets = 200;
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
-        for (int i = 0; i < Packets; i++) Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.AddressOf(receiver), [(byte)i]));
+        for (int i = 0; i < Packets; i++) Assert.Equal(DatagramStatus.Sent, sender.Send(DatagramFixture.GetAddress(receiver), [(byte)i]));
         DatagramBatch input = fixture.Batch(capacity: 1);
         int longest = 0, inRow = 0;
         for (int i = 0; i < Packets; i++)

@@ -33,9 +33,9 @@ internal sealed class DatagramFixture(DatagramMode mode) : IDisposable
         return batch;
     }
 
-    public static PeerAddress AddressOf(IDatagramEndpoint endpoint) => PeerAddress.From(endpoint.LocalEndPoint);
+    public static PeerAddress GetAddress(IDatagramEndpoint endpoint) => PeerAddress.From(endpoint.LocalEndPoint);
 
-    public static Socket SocketOf(IDatagramEndpoint endpoint) => ((SocketDatagramEndpoint)endpoint).Socket;
+    public static Socket GetSocket(IDatagramEndpoint endpoint) => ((SocketDatagramEndpoint)endpoint).Socket;
 
     public static Task<int> ReceiveAsync(IDatagramEndpoint endpoint, DatagramBatch batch) =>
         endpoint.ReceiveAsync(batch).AsTask().WaitAsync(Deadline);

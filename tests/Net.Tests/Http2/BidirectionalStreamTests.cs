@@ -55,7 +55,7 @@ public sealed class BidirectionalStreamTests : IDisposable
 
         _server.Send(Request(41, "hi"));
         Assert.Contains("Data 41 hi", await _server.ReadAsync("Headers+5 41"), StringComparison.Ordinal);
-        Assert.Equal(0, _server.Gone);
+        Assert.Equal(0, _server.AbortedCount);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class BidirectionalStreamTests : IDisposable
         FillWindow(1);
         _server.Send(Frame(Http2FrameType.Data, 0, 1, "x"u8), Frame(Http2FrameType.Data, 0, 3, "y"u8));
         Assert.Equal("Reset 1 FlowControl | Ping+1 0 0000000000000000", await PingAsync());
-        Assert.True(stream.Gone.IsCancellationRequested);
+        Assert.True(stream.Aborted.IsCancellationRequested);
         Assert.Equal(("y", false), Take(other));
     }
 

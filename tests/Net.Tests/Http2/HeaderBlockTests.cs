@@ -45,7 +45,7 @@ public sealed class HeaderBlockTests : IDisposable
         {
             var random = new Random(seed);
             HeaderField[] fields = [.. Enumerable.Range(0, random.Next(12)).Select(i => new HeaderField($"x-{i}", new string('v', random.Next(20_000))))];
-            int size = fields.Append(new HeaderField(":path", "/saved")).Sum(static field => HeaderTable.SizeOf(field));
+            int size = fields.Append(new HeaderField(":path", "/saved")).Sum(static field => HeaderTable.GetSize(field));
             using var server = new ServerUnderTest();
 
             server.Send([Settings(0), .. Fragment([.. HeaderEncoder.Encode(fields), .. s_savedPath], random)]);

@@ -49,7 +49,8 @@ public sealed class HeaderDecoderTests
     public void Encoded_headers_round_trip()
     {
         string text = new('x', 300);
-        byte[] block = HeaderEncoder.Answer(new HeaderField("content-type", "application/grpc"), new HeaderField("grpc-message", text));
+        byte[] block = HeaderEncoder.EncodeResponse(
+            new HeaderField("content-type", "application/grpc"), new HeaderField("grpc-message", text));
         Assert.Equal($":status=200 content-type=application/grpc grpc-message={text}", Decode(new HeaderDecoder(), Convert.ToHexString(block)));
     }
 
@@ -71,11 +72,11 @@ public sealed class HeaderDecoderTests
     public void Decoded_header_list_size_is_limited()
     {
         // One 4000-byte dynamic table entry, referenced repeatedly.
-        byte[] kept = [0x40, 1, (byte)'x', 0x7f, 0xa1, 0x1e, .. new byte[4000]];
-        Assert.Equal(HeaderBlockResult.Decoded, new HeaderDecoder().Decode([.. kept, 0xbe], []));
+        byte[] retained = [0x40, 1, (byte)'x', 0x7f, 0xa1, 0x1e, .. new byte[4000]];
+        Assert.Equal(HeaderBlockResult.Decoded, new HeaderDecoder().Decode([.. retained, 0xbe], []));
         var fields = new List<HeaderField>();
-        Assert.Equal(HeaderBlockResult.TooLarge, new HeaderDecoder().Decode([.. kept, .. Enumerable.Repeat((byte)0xbe, 100)], fields));
-        Assert.Equal(HeaderDecoder.ListMax / HeaderTable.SizeOf(fields[0]), fields.Count);
+        Assert.Equal(HeaderBlockResult.TooLarge, new HeaderDecoder().Decode([.. retained, .. Enumerable.Repeat((byte)0xbe, 100)], fields));
+        Assert.Equal(HeaderDecoder.ListMax / HeaderTable.GetSize(fields[0]), fields.Count);
     }
 
     [Fact]
@@ -93,7 +94,7 @@ public sealed class HeaderDecoderTests
                 for (int i = random.Next(4); i > 0 && bytes.Length > 0; i--) bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
                 var fields = new List<HeaderField>();
                 if (decoder.Decode(bytes, fields) == HeaderBlockResult.Malformed) break;
-                Assert.True(fields.Sum(static field => HeaderTable.SizeOf(field)) <= HeaderDecoder.ListMax, $"seed {seed}");
+                Assert.True(fields.Sum(static field => HeaderTable.GetSize(field)) <= HeaderDecoder.ListMax, $"seed {seed}");
             }
         }
     }

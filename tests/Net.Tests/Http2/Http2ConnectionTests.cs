@@ -71,10 +71,10 @@ public sealed class Http2ConnectionTests : IDisposable
     {
         _server.Send(Settings(Largest), Request(1, "#"), Request(3, "#"), Request(5, "#"));
         _server.Send(Frame(Http2FrameType.Reset, 0, 3, Number(8)));
-        Assert.Equal((1, 2), (_server.Gone, _server.Connection.StreamCount));
+        Assert.Equal((1, 2), (_server.AbortedCount, _server.Connection.StreamCount));
         _server.Close();
         Assert.Null(await _server.Ended);
-        Assert.Equal((3, 0), (_server.Gone, _server.Connection.StreamCount));
+        Assert.Equal((3, 0), (_server.AbortedCount, _server.Connection.StreamCount));
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class Http2ConnectionTests : IDisposable
         await deaf.SendAsync(pings);
         Task sent = deaf.SendAsync(pings);
         Assert.False(sent.IsCompleted);
-        for (int answers = 0; answers < 20_000;) answers += (await deaf.ReadAsync("Ping")).Split("Ping").Length - 1;
+        for (int responses = 0; responses < 20_000;) responses += (await deaf.ReadAsync("Ping")).Split("Ping").Length - 1;
         await sent;
     }
 }

@@ -79,8 +79,8 @@ public sealed class Http2FuzzTests
         }
 
         server.Close();
-        string? fault = await server.Ended.WaitAsync(TimeSpan.FromSeconds(30));
+        string? error = await server.Ended.WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(0, server.Connection.StreamCount);
-        return fault ?? "";
+        return error ?? "";
     }
 }

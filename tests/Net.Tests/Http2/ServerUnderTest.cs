@@ -13,13 +13,13 @@ namespace Consul.Fast.Net.Tests.Http2;
 /// </summary>
 internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TimerWheel _timers = new();
     private readonly MemoryDuplex _duplex;
     private readonly List<string> _frames = [];
     private readonly List<byte> _headerBlock = [];
-    private int _gone;
+    private int _abortedCount;
 
     /// <param name="capacity">The number of unread bytes the peer buffers; 0 means unlimited.</param>
     /// <param name="silence">The idle time before a ping, and also the ping timeout. Defaults to the server's values.</param>
@@ -36,13 +36,13 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     public Task<string?> Ended { get; }
 
-    /// <summary>The number of requests whose <see cref="Http2Stream.Gone"/> token has fired.</summary>
-    public int Gone => Volatile.Read(ref _gone);
+    /// <summary>The number of requests whose <see cref="Http2Stream.Aborted"/> token has fired.</summary>
+    public int AbortedCount => Volatile.Read(ref _abortedCount);
 
     /// <summary>The bidirectional streams, in the order of their requests.</summary>
     public List<Http2Stream> Bidirectional { get; } = [];
 
-    ReadOnlyMemory<byte> IHttp2Service.ResponseHead { get; } = HeaderEncoder.Answer();
+    ReadOnlyMemory<byte> IHttp2Service.ResponseHead { get; } = HeaderEncoder.EncodeResponse();
 
     public static byte[] Frame(Http2FrameType type, int flags, int stream, params ReadOnlySpan<byte> payload)
     {
@@ -85,7 +85,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     /// </summary>
     public async Task<string> ReadAsync(string until)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         while (!_frames.Exists(frame => frame.StartsWith(until, StringComparison.Ordinal)))
         {
             ReadResult read = await _duplex.Right.Input.ReadAsync(limit.Token);
@@ -111,10 +111,10 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     bool IHttp2Service.IsEnough(ReadOnlySpan<byte> body) => body.Contains((byte)'!');
 
-    async Task IHttp2Service.AnswerAsync(Http2Stream stream)
+    async Task IHttp2Service.HandleAsync(Http2Stream stream)
     {
         // Never unregistered: the delay below is canceled first, so this method could remove the callback before it runs.
-        _ = stream.Gone.UnsafeRegister(_ => Interlocked.Increment(ref _gone), null);
+        _ = stream.Aborted.UnsafeRegister(_ => Interlocked.Increment(ref _abortedCount), null);
         if (stream.IsBidirectional)
         {
             Bidirectional.Add(stream);
@@ -122,7 +122,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         }
 
         bool isAsleep = stream.Body.Length > 0 && stream.Body.Span[0] == '#';
-        if (isAsleep) await Task.Delay(Timeout.Infinite, stream.Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (isAsleep) await Task.Delay(Timeout.Infinite, stream.Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (stream.Body.Length > 0 && !await stream.WriteAsync(stream.Body)) return;
         stream.End(HeaderEncoder.Encode(new HeaderField("end", stream.Path)));
     }

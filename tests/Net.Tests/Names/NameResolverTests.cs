@@ -10,46 +10,46 @@ namespace Consul.Fast.Net.Tests.Names;
 public sealed class NameResolverTests : IDisposable
 {
     private const int Threads = 8;
-    private static readonly NameAnswer s_found = new([IPAddress.Parse("10.0.0.1")], null);
+    private static readonly NameLookupResult s_found = new([IPAddress.Parse("10.0.0.1")], null);
 
     /// <summary>Set to unblock the hanging lookups.</summary>
-    private readonly ManualResetEventSlim _answers = new();
-    private readonly ConcurrentQueue<string> _asked = [];
+    private readonly ManualResetEventSlim _responses = new();
+    private readonly ConcurrentQueue<string> _requests = [];
     private readonly NameResolver _resolver;
 
     public NameResolverTests() =>
         _resolver = new NameResolver("test", Threads, Find) { SlowAfter = Until.Deadline, Limit = Until.Deadline };
 
-    public void Dispose() => _answers.Set();
+    public void Dispose() => _responses.Set();
 
     [Fact]
     public async Task IP_literals_need_no_lookup()
     {
         Assert.Equal([IPAddress.Parse("10.1.2.3")], (await _resolver.ResolveAsync("10.1.2.3", default)).Addresses);
         Assert.Equal([IPAddress.IPv6Loopback], (await _resolver.ResolveAsync("::1", default)).Addresses);
-        Assert.Equal("lookup : no such host", (await _resolver.ResolveAsync("", default)).Fault);
-        Assert.Empty(_asked);
+        Assert.Equal("lookup : no such host", (await _resolver.ResolveAsync("", default)).Error);
+        Assert.Empty(_requests);
     }
 
     [Fact]
     public async Task Concurrent_lookups_of_a_name_are_coalesced()
     {
-        Task<NameAnswer>[] calls = [.. Enumerable.Range(0, 50).Select(_ => Resolve("dead"))];
-        _answers.Set();
-        Assert.All(await Task.WhenAll(calls), answer => Assert.Same(s_found.Addresses, answer.Addresses));
-        Assert.Equal(["dead"], _asked);
+        Task<NameLookupResult>[] calls = [.. Enumerable.Range(0, 50).Select(_ => Resolve("dead"))];
+        _responses.Set();
+        Assert.All(await Task.WhenAll(calls), result => Assert.Same(s_found.Addresses, result.Addresses));
+        Assert.Equal(["dead"], _requests);
         await Resolve("dead");
-        Assert.Equal(2, _asked.Count);
+        Assert.Equal(2, _requests.Count);
     }
 
     [Fact]
     public async Task Hanging_lookups_do_not_starve_names_known_to_be_fast()
     {
         await Resolve("quick");
-        Task<NameAnswer>[] dead = [.. Enumerable.Range(0, 100).Select(n => Resolve($"dead{n}"))];
-        for (int i = 0; i < 20; i++) Assert.Null((await Resolve("quick")).Fault);
+        Task<NameLookupResult>[] dead = [.. Enumerable.Range(0, 100).Select(n => Resolve($"dead{n}"))];
+        for (int i = 0; i < 20; i++) Assert.Null((await Resolve("quick")).Error);
         Assert.DoesNotContain(dead, static call => call.IsCompleted);
-        _answers.Set();
+        _responses.Set();
         await Task.WhenAll(dead);
     }
 
@@ -58,48 +58,48 @@ public sealed class NameResolverTests : IDisposable
     {
         // Every previously resolved name is classified as slow.
         var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.Zero, Limit = Until.Deadline };
-        _answers.Set();
+        _responses.Set();
         await DeadAsync();
-        _answers.Reset();
-        _asked.Clear();
+        _responses.Reset();
+        _requests.Clear();
         Task dead = DeadAsync();
-        for (int i = 0; i < 20; i++) Assert.Null((await resolver.ResolveAsync($"new{i}", default)).Fault);
+        for (int i = 0; i < 20; i++) Assert.Null((await resolver.ResolveAsync($"new{i}", default)).Error);
         await Until.True(() => Dead() == Threads / 2, "the slow names have fewer threads than they may");
-        _answers.Set();
+        _responses.Set();
         await dead;
 
         Task DeadAsync() => Task.WhenAll(Enumerable.Range(0, Threads).Select(n => resolver.ResolveAsync($"dead{n}", default).AsTask()));
-        int Dead() => _asked.Count(static name => name.StartsWith("dead", StringComparison.Ordinal));
+        int Dead() => _requests.Count(static name => name.StartsWith("dead", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Canceled_queued_lookup_is_skipped()
     {
-        Task<NameAnswer>[] dead = [.. Enumerable.Range(0, Threads).Select(n => Resolve($"dead{n}"))];
+        Task<NameLookupResult>[] dead = [.. Enumerable.Range(0, Threads).Select(n => Resolve($"dead{n}"))];
         using var cancellation = new CancellationTokenSource();
-        Task<NameAnswer> waiting = _resolver.ResolveAsync("waits", cancellation.Token).AsTask();
+        Task<NameLookupResult> waiting = _resolver.ResolveAsync("waits", cancellation.Token).AsTask();
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        _answers.Set();
+        _responses.Set();
         await Task.WhenAll(dead);
-        Assert.DoesNotContain("waits", _asked);
+        Assert.DoesNotContain("waits", _requests);
     }
 
     [Fact]
     public async Task Hanging_lookup_times_out()
     {
         var resolver = new NameResolver("test", Threads, Find) { Limit = TimeSpan.FromMilliseconds(20) };
-        Assert.Equal("lookup dead: i/o timeout", (await resolver.ResolveAsync("dead", default)).Fault);
+        Assert.Equal("lookup dead: i/o timeout", (await resolver.ResolveAsync("dead", default)).Error);
     }
 
     [Fact]
     public async Task Lookups_beyond_the_queue_limit_are_rejected()
     {
-        Task<NameAnswer>[] dead = [.. Enumerable.Range(0, NameResolver.WaitingMax + Threads - 1).Select(n => Resolve($"dead{n}"))];
-        Assert.Equal("lookup late: too many names are being looked up", (await Resolve("late")).Fault);
-        _answers.Set();
-        Assert.All(await Task.WhenAll(dead), static answer => Assert.Null(answer.Fault));
-        Assert.Null((await Resolve("late")).Fault);
+        Task<NameLookupResult>[] dead = [.. Enumerable.Range(0, NameResolver.WaitingMax + Threads - 1).Select(n => Resolve($"dead{n}"))];
+        Assert.Equal("lookup late: too many names are being looked up", (await Resolve("late")).Error);
+        _responses.Set();
+        Assert.All(await Task.WhenAll(dead), static result => Assert.Null(result.Error));
+        Assert.Null((await Resolve("late")).Error);
     }
 
     [Theory]
@@ -107,23 +107,23 @@ public sealed class NameResolverTests : IDisposable
     [InlineData("a b")]
     [InlineData("x..y")]
     public async Task Unknown_host_error_names_the_host(string host) =>
-        Assert.StartsWith($"lookup {host}: ", (await NameResolver.Cluster.ResolveAsync(host, default)).Fault, StringComparison.Ordinal);
+        Assert.StartsWith($"lookup {host}: ", (await NameResolver.Cluster.ResolveAsync(host, default)).Error, StringComparison.Ordinal);
 
     [Fact]
     public async Task System_resolver_resolves_localhost()
     {
-        NameAnswer answer = await NameResolver.Cluster.ResolveAsync("localhost", default);
-        Assert.NotEmpty(answer.Addresses);
-        Assert.All(answer.Addresses, static address => Assert.True(IPAddress.IsLoopback(address)));
-        Assert.Equal("lookup " + new string('a', 300) + ": no such host", (await NameResolver.Cluster.ResolveAsync(new string('a', 300), default)).Fault);
+        NameLookupResult result = await NameResolver.Cluster.ResolveAsync("localhost", default);
+        Assert.NotEmpty(result.Addresses);
+        Assert.All(result.Addresses, static address => Assert.True(IPAddress.IsLoopback(address)));
+        Assert.Equal("lookup " + new string('a', 300) + ": no such host", (await NameResolver.Cluster.ResolveAsync(new string('a', 300), default)).Error);
     }
 
-    private Task<NameAnswer> Resolve(string host) => _resolver.ResolveAsync(host, default).AsTask();
+    private Task<NameLookupResult> Resolve(string host) => _resolver.ResolveAsync(host, default).AsTask();
 
-    private NameAnswer Find(string host)
+    private NameLookupResult Find(string host)
     {
-        _asked.Enqueue(host);
-        if (host.StartsWith("dead", StringComparison.Ordinal)) _answers.Wait();
+        _requests.Enqueue(host);
+        if (host.StartsWith("dead", StringComparison.Ordinal)) _responses.Wait();
         return s_found;
     }
 }

@@ -12,9 +12,9 @@ public sealed class ReplyBudgetTests
         var budget = new ReplyBudget(100 * Unit, 10 * Unit);
         ReplyShare share = budget.NewShare();
         share.Hold(10 * Unit);
-        Assert.False(share.HasRoom);
-        Task waiting = share.WhenRoomAsync(CancellationToken.None);
-        Assert.True(budget.NewShare().HasRoom);
+        Assert.False(share.HasCapacity);
+        Task waiting = share.WhenCapacityAsync(CancellationToken.None);
+        Assert.True(budget.NewShare().HasCapacity);
         Assert.False(waiting.IsCompleted);
         share.Release(Unit);
         await waiting.WaitAsync(Until.Deadline);
@@ -29,10 +29,10 @@ public sealed class ReplyBudgetTests
         ReplyShare small = budget.NewShare();
         greedy.Hold(14 * Unit);
         other.Hold(6 * Unit);
-        Assert.False(greedy.HasRoom);
-        Assert.False(other.HasRoom);
-        Assert.True(small.HasRoom);
-        Task waiting = other.WhenRoomAsync(CancellationToken.None);
+        Assert.False(greedy.HasCapacity);
+        Assert.False(other.HasCapacity);
+        Assert.True(small.HasCapacity);
+        Task waiting = other.WhenCapacityAsync(CancellationToken.None);
         greedy.Release(14 * Unit);
         await waiting.WaitAsync(Until.Deadline);
     }
@@ -44,7 +44,7 @@ public sealed class ReplyBudgetTests
         ReplyShare share = budget.NewShare();
         share.Hold(Unit);
         using var stopping = new CancellationTokenSource();
-        Task waiting = share.WhenRoomAsync(stopping.Token);
+        Task waiting = share.WhenCapacityAsync(stopping.Token);
         await stopping.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }

@@ -10,10 +10,10 @@ public sealed class RpcAbandonedCallTests
 {
     private const string Name = "Test.Counted";
     private const int Calls = 64;
-    private const int AnswerBytes = 1 << 20;
+    private const int ReplyBytes = 1 << 20;
 
     private readonly TaskCompletionSource _gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly byte[] _answer = new byte[AnswerBytes];
+    private readonly byte[] _reply = new byte[ReplyBytes];
     private int _encoded;
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class RpcAbandonedCallTests
     public async Task Calls_that_wait_for_a_peer_that_never_reads_end_with_the_session()
     {
         _gate.SetResult();
-        await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * AnswerBytes }, Counted());
+        await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * ReplyBytes }, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
         await Until.True(() => _encoded >= 2 && server.Server.InFlight + _encoded == Calls, "the others wait for room");
         await EndAsync(peer, served);
@@ -80,7 +80,7 @@ public sealed class RpcAbandonedCallTests
         async (_, _) =>
         {
             await _gate.Task;
-            return _answer;
+            return _reply;
         },
         (writer, reply) =>
         {

@@ -81,4 +81,4 @@ public sealed class RpcAllocationTests
 
 /// <summary>A collection for tests that take process-wide measurements and must not run in parallel.</summary>
 [CollectionDefinition("Alone", DisableParallelization = true)]
-public sealed class AloneCollection;
+public sealed class SerialCollection;

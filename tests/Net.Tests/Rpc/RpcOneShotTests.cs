@@ -18,7 +18,7 @@ public sealed class RpcOneShotTests
     {
         await using var server = new ServerUnderTest();
         RpcResponse<byte[]> response = await CallAsync(server, TestMethods.FailCall, "Auto Config is disabled"u8.ToArray());
-        Assert.Equal((RpcOutcome.Refused, "Auto Config is disabled"), (response.Outcome, response.Error));
+        Assert.Equal((RpcOutcome.Rejected, "Auto Config is disabled"), (response.Outcome, response.Error));
     }
 
     [Theory]

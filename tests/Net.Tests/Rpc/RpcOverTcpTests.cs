@@ -118,10 +118,10 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
         await Until.True(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
         Task drain = _server.UnderTest.Server.DrainAsync(TimeSpan.FromSeconds(30));
-        RpcResponse<byte[]>? refused = null;
+        RpcResponse<byte[]>? rejected = null;
         await Until.True(() => _server.UnderTest.Server.Channels == 1, "free streams close");
-        refused = await _pool.CallAsync(_server.Address, TestMethods.EchoCall, []).InTimeAsync();
-        Assert.False(refused.Value.IsSuccess);
+        rejected = await _pool.CallAsync(_server.Address, TestMethods.EchoCall, []).InTimeAsync();
+        Assert.False(rejected.Value.IsSuccess);
         Assert.False(drain.IsCompleted);
         _gate.SetResult();
         Assert.Equal([1], (await running.InTimeAsync()).Value);
@@ -160,11 +160,11 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         await stream.WriteAsync(new byte[] { 0 });
         await stream.WriteAsync(capture.Payload(Side.Caller));
         byte[] expected = capture.Payload(Side.Server);
-        byte[] answer = new byte[expected.Length];
-        await stream.ReadExactlyAsync(answer);
-        Assert.Equal(expected, answer);
+        byte[] response = new byte[expected.Length];
+        await stream.ReadExactlyAsync(response);
+        Assert.Equal(expected, response);
         client.Client.Shutdown(SocketShutdown.Send);
-        Assert.Equal(0, await stream.ReadAsync(answer));
+        Assert.Equal(0, await stream.ReadAsync(response));
     }
 
     private async Task BreakAsync(CancellationToken over)

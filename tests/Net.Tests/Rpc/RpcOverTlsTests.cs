@@ -11,7 +11,7 @@ namespace Consul.Fast.Net.Tests.Rpc;
 public sealed class RpcOverTlsTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
     private readonly TlsFiles _files;
     private readonly LoopbackServer _server;
@@ -19,8 +19,8 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
 
     public RpcOverTlsTests()
     {
-        _certificate = _authority.Server();
-        _files = TlsFiles.With(_authority, _certificate);
+        _certificate = _ca.Server();
+        _files = TlsFiles.With(_ca, _certificate);
         _server = new LoopbackServer(_files.Load());
         var dialer = new TcpDialer(_files.Load(static settings => settings with { VerifyOutgoing = true }));
         _pool = new RpcPool(new RpcDialer(dialer), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
@@ -32,7 +32,7 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
         await _server.DisposeAsync();
         _files.Dispose();
         _certificate.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
         _timers.Dispose();
     }
 
@@ -67,8 +67,8 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
     public async Task Insecure_call_errors_have_the_rpcinsecure_prefix()
     {
         byte[] text = "Auto Config is disabled"u8.ToArray();
-        RpcResponse<byte[]> refused = await _pool.CallInsecureAsync(_server.Address, TestMethods.FailCall, text).InTimeAsync();
-        Assert.Equal((RpcOutcome.Refused, "rpcinsecure error making call: Auto Config is disabled"), (refused.Outcome, refused.Error));
+        RpcResponse<byte[]> rejected = await _pool.CallInsecureAsync(_server.Address, TestMethods.FailCall, text).InTimeAsync();
+        Assert.Equal((RpcOutcome.Rejected, "rpcinsecure error making call: Auto Config is disabled"), (rejected.Outcome, rejected.Error));
         await using var plain = new LoopbackServer();
         RpcResponse<byte[]> unreachable = await _pool.CallInsecureAsync(plain.Address, TestMethods.FailCall, text).InTimeAsync();
         Assert.Equal(RpcOutcome.NotSent, unreachable.Outcome);

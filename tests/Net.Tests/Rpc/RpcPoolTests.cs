@@ -118,7 +118,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     public async Task A_server_error_is_prefixed_and_closes_only_the_stream()
     {
         RpcResponse<byte[]> response = await _pool.CallAsync(s_address, TestMethods.FailCall, "Must provide key"u8.ToArray()).InTimeAsync();
-        Assert.Equal(RpcOutcome.Refused, response.Outcome);
+        Assert.Equal(RpcOutcome.Rejected, response.Outcome);
         Assert.Equal("rpc error making call: Must provide key", response.Error);
         Assert.True(First.Callers[0].IsClosed);
         await PingAsync();
@@ -217,12 +217,12 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     {
         var gate = new TaskCompletionSource();
         _connector.Gate = gate.Task;
-        using var impatient = new CancellationTokenSource();
-        Task<RpcResponse<RpcNothing>> lead = _pool.CallAsync(s_address, TestMethods.PingCall, default, impatient.Token).AsTask();
+        using var shortTimeout = new CancellationTokenSource();
+        Task<RpcResponse<RpcNothing>> lead = _pool.CallAsync(s_address, TestMethods.PingCall, default, shortTimeout.Token).AsTask();
         Task<RpcResponse<RpcNothing>> follower = _pool.CallAsync(s_address, TestMethods.PingCall, default).AsTask();
-        await impatient.CancelAsync();
-        RpcResponse<RpcNothing> given = await lead.InTimeAsync();
-        Assert.Equal((RpcOutcome.Canceled, "rpc error getting client: context canceled"), (given.Outcome, given.Error));
+        await shortTimeout.CancelAsync();
+        RpcResponse<RpcNothing> abandoned = await lead.InTimeAsync();
+        Assert.Equal((RpcOutcome.Canceled, "rpc error getting client: context canceled"), (abandoned.Outcome, abandoned.Error));
         gate.SetResult();
         Assert.True((await follower.InTimeAsync()).IsSuccess);
         Assert.Equal(1, _connector.Dials);
@@ -250,14 +250,14 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     {
         await PingAsync();
         using var cancel = new CancellationTokenSource();
-        Task<RpcResponse<byte[]>> given = _pool.CallAsync(s_address, _gated, [1], cancel.Token).AsTask();
-        Task<RpcResponse<byte[]>> kept = _pool.CallAsync(s_address, _gated, [2]).AsTask();
+        Task<RpcResponse<byte[]>> abandoned = _pool.CallAsync(s_address, _gated, [1], cancel.Token).AsTask();
+        Task<RpcResponse<byte[]>> retained = _pool.CallAsync(s_address, _gated, [2]).AsTask();
         await cancel.CancelAsync();
-        RpcResponse<byte[]> response = await given.InTimeAsync();
+        RpcResponse<byte[]> response = await abandoned.InTimeAsync();
         Assert.Equal((RpcOutcome.Canceled, "rpc error making call: context canceled"), (response.Outcome, response.Error));
         Assert.True(First.Callers[0].IsReset);
         _gate.SetResult();
-        Assert.Equal([2], (await kept.InTimeAsync()).Value);
+        Assert.Equal([2], (await retained.InTimeAsync()).Value);
         await PingAsync();
         Assert.Equal(2, First.Callers.Count);
         Assert.Equal(1, _pool.Connections);
@@ -317,13 +317,13 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
         Task<RpcResponse<byte[]>> first = pool.CallAsync(s_address, TestMethods.EchoCall, [1]).AsTask();
-        MemorySession session = await SessionOfAsync(connector);
+        MemorySession session = await GetSessionAsync(connector);
         session.PauseBytes = 1000;
         Task<RpcResponse<byte[]>> call = pool.CallAsync(s_address, TestMethods.EchoCall, new byte[5000]).AsTask();
         MemoryRpcStream server = session.Servers[1];
         Assert.False(call.IsCompleted);
-        byte[] answer = error ? TestMethods.Failure(2, "Test.Echo", "no") : TestMethods.Success(2, "Test.Echo", 0xa1, 7);
-        await server.Output.WriteAsync(answer);
+        byte[] reply = error ? TestMethods.Failure(2, "Test.Echo", "no") : TestMethods.Success(2, "Test.Echo", 0xa1, 7);
+        await server.Output.WriteAsync(reply);
         if (!error)
         {
             Assert.False(call.IsCompleted);
@@ -345,7 +345,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
         Task<RpcResponse<byte[]>> first = pool.CallAsync(s_address, TestMethods.EchoCall, [1]).AsTask();
-        MemorySession session = await SessionOfAsync(connector);
+        MemorySession session = await GetSessionAsync(connector);
         session.PauseBytes = 1000;
         using var cancel = new CancellationTokenSource();
         Task<RpcResponse<byte[]>> call = pool.CallAsync(s_address, TestMethods.EchoCall, new byte[5000], cancel.Token).AsTask();
@@ -362,15 +362,15 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
         Task<RpcResponse<RpcNothing>> first = pool.CallAsync(s_address, TestMethods.PingCall, default).AsTask();
-        MemorySession session = await SessionOfAsync(connector);
-        byte[] answer = TestMethods.Success(1, "Status.Ping", 0x80);
-        await session.Servers[0].Output.WriteAsync(answer);
+        MemorySession session = await GetSessionAsync(connector);
+        byte[] response = TestMethods.Success(1, "Status.Ping", 0x80);
+        await session.Servers[0].Output.WriteAsync(response);
         Assert.True((await first).IsSuccess);
-        await session.Servers[0].Output.WriteAsync(answer);
+        await session.Servers[0].Output.WriteAsync(response);
         Assert.True(session.Callers[0].IsReleased);
         Task<RpcResponse<RpcNothing>> second = pool.CallAsync(s_address, TestMethods.PingCall, default).AsTask();
         Assert.Equal(2, session.Servers.Count);
-        await session.Servers[1].Output.WriteAsync(answer);
+        await session.Servers[1].Output.WriteAsync(response);
         Assert.True((await second).IsSuccess);
     }
 
@@ -408,7 +408,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
         Task<RpcResponse<RpcNothing>> call = pool.CallAsync(s_address, TestMethods.PingCall, default).AsTask();
-        MemorySession session = await SessionOfAsync(connector);
+        MemorySession session = await GetSessionAsync(connector);
         await session.Servers[0].Output.WriteAsync(Convert.FromHexString(hex));
         session.Servers[0].Close();
         RpcResponse<RpcNothing> response = await call.InTimeAsync();
@@ -457,7 +457,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     private async Task PingAsync() => Assert.Null((await _pool.CallAsync(s_address, TestMethods.PingCall, default).InTimeAsync()).Error);
 
     /// <summary>Waits until a stream is open and returns the first session.</summary>
-    private static async Task<MemorySession> SessionOfAsync(MemoryConnector connector)
+    private static async Task<MemorySession> GetSessionAsync(MemoryConnector connector)
     {
         await Until.True(() => connector.Sessions.Any(static session => session.Servers.Count > 0), "a stream");
         return connector.Sessions.First();

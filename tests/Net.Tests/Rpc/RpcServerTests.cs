@@ -216,18 +216,18 @@ public sealed class RpcServerTests
         await using var server = new ServerUnderTest(new RpcServerSettings { MaxInFlight = 2 }, GatedMethod(gate.Task));
         ServedStream[] running = [new(server), new(server)];
         foreach (ServedStream stream in running) await stream.SendAsync(TestMethods.Request(1, Gated, 0xa0));
-        var refused = new ServedStream(server);
+        var rejected = new ServedStream(server);
         for (ulong seq = 1; seq <= 5; seq++)
         {
-            await refused.SendAsync(TestMethods.Request(seq, "Status.Ping", 0x80));
-            await refused.ExpectAsync(TestMethods.Failure(seq, "Status.Ping", "rpc: server busy, 2 requests in flight"));
+            await rejected.SendAsync(TestMethods.Request(seq, "Status.Ping", 0x80));
+            await rejected.ExpectAsync(TestMethods.Failure(seq, "Status.Ping", "rpc: server busy, 2 requests in flight"));
         }
 
         Assert.InRange(server.Logger.Lines.Count(static line => line.Id == 6202), 1, 2);
         gate.SetResult();
         foreach (ServedStream stream in running) await stream.ExpectAsync(TestMethods.Success(1, Gated, 0xa0));
-        await refused.SendAsync(TestMethods.Request(6, "Status.Ping", 0x80));
-        await refused.ExpectAsync(TestMethods.Success(6, "Status.Ping", 0x80));
+        await rejected.SendAsync(TestMethods.Request(6, "Status.Ping", 0x80));
+        await rejected.ExpectAsync(TestMethods.Success(6, "Status.Ping", 0x80));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class RpcServerVectorTests
     {
         var capture = Capture.Load(name);
         byte[] request = capture.Payload(Side.Caller);
-        byte[] answer = capture.Payload(Side.Server);
+        byte[] response = capture.Payload(Side.Server);
         for (int split = 1; split < request.Length; split++)
         {
             await using var server = new ServerUnderTest(null, Scripted(capture));
@@ -52,7 +52,7 @@ public sealed class RpcServerVectorTests
             await stream.SendAsync(request.AsMemory(0, split));
             Assert.True(stream.IsSilent());
             await stream.SendAsync(request.AsMemory(split));
-            await stream.ExpectAsync(answer);
+            await stream.ExpectAsync(response);
         }
     }
 
@@ -69,26 +69,26 @@ public sealed class RpcServerVectorTests
     /// <summary>Builds handlers that replay the captured replies in order, except for replies that the server generates itself.</summary>
     private static RpcMethod[] Scripted(Capture capture)
     {
-        var answers = new Queue<(string Name, string? Error, byte[] Body)>();
+        var responses = new Queue<(string Name, string? Error, byte[] Body)>();
         CapturedMessage[] messages = [.. capture.Messages.Where(static message => message.From == Side.Server)];
         for (int i = 0; i < messages.Length; i += 2)
         {
             Assert.True(RpcHeaders.TryReadRequest(messages[i].Bytes, out _, out ReadOnlySpan<byte> name));
             Assert.True(RpcHeaders.TryReadResponse(messages[i].Bytes, out _, out string? error));
-            answers.Enqueue((System.Text.Encoding.UTF8.GetString(name), error, messages[i + 1].Bytes));
+            responses.Enqueue((System.Text.Encoding.UTF8.GetString(name), error, messages[i + 1].Bytes));
         }
 
         return
         [
-            .. answers.Select(static answer => answer.Name).Distinct()
+            .. responses.Select(static response => response.Name).Distinct()
                 .Where(name => name != "Status.Ping" && (capture.Name == BadBody || !s_closing.Contains(capture.Name)))
                 .Select(name => new RpcMethod<RpcNothing, byte[]>(
-                    name, RpcScheduling.Inline, RpcCodecs.ReadNothing, Answer, WriteEncoded)),
+                    name, RpcScheduling.Inline, RpcCodecs.ReadNothing, Respond, WriteEncoded)),
         ];
 
-        ValueTask<RpcResult<byte[]>> Answer(RpcNothing request, CancellationToken stopping)
+        ValueTask<RpcResult<byte[]>> Respond(RpcNothing request, CancellationToken stopping)
         {
-            (_, string? error, byte[] body) = answers.Dequeue();
+            (_, string? error, byte[] body) = responses.Dequeue();
             return new(error is null ? RpcResult<byte[]>.Ok(body) : RpcResult<byte[]>.Fail(error));
         }
     }

@@ -48,7 +48,7 @@ internal static class TestMethods
 
     public static void WriteBytes(MsgPackWriter writer, byte[] value) => writer.WriteBytes(value);
 
-    public static void WriteBytes(MsgPackWriter writer, RpcResult<byte[]> answer) => writer.WriteBytes(answer.Value);
+    public static void WriteBytes(MsgPackWriter writer, RpcResult<byte[]> result) => writer.WriteBytes(result.Value);
 
     /// <summary>Encodes the header and body of a request.</summary>
     public static byte[] Request(ulong seq, string name, params ReadOnlySpan<byte> body)

@@ -25,11 +25,11 @@ public sealed class CertificateNamesTests
     [Fact]
     public void Only_subject_alternative_names_are_used()
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 named = authority.Issue("server.dc1.consul", ["a.b", "c.d"]);
-        using X509Certificate2 bare = authority.Issue("server.dc1.consul", []);
-        Assert.Equal(["a.b", "c.d"], CertificateNames.Of(named));
-        Assert.Empty(CertificateNames.Of(bare));
+        using var ca = new TestCa();
+        using X509Certificate2 named = ca.Issue("server.dc1.consul", ["a.b", "c.d"]);
+        using X509Certificate2 bare = ca.Issue("server.dc1.consul", []);
+        Assert.Equal(["a.b", "c.d"], CertificateNames.Read(named));
+        Assert.Empty(CertificateNames.Read(bare));
     }
 
     [Theory]

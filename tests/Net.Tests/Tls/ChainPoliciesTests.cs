@@ -12,33 +12,33 @@ namespace Consul.Fast.Net.Tests.Tls;
 /// <summary>Checks that the issuer, OCSP and CRL URLs in certificates are never fetched.</summary>
 public sealed class ChainPoliciesTests : IDisposable
 {
-    private readonly TestAuthority _authority = new();
-    private readonly TestAuthority _missing;
+    private readonly TestCa _ca = new();
+    private readonly TestCa _missing;
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private readonly ConcurrentQueue<string> _asked = [];
+    private readonly ConcurrentQueue<string> _requests = [];
 
     public ChainPoliciesTests()
     {
-        _missing = new TestAuthority("Missing", _authority);
+        _missing = new TestCa("Missing", _ca);
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen();
-        _ = AnswerAsync();
+        _ = RespondAsync();
     }
 
     public void Dispose()
     {
         _listener.Dispose();
         _missing.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
     public async Task Urls_in_certificates_are_never_fetched()
     {
         using X509Certificate2 certificate = Addressed("ours");
-        using TlsFiles files = TlsFiles.With(_authority, certificate);
+        using TlsFiles files = TlsFiles.With(_ca, certificate);
         TlsContext tls = files.Load();
-        X509ChainPolicy shared = ChainPolicies.OfSystem();
+        X509ChainPolicy shared = ChainPolicies.ForSystem();
         for (int i = 0; i < 2; i++)
         {
             // First a cluster connection (both ends), then a client that trusts the system CAs.
@@ -58,8 +58,8 @@ public sealed class ChainPoliciesTests : IDisposable
         using X509Certificate2 control = Addressed("control");
         using var chain = new X509Chain();
         await Task.Run(() => chain.Build(control)).WaitAsync(Until.Deadline);
-        Assert.NotEmpty(_asked);
-        Assert.All(_asked, static request => Assert.StartsWith("GET /control", request, StringComparison.Ordinal));
+        Assert.NotEmpty(_requests);
+        Assert.All(_requests, static request => Assert.StartsWith("GET /control", request, StringComparison.Ordinal));
     }
 
     /// <summary>Issues a certificate whose issuer is available only from the URL in the certificate.</summary>
@@ -86,7 +86,7 @@ public sealed class ChainPoliciesTests : IDisposable
         await outcome.Stream.DisposeAsync();
     }
 
-    private async Task AnswerAsync()
+    private async Task RespondAsync()
     {
         try
         {
@@ -95,7 +95,7 @@ public sealed class ChainPoliciesTests : IDisposable
                 using Socket socket = await _listener.AcceptAsync();
                 byte[] request = new byte[1024];
                 int count = await socket.ReceiveAsync(request.AsMemory());
-                _asked.Enqueue(Encoding.ASCII.GetString(request, 0, count));
+                _requests.Enqueue(Encoding.ASCII.GetString(request, 0, count));
                 await socket.SendAsync("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray());
             }
         }

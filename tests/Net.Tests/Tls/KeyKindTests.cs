@@ -34,21 +34,21 @@ public sealed class KeyKindTests : IDisposable
     /// <summary>The block that OpenSSL writes before a key on a named curve.</summary>
     private const string CurveParameters = "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n";
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _server;
     private readonly TlsFiles _files;
 
     public KeyKindTests()
     {
-        _server = _authority.Server();
-        _files = TlsFiles.With(_authority, _server);
+        _server = _ca.Server();
+        _files = TlsFiles.With(_ca, _server);
     }
 
     public void Dispose()
     {
         _files.Dispose();
         _server.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class KeyKindTests : IDisposable
 
         string certificate = _server.ExportCertificatePem().ReplaceLineEndings("\r\n");
         File.WriteAllText(_files.Path("cert.pem"), certificate + "\r\n" + old, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
-        _files.Write("ca.pem", "\uFEFFa comment\r\n" + _authority.Pem.ReplaceLineEndings("\r\n"));
+        _files.Write("ca.pem", "\uFEFFa comment\r\n" + _ca.Pem.ReplaceLineEndings("\r\n"));
         Assert.True(_files.Load(s => s with { KeyFile = s.CertFile }).IsMutualCapable);
     }
 
@@ -86,9 +86,9 @@ public sealed class KeyKindTests : IDisposable
             TlsSettings settings = _files.Settings() with { MinVersion = version, VerifyIncoming = true };
             TlsContext tls = TlsContext.TryLoad(settings, logger, out string? error) ?? throw new InvalidOperationException(error);
             Assert.Equal(bits < 2048, logger.Lines.Any(line => line.Contains($"bits={bits}", StringComparison.Ordinal)));
-            TlsOutcome outcome = await Meeting.OfAsync(tls.ForUpgrade(), tls.ForDatacenter("dc1"));
+            TlsOutcome outcome = await Meeting.GetAsync(tls.ForUpgrade(), tls.ForDatacenter("dc1"));
             Assert.Null(outcome.Failure);
-            Assert.Equal(agreed, outcome.Facts!.Protocol);
+            Assert.Equal(agreed, outcome.Info!.Protocol);
             await outcome.Stream!.DisposeAsync();
         }
     }
@@ -101,9 +101,9 @@ public sealed class KeyKindTests : IDisposable
         TlsHandshake client = old.ForDatacenter("dc1");
 #pragma warning disable SYSLIB0039, CA5397
         client.Client!.EnabledSslProtocols = SslProtocols.Tls11;
-        TlsOutcome outcome = await Meeting.OfAsync(old.ForUpgrade(), client);
+        TlsOutcome outcome = await Meeting.GetAsync(old.ForUpgrade(), client);
         Assert.Null(outcome.Failure);
-        Assert.Equal(SslProtocols.Tls11, outcome.Facts!.Protocol);
+        Assert.Equal(SslProtocols.Tls11, outcome.Info!.Protocol);
 #pragma warning restore SYSLIB0039, CA5397
         await outcome.Stream!.DisposeAsync();
     }
@@ -137,17 +137,17 @@ public sealed class KeyKindTests : IDisposable
     [InlineData(true)]
     public async Task Renewed_CA_validates_previously_issued_certificates(bool sendsOld)
     {
-        using ECDsa key = _authority.Certificate.GetECDsaPrivateKey()!;
-        var request = new CertificateRequest(_authority.Certificate.SubjectName, key, HashAlgorithmName.SHA256);
-        foreach (X509Extension extension in _authority.Certificate.Extensions) request.CertificateExtensions.Add(extension);
+        using ECDsa key = _ca.Certificate.GetECDsaPrivateKey()!;
+        var request = new CertificateRequest(_ca.Certificate.SubjectName, key, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in _ca.Certificate.Extensions) request.CertificateExtensions.Add(extension);
         using X509Certificate2 renewed = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));
-        if (sendsOld) _files.Write("cert.pem", _server.ExportCertificatePem() + "\n" + _authority.Pem);
+        if (sendsOld) _files.Write("cert.pem", _server.ExportCertificatePem() + "\n" + _ca.Pem);
         TlsContext theirs = _files.Load();
         _files.Write("ca.pem", renewed.ExportCertificatePem());
         TlsContext ours = _files.Load(static s => s with { VerifyServerHostname = true });
-        TlsOutcome outcome = await Meeting.OfAsync(theirs.ForUpgrade(), ours.ForDatacenter("dc1"));
+        TlsOutcome outcome = await Meeting.GetAsync(theirs.ForUpgrade(), ours.ForDatacenter("dc1"));
         Assert.Null(outcome.Failure);
-        Assert.True(outcome.Facts!.PeerVerified);
+        Assert.True(outcome.Info!.PeerVerified);
         await outcome.Stream!.DisposeAsync();
     }
 
@@ -157,9 +157,9 @@ public sealed class KeyKindTests : IDisposable
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName("server.dc1.consul");
         request.CertificateExtensions.Add(names.Build());
-        using ECDsa issuer = _authority.Certificate.GetECDsaPrivateKey()!;
+        using ECDsa issuer = _ca.Certificate.GetECDsaPrivateKey()!;
         return request.Create(
-            _authority.Certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(issuer), DateTimeOffset.UtcNow.AddDays(-1),
+            _ca.Certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(issuer), DateTimeOffset.UtcNow.AddDays(-1),
             DateTimeOffset.UtcNow.AddDays(1), [1, 2, 3]);
     }
 }

@@ -7,7 +7,7 @@ namespace Consul.Fast.Net.Tests.Tls;
 internal static class Meeting
 {
     /// <summary>Runs the handshake, closes the server side and returns the client's outcome.</summary>
-    public static async Task<TlsOutcome> OfAsync(TlsHandshake server, TlsHandshake client)
+    public static async Task<TlsOutcome> GetAsync(TlsHandshake server, TlsHandshake client)
     {
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();
         Task<TlsOutcome> accepting = server.RunAsync(far, CancellationToken.None).AsTask();

@@ -10,21 +10,21 @@ namespace Consul.Fast.Net.Tests.Tls;
 
 public sealed class TlsContextTests : IDisposable
 {
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly X509Certificate2 _certificate;
     private readonly TlsFiles _files;
 
     public TlsContextTests()
     {
-        _certificate = _authority.Server();
-        _files = TlsFiles.With(_authority, _certificate);
+        _certificate = _ca.Server();
+        _files = TlsFiles.With(_ca, _certificate);
     }
 
     public void Dispose()
     {
         _files.Dispose();
         _certificate.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
@@ -75,8 +75,8 @@ public sealed class TlsContextTests : IDisposable
         TlsSettings all = _files.Settings();
         string none = _files.Path("none.pem");
         string junk = _files.Write("junk.pem", "junk");
-        using X509Certificate2 other = _authority.Client();
-        string otherKey = _files.Write("other-key.pem", TlsFiles.KeyOf(other));
+        using X509Certificate2 other = _ca.Client();
+        string otherKey = _files.Write("other-key.pem", TlsFiles.GetKey(other));
         Fails(all with { CaFile = none }, $"Error loading from {none}: open {none}: no such file or directory (correct ca_file)");
         Fails(all with { CaFile = junk }, $"failed to parse PEM {junk} (correct ca_file)");
         Fails(all with { CertFile = none }, $"Failed to load cert/key pair: open {none}: no such file or directory (correct cert_file)");
@@ -94,17 +94,17 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public void All_CAs_in_the_CA_path_are_loaded()
     {
-        using var second = new TestAuthority("Second CA");
+        using var second = new TestCa("Second CA");
         string directory = Directory.CreateDirectory(_files.Path("authorities")).FullName;
         TlsSettings settings = _files.Settings() with { CaFile = "", CaPath = directory };
         Fails(settings, "Error loading from CAPath: no CAs found (correct ca_path)");
-        File.WriteAllText(Path.Combine(directory, "one.pem"), "a comment\n" + _authority.Pem + TlsFiles.KeyOf(_certificate));
+        File.WriteAllText(Path.Combine(directory, "one.pem"), "a comment\n" + _ca.Pem + TlsFiles.GetKey(_certificate));
         string below = Directory.CreateDirectory(Path.Combine(directory, "below")).FullName;
         File.WriteAllText(Path.Combine(below, "two.pem"), "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n" + second.Pem);
         Assert.NotNull(TlsContext.TryLoad(settings, NullLogger.Instance, out string? error));
         Assert.Null(error);
-        string gone = _files.Path("gone");
-        Fails(settings with { CaPath = gone }, $"lstat {gone}: no such file or directory (correct ca_path)");
+        string removed = _files.Path("gone");
+        Fails(settings with { CaPath = removed }, $"lstat {removed}: no such file or directory (correct ca_path)");
     }
 
     [Fact]
@@ -156,11 +156,11 @@ public sealed class TlsContextTests : IDisposable
     public void Changes_to_certificate_key_and_CA_files_are_detected()
     {
         string directory = Directory.CreateDirectory(_files.Path("authorities")).FullName;
-        string authority = Path.Combine(directory, "one.pem");
-        File.WriteAllText(authority, _authority.Pem);
+        string ca = Path.Combine(directory, "one.pem");
+        File.WriteAllText(ca, _ca.Pem);
         TlsContext context = _files.Load(s => s with { CaFile = "", CaPath = directory });
         Assert.False(context.HaveFilesChanged(out string before));
-        foreach (string path in (string[])[_files.Path("cert.pem"), _files.Path("key.pem"), authority])
+        foreach (string path in (string[])[_files.Path("cert.pem"), _files.Path("key.pem"), ca])
         {
             string text = File.ReadAllText(path);
             File.WriteAllText(path, text + "\n");
@@ -170,7 +170,7 @@ public sealed class TlsContextTests : IDisposable
             Assert.False(context.HaveFilesChanged(out _));
         }
 
-        File.WriteAllText(Path.Combine(directory, "two.pem"), _authority.Pem);
+        File.WriteAllText(Path.Combine(directory, "two.pem"), _ca.Pem);
         Assert.True(context.HaveFilesChanged(out _));
         Assert.True(context.TryReload(out _));
         Assert.False(context.HaveFilesChanged(out _));
@@ -199,7 +199,7 @@ public sealed class TlsContextTests : IDisposable
     {
         TlsContext server = _files.Load(s => s with { MinVersion = theirs });
         TlsOutcome outcome = await MeetAsync(server, _files.Load(s => s with { MinVersion = ours }));
-        Assert.Equal(agreed, outcome.Facts!.Protocol);
+        Assert.Equal(agreed, outcome.Info!.Protocol);
         await outcome.Stream!.DisposeAsync();
     }
 
@@ -208,7 +208,7 @@ public sealed class TlsContextTests : IDisposable
     {
         TlsContext listed = _files.Load(static s => s with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] });
         TlsOutcome outcome = await MeetAsync(listed, _files.Load(static s => s with { VerifyOutgoing = true }));
-        Assert.Equal(SslProtocols.Tls13, outcome.Facts!.Protocol);
+        Assert.Equal(SslProtocols.Tls13, outcome.Info!.Protocol);
         await outcome.Stream!.DisposeAsync();
     }
 
@@ -219,13 +219,13 @@ public sealed class TlsContextTests : IDisposable
     [InlineData(true, true)]
     public async Task Intermediates_are_sent_and_can_be_trust_anchors(bool trustIntermediate, bool sendRoot)
     {
-        using var intermediate = new TestAuthority("Intermediate", _authority);
+        using var intermediate = new TestCa("Intermediate", _ca);
         using X509Certificate2 leaf = intermediate.Server();
-        using TlsFiles theirs = TlsFiles.With(_authority, leaf, intermediate.Pem + (sendRoot ? _authority.Pem : ""));
-        using TlsFiles ours = TlsFiles.With(trustIntermediate ? intermediate : _authority, leaf);
+        using TlsFiles theirs = TlsFiles.With(_ca, leaf, intermediate.Pem + (sendRoot ? _ca.Pem : ""));
+        using TlsFiles ours = TlsFiles.With(trustIntermediate ? intermediate : _ca, leaf);
         TlsOutcome outcome = await MeetAsync(theirs.Load(), ours.Load(static s => s with { VerifyServerHostname = true }));
         Assert.Null(outcome.Failure);
-        Assert.True(outcome.Facts!.PeerVerified);
+        Assert.True(outcome.Info!.PeerVerified);
         await outcome.Stream!.DisposeAsync();
     }
 
@@ -234,10 +234,10 @@ public sealed class TlsContextTests : IDisposable
     [InlineData(true)]
     public async Task A_trusted_intermediate_does_not_vouch_for_a_forged_signature(bool sendRoot)
     {
-        using var intermediate = new TestAuthority("Intermediate", _authority);
+        using var intermediate = new TestCa("Intermediate", _ca);
         using ECDsa forger = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2 leaf = intermediate.Issue("server", ["server.dc1.consul"], forger: forger);
-        using TlsFiles theirs = TlsFiles.With(_authority, leaf, intermediate.Pem + (sendRoot ? _authority.Pem : ""));
+        using TlsFiles theirs = TlsFiles.With(_ca, leaf, intermediate.Pem + (sendRoot ? _ca.Pem : ""));
         using TlsFiles ours = TlsFiles.With(intermediate, _certificate);
         TlsOutcome outcome = await MeetAsync(theirs.Load(), ours.Load(static s => s with { VerifyServerHostname = true }));
         Assert.Equal("x509: certificate signed by unknown authority", outcome.Failure);
@@ -246,10 +246,10 @@ public sealed class TlsContextTests : IDisposable
     [Fact]
     public async Task A_sibling_of_a_trusted_intermediate_is_not_trusted()
     {
-        using var trusted = new TestAuthority("Trusted", _authority);
-        using var sibling = new TestAuthority("Sibling", _authority);
+        using var trusted = new TestCa("Trusted", _ca);
+        using var sibling = new TestCa("Sibling", _ca);
         using X509Certificate2 leaf = sibling.Server();
-        using TlsFiles theirs = TlsFiles.With(_authority, leaf, sibling.Pem + _authority.Pem);
+        using TlsFiles theirs = TlsFiles.With(_ca, leaf, sibling.Pem + _ca.Pem);
         using TlsFiles ours = TlsFiles.With(trusted, _certificate);
         TlsOutcome outcome = await MeetAsync(theirs.Load(), ours.Load(static s => s with { VerifyServerHostname = true }));
         Assert.Equal("x509: certificate signed by unknown authority", outcome.Failure);
@@ -263,5 +263,5 @@ public sealed class TlsContextTests : IDisposable
 
     /// <summary>Runs a handshake over a loopback socket and returns the client's outcome.</summary>
     private static Task<TlsOutcome> MeetAsync(TlsContext server, TlsContext client) =>
-        Meeting.OfAsync(server.ForUpgrade(), client.ForDatacenter("dc1"));
+        Meeting.GetAsync(server.ForUpgrade(), client.ForDatacenter("dc1"));
 }

@@ -13,16 +13,16 @@ internal sealed class TlsFiles : IDisposable
     public string Folder => _directory.FullName;
 
     /// <summary>Writes the files for a trusted CA, a certificate and its key.</summary>
-    public static TlsFiles With(TestAuthority authority, X509Certificate2 certificate, string chain = "")
+    public static TlsFiles With(TestCa ca, X509Certificate2 certificate, string chain = "")
     {
         var files = new TlsFiles();
-        files.Write("ca.pem", authority.Pem);
+        files.Write("ca.pem", ca.Pem);
         files.Write("cert.pem", certificate.ExportCertificatePem() + "\n" + chain);
-        files.Write("key.pem", KeyOf(certificate));
+        files.Write("key.pem", GetKey(certificate));
         return files;
     }
 
-    public static string KeyOf(X509Certificate2 certificate)
+    public static string GetKey(X509Certificate2 certificate)
     {
         using ECDsa key = certificate.GetECDsaPrivateKey()!;
         return key.ExportPkcs8PrivateKeyPem();

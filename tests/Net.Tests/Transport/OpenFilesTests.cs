@@ -27,7 +27,7 @@ public sealed class OpenFilesTests
     public void Descriptors_are_reserved_for_the_cluster_and_for_the_agent(int next, bool forClient, bool forCluster)
     {
         _table.Next = next;
-        Assert.Equal((forClient, forCluster), (_files.HasRoom(ConnectionUse.Client), _files.HasRoom(ConnectionUse.Cluster)));
+        Assert.Equal((forClient, forCluster), (_files.HasCapacity(ConnectionUse.Client), _files.HasCapacity(ConnectionUse.Cluster)));
     }
 
     [Fact]
@@ -36,8 +36,8 @@ public sealed class OpenFilesTests
         _table.Next = Limit - 1;
         await using var port = new TestPort(files: _files);
         using Socket socket = await port.ConnectAsync((byte)ProtocolMode.Raft);
-        int asked = _table.Asked;
-        await Until.True(() => _table.Asked > asked + 3, "the acceptor looks for room");
+        int requestCount = _table.QueryCount;
+        await Until.True(() => _table.QueryCount > requestCount + 3, "the acceptor looks for room");
         Assert.Equal(0, port.Acceptor.Connections);
         Assert.Single(port.Logger.Lines, static line => line.Contains("Open file limit almost reached"));
         _table.Next = 10;
@@ -73,13 +73,13 @@ public sealed class OpenFilesTests
         var table = new DescriptorTable();
         Assert.Equal(limits[0], table.Limit.ToString(System.Globalization.CultureInfo.InvariantCulture));
         Assert.InRange(table.NextFree(), 3, table.Limit);
-        Assert.True(OpenFiles.OfProcess.HasRoom(ConnectionUse.Client));
+        Assert.True(OpenFiles.OfProcess.HasCapacity(ConnectionUse.Client));
     }
 
     private sealed class FakeTable : IDescriptorTable
     {
         private volatile int _next = 10;
-        private volatile int _asked;
+        private volatile int _requestCount;
 
         public int Limit { get; set; } = OpenFilesTests.Limit;
 
@@ -88,11 +88,11 @@ public sealed class OpenFilesTests
             set => _next = value;
         }
 
-        public int Asked => _asked;
+        public int QueryCount => _requestCount;
 
         public int NextFree()
         {
-            Interlocked.Increment(ref _asked);
+            Interlocked.Increment(ref _requestCount);
             return _next;
         }
     }

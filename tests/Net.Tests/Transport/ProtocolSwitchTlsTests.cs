@@ -13,17 +13,17 @@ namespace Consul.Fast.Net.Tests.Transport;
 /// </summary>
 public sealed class ProtocolSwitchTlsTests : IDisposable
 {
-    private readonly TestAuthority _authority = new();
-    private readonly TestAuthority _stranger = new("Other CA");
+    private readonly TestCa _ca = new();
+    private readonly TestCa _stranger = new("Other CA");
     private readonly X509Certificate2 _server;
     private readonly X509Certificate2 _client;
     private readonly TlsFiles _files;
 
     public ProtocolSwitchTlsTests()
     {
-        _server = _authority.Server();
-        _client = _authority.Client();
-        _files = TlsFiles.With(_authority, _server);
+        _server = _ca.Server();
+        _client = _ca.Client();
+        _files = TlsFiles.With(_ca, _server);
     }
 
     public void Dispose()
@@ -31,7 +31,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         _files.Dispose();
         _server.Dispose();
         _client.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
         _stranger.Dispose();
     }
 
@@ -114,10 +114,10 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         using X509Certificate2? certificate = which switch
         {
             "stranger" => _stranger.Client(),
-            "expired" => _authority.Issue("c", ["c"], fromDays: -9, toDays: -1),
-            "early" => _authority.Issue("c", ["c"], fromDays: 1),
-            "server only" => _authority.Issue("c", ["c"], clientUse: false),
-            "forged" => _authority.Issue("c", ["c"], forger: forger),
+            "expired" => _ca.Issue("c", ["c"], fromDays: -9, toDays: -1),
+            "early" => _ca.Issue("c", ["c"], fromDays: 1),
+            "server only" => _ca.Issue("c", ["c"], clientUse: false),
+            "forged" => _ca.Issue("c", ["c"], forger: forger),
             _ => null,
         };
         await using var port = new TestPort(_files.Load(static s => s with { VerifyIncoming = true }));
@@ -180,7 +180,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData("server.dc2.consul", false)]
     public async Task Hostname_verification_restricts_Raft_to_local_datacenter_servers(string name, bool allowed)
     {
-        using X509Certificate2 peer = _authority.Issue("peer", [name]);
+        using X509Certificate2 peer = _ca.Issue("peer", [name]);
         await using var strict = new TestPort(_files.Load(static s => s with { VerifyIncoming = true, VerifyServerHostname = true }));
         await using SslStream tls = await strict.ConnectTlsAsync(certificate: peer);
         await tls.WriteAsync(new byte[] { 1 });
@@ -225,8 +225,8 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData(0x16)]
     public async Task A_server_without_certificate_closes_tls(byte first)
     {
-        TlsContext onlyAuthority = _files.Load(static s => s with { CertFile = "", KeyFile = "" });
-        await using var port = new TestPort(onlyAuthority);
+        TlsContext onlyCa = _files.Load(static s => s with { CertFile = "", KeyFile = "" });
+        await using var port = new TestPort(onlyCa);
         using Socket socket = await port.ConnectAsync(first);
         await TestPort.ClosedAsync(socket);
     }
@@ -249,7 +249,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         await using SslStream still = await port.ConnectTlsAsync(certificate: _client);
         Assert.Equal(_server.Thumbprint, Thumbprint(still));
 
-        _files.Write("key.pem", TlsFiles.KeyOf(next));
+        _files.Write("key.pem", TlsFiles.GetKey(next));
         Assert.True(context.TryReload(out error), error);
         await using SslStream fresh = await port.ConnectTlsAsync(certificate: known);
         Assert.Equal(next.Thumbprint, Thumbprint(fresh));

@@ -22,9 +22,9 @@ internal sealed class SignalStream : Stream
     /// <summary>Completes the pending read and runs its continuation synchronously.</summary>
     public void Give()
     {
-        TaskCompletionSource<int> given = _signal;
+        TaskCompletionSource<int> signal = _signal;
         _signal = new TaskCompletionSource<int>();
-        given.SetResult(0);
+        signal.SetResult(0);
     }
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => new(_signal.Task);

@@ -30,14 +30,14 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     [InlineData(1)]
     [InlineData(512)]
     [InlineData(1 << 20)]
-    public async Task All_bytes_and_EOF_arrive_for_any_chunk_size(int room)
+    public async Task All_bytes_and_EOF_arrive_for_any_chunk_size(int available)
     {
-        var random = new Random(room);
-        byte[] sent = new byte[Math.Min(room * 2000, 4 << 20)];
+        var random = new Random(available);
+        byte[] sent = new byte[Math.Min(available * 2000, 4 << 20)];
         random.NextBytes(sent);
-        Task<byte[]> received = ReadToEndAsync(room);
+        Task<byte[]> received = ReadToEndAsync(available);
         for (int at = 0, length; at < sent.Length; at += length)
-            await _far.WriteAsync(sent.AsMemory(at, length = Math.Min(random.Next(1, 3 * room), sent.Length - at)));
+            await _far.WriteAsync(sent.AsMemory(at, length = Math.Min(random.Next(1, 3 * available), sent.Length - at)));
         _far.Socket.Shutdown(SocketShutdown.Send);
         Assert.Equal(sent, await received.WaitAsync(Until.Deadline));
     }
@@ -66,9 +66,9 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
         await _far.WriteAsync("last"u8.ToArray());
         _far.Socket.Shutdown(SocketShutdown.Send);
         await _polled.WaitAsync();
-        Assert.False(_polled.Gone.IsCancellationRequested);
+        Assert.False(_polled.Aborted.IsCancellationRequested);
         Assert.Equal("last"u8.ToArray(), await ReadToEndAsync(100).WaitAsync(Until.Deadline));
-        await Until.True(() => _polled.Gone.IsCancellationRequested, "the peer is gone");
+        await Until.True(() => _polled.Aborted.IsCancellationRequested, "the peer is gone");
     }
 
     [Theory]
@@ -77,11 +77,11 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     [InlineData("closed here")]
     public async Task Disconnect_notifies_only_current_listeners_without_a_read(string how)
     {
-        bool isEarlierTold = false;
-        _polled.Gone.Register(() => isEarlierTold = true);
+        bool isEarlierReported = false;
+        _polled.Aborted.Register(() => isEarlierReported = true);
         _polled.ForgetListeners();
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _polled.Gone.Register(told.SetResult);
+        var notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _polled.Aborted.Register(notified.SetResult);
         if (how == "closed") _far.Socket.Shutdown(SocketShutdown.Send);
         if (how == "reset") _far.Socket.Close(0);
         if (how == "closed here")
@@ -90,14 +90,14 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
             _polled.OnClosed();
         }
 
-        await told.Task.WaitAsync(Until.Deadline);
-        Assert.False(isEarlierTold);
+        await notified.Task.WaitAsync(Until.Deadline);
+        Assert.False(isEarlierReported);
     }
 
-    private async Task<byte[]> ReadToEndAsync(int room)
+    private async Task<byte[]> ReadToEndAsync(int available)
     {
         using var all = new MemoryStream();
-        byte[] buffer = new byte[room];
+        byte[] buffer = new byte[available];
         while (true)
         {
             await _polled.WaitAsync().ConfigureAwait(false);

@@ -13,11 +13,11 @@ namespace Consul.Fast.Net.Tests.Transport;
 public sealed class TcpConnectionTests : IDisposable
 {
     private readonly PinnedBlockPool _pool = new(PinnedBlockPool.LargeBlock, 8);
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
 
     public void Dispose()
     {
-        _authority.Dispose();
+        _ca.Dispose();
         Assert.Equal(0, _pool.Outstanding);
     }
 
@@ -55,12 +55,12 @@ public sealed class TcpConnectionTests : IDisposable
         await near.ShutdownSendAsync();
         Assert.Equal("request"u8.ToArray(), await ReadToEndAsync(far));
 
-        byte[] answer = new byte[300_000];
-        new Random(3).NextBytes(answer);
+        byte[] response = new byte[300_000];
+        new Random(3).NextBytes(response);
         Task<byte[]> reading = ReadToEndAsync(near);
-        await far.Output.WriteAsync(answer);
+        await far.Output.WriteAsync(response);
         await far.DisposeAsync();
-        Assert.Equal(answer, await reading);
+        Assert.Equal(response, await reading);
         Assert.Equal(CloseReason.LocalClose, far.CloseReason);
         await near.DisposeAsync();
     }
@@ -173,8 +173,8 @@ public sealed class TcpConnectionTests : IDisposable
         TlsOutcome near = default, far = default;
         if (tls)
         {
-            using X509Certificate2 certificate = _authority.Server();
-            using TlsFiles files = TlsFiles.With(_authority, certificate);
+            using X509Certificate2 certificate = _ca.Server();
+            using TlsFiles files = TlsFiles.With(_ca, certificate);
             TlsContext context = files.Load(static s => s with { VerifyServerHostname = true });
             Task<TlsOutcome> accepting = context.ForUpgrade().RunAsync(server, default).AsTask();
             near = await context.ForDatacenter("dc1").RunAsync(client, default);
@@ -183,8 +183,8 @@ public sealed class TcpConnectionTests : IDisposable
             Assert.Null(far.Failure);
         }
 
-        var nearEnd = new TcpConnection(near.Stream ?? (Stream)client, SystemNetwork.Wrap(client.Socket), near.Facts, _pool);
-        var farEnd = new TcpConnection(far.Stream ?? (Stream)server, SystemNetwork.Wrap(server.Socket), far.Facts, _pool);
+        var nearEnd = new TcpConnection(near.Stream ?? (Stream)client, SystemNetwork.Wrap(client.Socket), near.Info, _pool);
+        var farEnd = new TcpConnection(far.Stream ?? (Stream)server, SystemNetwork.Wrap(server.Socket), far.Info, _pool);
         change?.Invoke(nearEnd);
         return (nearEnd, farEnd);
     }

@@ -79,9 +79,9 @@ public sealed class TcpDialerTests
     [Fact]
     public async Task A_stalled_tls_handshake_times_out()
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Server();
-        using TlsFiles files = TlsFiles.With(authority, certificate);
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using TlsFiles files = TlsFiles.With(ca, certificate);
         using var silent = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         silent.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         silent.Listen();
@@ -93,9 +93,9 @@ public sealed class TcpDialerTests
     [Fact]
     public async Task A_tls_dial_to_a_plaintext_server_returns_an_error()
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Server();
-        using TlsFiles files = TlsFiles.With(authority, certificate);
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using TlsFiles files = TlsFiles.With(ca, certificate);
         await using var port = new TestPort();
         DialResult result = await new TcpDialer(files.Load(static s => s with { VerifyOutgoing = true })).DialAsync(port.EndPoint, "dc1", ProtocolMode.Rpc);
         Assert.False(result.Succeeded);
@@ -108,9 +108,9 @@ public sealed class TcpDialerTests
     [InlineData(true, true, "server.dc1.consul")]
     public async Task A_tls_dial_verifies_the_server_as_configured(bool outgoing, bool hostname, string name)
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Issue("some", [name]);
-        using TlsFiles files = TlsFiles.With(authority, certificate);
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Issue("some", [name]);
+        using TlsFiles files = TlsFiles.With(ca, certificate);
         TlsContext server = files.Load(static s => s with { VerifyIncoming = true });
         await using var port = new TestPort(server);
         TlsContext client = files.Load(s => s with { VerifyOutgoing = outgoing, VerifyServerHostname = hostname });
@@ -132,22 +132,22 @@ public sealed class TcpDialerTests
     [InlineData("client only", "x509: certificate specifies an incompatible key usage")]
     public async Task An_invalid_server_certificate_returns_an_error(string which, string reason)
     {
-        using var authority = new TestAuthority();
-        using var stranger = new TestAuthority("Other CA");
+        using var ca = new TestCa();
+        using var stranger = new TestCa("Other CA");
         using X509Certificate2 shown = which switch
         {
             "stranger" => stranger.Server(),
-            "expired" => authority.Issue("s", ["server.dc1.consul"], fromDays: -5, toDays: -1),
-            "client only" => authority.Issue("s", ["server.dc1.consul"], serverUse: false),
+            "expired" => ca.Issue("s", ["server.dc1.consul"], fromDays: -5, toDays: -1),
+            "client only" => ca.Issue("s", ["server.dc1.consul"], serverUse: false),
 
             // Hostname verification ignores the common name.
-            "no names" => authority.Issue("server.dc1.consul", []),
-            _ => authority.Server(),
+            "no names" => ca.Issue("server.dc1.consul", []),
+            _ => ca.Server(),
         };
-        using TlsFiles theirs = TlsFiles.With(authority, shown);
+        using TlsFiles theirs = TlsFiles.With(ca, shown);
         await using var port = new TestPort(theirs.Load());
-        using X509Certificate2 own = authority.Client();
-        using TlsFiles ours = TlsFiles.With(authority, own);
+        using X509Certificate2 own = ca.Client();
+        using TlsFiles ours = TlsFiles.With(ca, own);
         var dialer = new TcpDialer(ours.Load(static s => s with { VerifyServerHostname = true }));
         DialResult result = await dialer.DialAsync(port.EndPoint, which == "dc2" ? "dc2" : "dc1", ProtocolMode.Multiplexed);
         Assert.Equal(reason, result.Error);
@@ -156,9 +156,9 @@ public sealed class TcpDialerTests
     [Fact]
     public async Task An_insecure_tls_dial_needs_no_certificates()
     {
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Server();
-        using TlsFiles files = TlsFiles.With(authority, certificate);
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using TlsFiles files = TlsFiles.With(ca, certificate);
         await using var port = new TestPort(files.Load(static s => s with { VerifyIncoming = true }));
         DialResult result = await new TcpDialer().DialAsync(port.EndPoint, "dc1", ProtocolMode.TlsInsecure);
         Assert.True(result.Succeeded, result.Error);

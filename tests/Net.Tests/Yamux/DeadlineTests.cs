@@ -75,13 +75,13 @@ public sealed class DeadlineTests
     [InlineData(2)]
     [InlineData(4)]
     [InlineData(8)]
-    public async Task Ack_fin_or_reset_cancels_the_stream_open_timeout(int answer)
+    public async Task Ack_fin_or_reset_cancels_the_stream_open_timeout(int response)
     {
         var settings = new YamuxSettings { StreamOpenTimeout = s_short };
         await using var test = new SessionUnderTest(YamuxRole.Client, settings, time: new FakeTimeProvider());
         YamuxStream stream = test.Open();
         await stream.SendAsync(new byte[5]);
-        await test.Peer.SendAsync(RawPeer.Update(1, (FrameFlags)answer));
+        await test.Peer.SendAsync(RawPeer.Update(1, (FrameFlags)response));
         await test.AdvanceAsync(s_short * 4);
         Assert.True(test.Session.IsOpen);
     }

@@ -12,28 +12,28 @@ public sealed class StreamTableTests
         {
             var random = new Random(seed);
             var table = new StreamTable();
-            var twin = new Dictionary<uint, YamuxStream>();
+            var model = new Dictionary<uint, YamuxStream>();
             int range = random.Next(1, 2000);
             for (int step = 0; step < 3000; step++)
             {
                 uint id = (uint)random.Next(range);
-                if (random.Next(range) > table.Count && !twin.ContainsKey(id))
+                if (random.Next(range) > table.Count && !model.ContainsKey(id))
                 {
                     var stream = new YamuxStream(null!, MemoryPool<byte>.Shared);
                     table.Add(id, stream);
-                    twin.Add(id, stream);
+                    model.Add(id, stream);
                 }
                 else
                 {
-                    Assert.Equal(twin.Remove(id), table.Remove(id));
+                    Assert.Equal(model.Remove(id), table.Remove(id));
                 }
 
                 uint probe = (uint)random.Next(range);
-                Assert.Same(twin.GetValueOrDefault(probe), table.Find(probe));
-                Assert.Equal(twin.Count, table.Count);
+                Assert.Same(model.GetValueOrDefault(probe), table.Find(probe));
+                Assert.Equal(model.Count, table.Count);
             }
 
-            Assert.Equal(twin.Values.ToHashSet(), [.. table.Drain()]);
+            Assert.Equal(model.Values.ToHashSet(), [.. table.Drain()]);
             Assert.Equal(0, table.Count);
             Assert.Null(table.Find(1));
         }

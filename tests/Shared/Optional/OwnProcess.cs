@@ -41,9 +41,9 @@ internal static class OwnProcess
         using Process process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardError = true })!;
         try
         {
-            string fault = await process.StandardError.ReadToEndAsync().WaitAsync(Deadline);
+            string error = await process.StandardError.ReadToEndAsync().WaitAsync(Deadline);
             await process.WaitForExitAsync().WaitAsync(Deadline);
-            Assert.True(process.ExitCode == 0, $"exit code {process.ExitCode}: {fault}");
+            Assert.True(process.ExitCode == 0, $"exit code {process.ExitCode}: {error}");
         }
         finally
         {

@@ -59,7 +59,7 @@ public sealed class GossipSimulationTests
     private sealed class Run : ISimObserver
     {
         private readonly PoolInvariants _invariants;
-        private readonly HashSet<int> _heard = [];
+        private readonly HashSet<int> _hasReceived = [];
 
         public Run(ulong seed, int nodes)
         {
@@ -87,7 +87,7 @@ public sealed class GossipSimulationTests
             Pool.RunFor(TimeSpan.FromMinutes(2));
             foreach (SimNode node in Pool.Nodes)
             {
-                if (node.Core?.State == PoolState.Alive && !_heard.Contains(node.Index)) throw new InvariantException($"{node} did not hear the last event");
+                if (node.Core?.State == PoolState.Alive && !_hasReceived.Contains(node.Index)) throw new InvariantException($"{node} did not hear the last event");
             }
 
             return (Pool.EventsRun, Pool.Network.BytesSent);
@@ -109,14 +109,14 @@ public sealed class GossipSimulationTests
 
         public void OnUserEvent(SimNode at, in SerfUserEvent message)
         {
-            if (message.Name.Span.SequenceEqual("last"u8)) _heard.Add(at.Index);
+            if (message.Name.Span.SequenceEqual("last"u8)) _hasReceived.Add(at.Index);
         }
 
         public void OnWarning(SimNode at, in Warning warning)
         {
         }
 
-        public void OnAnswer(SimNode at)
+        public void OnResponse(SimNode at)
         {
         }
 

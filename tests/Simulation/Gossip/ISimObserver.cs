@@ -12,7 +12,7 @@ internal interface ISimObserver
 
     void OnWarning(SimNode at, in Warning warning);
 
-    void OnAnswer(SimNode at);
+    void OnResponse(SimNode at);
 
     /// <summary>Called after each event, with the affected node, if any.</summary>
     void AfterEvent(SimNode? node);

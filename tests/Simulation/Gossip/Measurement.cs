@@ -38,7 +38,7 @@ internal sealed class Measurement : ISimObserver
     private readonly SimPool _pool;
     private readonly HashSet<int> _slow = [];
     private readonly Dictionary<int, List<TimeSpan>> _crashed = [];
-    private readonly List<TimeSpan> _heard = [];
+    private readonly List<TimeSpan> _hasReceived = [];
     private readonly HashSet<int> _falselyFailed = [];
     private long _quietBytes;
     private long _falseHealthy;
@@ -49,7 +49,7 @@ internal sealed class Measurement : ISimObserver
     {
         _plan = plan;
         SwimOptions swim = SwimOptions.ConsulLan;
-        if (!plan.Lifeguard) swim = swim with { AwarenessMax = 1, SuspicionMaxTimeoutMult = 1, TellSuspects = false };
+        if (!plan.Lifeguard) swim = swim with { AwarenessMax = 1, SuspicionMaxTimeoutMult = 1, NotifySuspects = false };
         _pool = new SimPool(plan.Seed, plan.Nodes, swim, SerfOptions.Consul, this);
     }
 
@@ -97,7 +97,7 @@ internal sealed class Measurement : ISimObserver
 
     public void OnUserEvent(SimNode at, in SerfUserEvent message)
     {
-        if (!_slow.Contains(at.Index)) _heard.Add(_pool.Now - s_fireAt);
+        if (!_slow.Contains(at.Index)) _hasReceived.Add(_pool.Now - s_fireAt);
     }
 
     public void OnWarning(SimNode at, in Warning warning)
@@ -105,7 +105,7 @@ internal sealed class Measurement : ISimObserver
         if (warning.Kind == WarningKind.Refuted) _refutations++;
     }
 
-    public void OnAnswer(SimNode at)
+    public void OnResponse(SimNode at)
     {
     }
 
@@ -168,7 +168,7 @@ internal sealed class Measurement : ISimObserver
             Seconds(_pool.Network.BytesSent / perNodeSecond),
             Seconds(_pool.Network.StreamBytes / perNodeSecond),
             _pool.SizeOfExchange(PickHealthy(), PickHealthy()),
-            Seconds(Quantile(_heard, healthy, 0.99)), Seconds(Quantile(_heard, healthy, 1)),
+            Seconds(Quantile(_hasReceived, healthy, 0.99)), Seconds(Quantile(_hasReceived, healthy, 1)),
             Seconds(Median(0)), Seconds(Median(0.5)), Seconds(Median(0.99)), Seconds(Over(1).Max()), undetected,
             _falselyFailed.Count, _falseHealthy, _falseSlow, _refutations);
     }

@@ -94,7 +94,7 @@ public sealed class NewAddressTests
         {
         }
 
-        public void OnAnswer(SimNode at)
+        public void OnResponse(SimNode at)
         {
         }
 

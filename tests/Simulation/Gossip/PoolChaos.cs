@@ -8,7 +8,7 @@ namespace Consul.Fast.Simulation.Tests.Gossip;
 internal sealed class PoolChaos(SimPool pool)
 {
     private static readonly TimeSpan s_retryJoin = TimeSpan.FromSeconds(3);
-    private readonly HashSet<int> _gone = [];
+    private readonly HashSet<int> _departed = [];
     private bool _stopped;
     private int _serial;
 
@@ -36,15 +36,15 @@ internal sealed class PoolChaos(SimPool pool)
         {
             node.Release();
             node.Resume();
-            if (pool.Random.Below(5) == 0) _gone.Add(node.Index);
+            if (pool.Random.Below(5) == 0) _departed.Add(node.Index);
             else if (!node.IsUp || node.Core!.State != PoolState.Alive) Restart(node);
         }
 
         // Partitions that force-left each other do not reconnect by themselves, so join them manually.
         SimNode operatorOf = pool.Nodes.FirstOrDefault(n => n.Core?.State == PoolState.Alive) ?? pool.Nodes[0];
         pool.Disturb();
-        JoinTarget[] everybody = [.. pool.Nodes.Where(n => n != operatorOf).Select(n => new JoinTarget(n.Address, n.Name))];
-        operatorOf.Step((core, now) => core.Join(now, everybody, ignoreOld: false, token: 5));
+        JoinTarget[] allMembers = [.. pool.Nodes.Where(n => n != operatorOf).Select(n => new JoinTarget(n.Address, n.Name))];
+        operatorOf.Step((core, now) => core.Join(now, allMembers, ignoreOld: false, token: 5));
     }
 
     /// <summary>Retries the join until it succeeds, like an agent with retry-join.</summary>
@@ -152,7 +152,7 @@ internal sealed class PoolChaos(SimPool pool)
     private void ChangeTags(SimNode node)
     {
         if (!node.IsRunning || node.Core!.State != PoolState.Alive) return;
-        node.Meta = SimPool.MetaOf(("serial", (++_serial).ToString(CultureInfo.InvariantCulture)));
+        node.Meta = SimPool.GetMeta(("serial", (++_serial).ToString(CultureInfo.InvariantCulture)));
         node.Step((core, now) => core.TryUpdateMeta(now, node.Meta, 4));
     }
 

@@ -106,9 +106,9 @@ internal sealed class PoolInvariants(SimPool pool)
         int slot = table.Find(member.Name);
         if (!IsMember(member))
         {
-            bool gone = slot == MemberSlot.None || (table[slot].Status is StatusByte.None or StatusByte.Failed or StatusByte.Left
+            bool removed = slot == MemberSlot.None || (table[slot].Status is StatusByte.None or StatusByte.Failed or StatusByte.Left
                 && (!table[slot].IsListed || table[slot].IsDeadOrLeft));
-            if (!gone) throw Broken(observer, $"still believes in {member}: {table[slot].State} {table[slot].Status}");
+            if (!removed) throw Broken(observer, $"still believes in {member}: {table[slot].State} {table[slot].Status}");
             return;
         }
 

@@ -29,16 +29,16 @@ internal sealed class SimEvents
     {
         if (_count == _heap.Length) Array.Resize(ref _heap, _count * 2);
         SimEvent added = new(at, _planned++, kind, node, item);
-        int place = _count++;
-        while (place > 0)
+        int index = _count++;
+        while (index > 0)
         {
-            int parent = (place - 1) / Arity;
+            int parent = (index - 1) / Arity;
             if (!Before(added, _heap[parent])) break;
-            _heap[place] = _heap[parent];
-            place = parent;
+            _heap[index] = _heap[parent];
+            index = parent;
         }
 
-        _heap[place] = added;
+        _heap[index] = added;
     }
 
     public bool TryTake(TimeSpan until, out SimEvent next)
@@ -60,10 +60,10 @@ internal sealed class SimEvents
 
     private void SiftDown(in SimEvent moved)
     {
-        int place = 0;
+        int index = 0;
         while (true)
         {
-            int first = (place * Arity) + 1;
+            int first = (index * Arity) + 1;
             if (first >= _count) break;
             int best = first;
             int end = Math.Min(first + Arity, _count);
@@ -73,10 +73,10 @@ internal sealed class SimEvents
             }
 
             if (!Before(_heap[best], moved)) break;
-            _heap[place] = _heap[best];
-            place = best;
+            _heap[index] = _heap[best];
+            index = best;
         }
 
-        _heap[place] = moved;
+        _heap[index] = moved;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class SimNetwork(SimPool pool)
         packet.Copies = copies;
         for (int i = 0; i < copies; i++)
         {
-            if (packet.Target == SimPacket.Nobody || Chance(LossPerMille) || !IsOpen(packet.Sender, packet.Target)) Return(packet);
+            if (packet.Target == SimPacket.NoNode || Chance(LossPerMille) || !IsOpen(packet.Sender, packet.Target)) Return(packet);
             else pool.Events.Add(pool.Now + Delay(), SimEventKind.Packet, packet.Target, packet);
         }
     }
@@ -82,24 +82,24 @@ internal sealed class SimNetwork(SimPool pool)
     {
         int target = SimPool.IndexOf(request.Target);
         int life = opener.Life;
-        StreamRequest kept = request;
+        StreamRequest retained = request;
         if (!pool.IsInUse(request.Target))
         {
-            pool.After(StreamTimeout, () => opener.Fail(life, kept.Token));
+            pool.After(StreamTimeout, () => opener.Fail(life, retained.Token));
             return;
         }
 
         TimeSpan delay = TimeSpan.Zero;
         for (int i = 0; i < StreamTrips; i++) delay += Delay();
-        if (kept.Kind == StreamKind.Ping)
+        if (retained.Kind == StreamKind.Ping)
         {
-            uint seqNo = kept.Ping.SeqNo;
-            long bytes = pool.Wire.SizeOf(kept.Ping);
+            uint seqNo = retained.Ping.SeqNo;
+            long bytes = pool.Wire.GetSize(retained.Ping);
             pool.After(delay, () =>
             {
                 if (opener.Life != life || !IsConnected(opener.Index, target)) return;
                 CountStream(bytes);
-                opener.Step((core, now) => core.OnStreamPingAnswered(now, seqNo));
+                opener.Step((core, now) => core.OnStreamPingAck(now, seqNo));
             });
             return;
         }
@@ -107,15 +107,15 @@ internal sealed class SimNetwork(SimPool pool)
         pool.After(delay, () =>
         {
             if (opener.Life != life) return;
-            if (IsConnected(opener.Index, target)) pool.Exchange(opener, pool.Nodes[target], kept);
-            else pool.After(StreamTimeout, () => opener.Fail(life, kept.Token));
+            if (IsConnected(opener.Index, target)) pool.Exchange(opener, pool.Nodes[target], retained);
+            else pool.After(StreamTimeout, () => opener.Fail(life, retained.Token));
         });
     }
 
     private bool IsConnected(int a, int b) =>
-        b < pool.Nodes.Length && Answers(a) && Answers(b) && IsOpen(a, b) && IsOpen(b, a);
+        b < pool.Nodes.Length && IsResponsive(a) && IsResponsive(b) && IsOpen(a, b) && IsOpen(b, a);
 
-    private bool Answers(int node) => pool.Nodes[node] is { IsRunning: true, IsHeld: false };
+    private bool IsResponsive(int node) => pool.Nodes[node] is { IsRunning: true, IsHeld: false };
 
     private bool IsOpen(int from, int to) => _cut is null || !_cut.Contains((from, to));
 

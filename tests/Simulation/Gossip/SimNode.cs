@@ -21,9 +21,9 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
 
     public int Index => index;
 
-    public byte[] Name { get; } = SimPool.NameOf(index);
+    public byte[] Name { get; } = SimPool.GetName(index);
 
-    public GossipAddress Address { get; private set; } = SimPool.AddressOf(index);
+    public GossipAddress Address { get; private set; } = SimPool.GetAddress(index);
 
     public GossipCore? Core { get; private set; }
 
@@ -77,7 +77,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
     public void Move()
     {
         if (IsUp) throw new InvalidOperationException("A node moves while it is down.");
-        Address = SimPool.AddressOf(index, ++_moves);
+        Address = SimPool.GetAddress(index, ++_moves);
     }
 
     public void Crash()
@@ -222,7 +222,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         SimPacket packet = pool.Network.Rent();
         packet.Sender = index;
         packet.From = Address;
-        packet.Target = pool.IsInUse(_head.Target) ? SimPool.IndexOf(_head.Target) : SimPacket.Nobody;
+        packet.Target = pool.IsInUse(_head.Target) ? SimPool.IndexOf(_head.Target) : SimPacket.NoNode;
         packet.Fill(datagram.Span);
         if (!IsHeld) pool.Network.Send(packet);
         else _held.Enqueue(packet);
@@ -252,7 +252,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
     {
     }
 
-    public void QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload) => pool.Observer.OnAnswer(this);
+    public void QueryResponded(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload) => pool.Observer.OnResponse(this);
 
     public void QueryDone(QueryId id)
     {

@@ -6,7 +6,7 @@ namespace Consul.Fast.Simulation.Tests.Gossip;
 internal sealed class SimPacket
 {
     /// <summary>The target of a packet sent to an unused address.</summary>
-    public const int Nobody = -1;
+    public const int NoNode = -1;
 
     private byte[] _bytes = new byte[128];
 

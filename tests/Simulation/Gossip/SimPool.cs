@@ -15,7 +15,7 @@ internal sealed class SimPool
     public const ushort Port = 8301;
 
     /// <summary>Tags of about the size that a Consul agent advertises.</summary>
-    public static readonly byte[] DefaultMeta = MetaOf(
+    public static readonly byte[] DefaultMeta = GetMeta(
         ("acls", "0"), ("build", "1.10.12:"), ("dc", "dc1"), ("id", "37803610-a734-df09-42d1-07a1b7f189fb"), ("role", "node"),
         ("segment", ""), ("vsn", "2"), ("vsn_max", "3"), ("vsn_min", "2"));
 
@@ -61,15 +61,15 @@ internal sealed class SimPool
 
     public void Disturb() => DisturbedAt = Now;
 
-    public static byte[] NameOf(int index) => Encoding.ASCII.GetBytes("node-" + index.ToString("D5", CultureInfo.InvariantCulture));
+    public static byte[] GetName(int index) => Encoding.ASCII.GetBytes("node-" + index.ToString("D5", CultureInfo.InvariantCulture));
 
-    public static byte[] MetaOf(params (string Name, string Value)[] tags) =>
+    public static byte[] GetMeta(params (string Name, string Value)[] tags) =>
         TagCodec.TryEncode([.. tags.Select(tag => KeyValuePair.Create(tag.Name, tag.Value))], out byte[] meta)
             ? meta
             : throw new ArgumentException("too many tags", nameof(tags));
 
     /// <param name="moves">The number of times the node has changed address.</param>
-    public static GossipAddress AddressOf(int index, int moves = 0) =>
+    public static GossipAddress GetAddress(int index, int moves = 0) =>
         GossipAddress.IPv4((byte)(10 + moves), (byte)(index >> 16), (byte)(index >> 8), (byte)index, Port);
 
     /// <summary>Returns the index of the node that has or had this address.</summary>
@@ -119,7 +119,7 @@ internal sealed class SimPool
     /// <summary>Starts all nodes as a fully joined pool. Every member table has the same entries, with its owner first.</summary>
     public void StartComplete()
     {
-        NodeIdentity[] identities = [.. Nodes.Select(node => NodeIdentity.Of(
+        NodeIdentity[] identities = [.. Nodes.Select(node => NodeIdentity.From(
             new Alive(1, node.Name, node.Address, DefaultMeta, VersionVector.Consul)))];
         SeededRandom order = new(1);
         foreach (SimNode node in Nodes)
@@ -164,6 +164,6 @@ internal sealed class SimPool
         member.State = NodeState.Alive;
         member.Status = StatusByte.Alive;
         member.Incarnation = 1;
-        view.Enlist(slot, order);
+        view.AddToProbeList(slot, order);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class SimWire
         if (_reader.Open(packet.Payload) != PacketStatus.Open) throw new InvariantException("a packet could not be opened");
         bool all = true;
         while (_reader.TryNext(out PacketMessage message)) all &= TryDeliver(core, now, message, packet.From);
-        if (!all || _reader.Faults != PacketFaults.None) throw new InvariantException($"a packet could not be read: {_reader.Faults}");
+        if (!all || _reader.Errors != PacketErrors.None) throw new InvariantException($"a packet could not be read: {_reader.Errors}");
     }
 
     /// <summary>Encodes and decodes both states of a push/pull. The decoded states are valid until the next exchange.</summary>
@@ -42,7 +42,7 @@ internal sealed class SimWire
         Carry(ref request, isReply: false, _states[0]) + Carry(ref reply, isReply: true, _states[1]);
 
     /// <returns>The size in bytes of a stream ping plus its ack.</returns>
-    public long SizeOf(in Ping ping) => _streamWriter.Write(ping).Length + _streamWriter.Write(new AckResp(ping.SeqNo, default)).Length;
+    public long GetSize(in Ping ping) => _streamWriter.Write(ping).Length + _streamWriter.Write(new AckResp(ping.SeqNo, default)).Length;
 
     private long Carry(ref PushPullState state, bool isReply, DecodeScratch scratch)
     {

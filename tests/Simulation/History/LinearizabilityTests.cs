@@ -28,7 +28,7 @@ public class LinearizabilityTests
     [Fact]
     public void Stale_read_is_rejected() =>
         AssertVerdict(
-            Verdict.Refused,
+            Verdict.Rejected,
             Write("a", 0, 1),
             Write("b", 2, 3),
             Read("a", 4, 5));
@@ -36,7 +36,7 @@ public class LinearizabilityTests
     [Fact]
     public void Non_monotonic_read_is_rejected_even_with_the_write_in_flight() =>
         AssertVerdict(
-            Verdict.Refused,
+            Verdict.Rejected,
             Write("a", 0, 1),
             Write("b", 2, 20),
             Read("b", 3, 4),
@@ -46,19 +46,19 @@ public class LinearizabilityTests
     public void Lost_update_is_rejected()
     {
         AssertVerdict(
-            Verdict.Refused,
+            Verdict.Rejected,
             Write("a", 0, 1),
             Set("a", "b", true, 2, 10),
             Set("a", "c", true, 3, 11));
         AssertVerdict(
-            Verdict.Refused,
+            Verdict.Rejected,
             Write("a", 0, 1),
             Write("b", 2, 3),
             Read(null, 4, 5));
     }
 
     [Fact]
-    public void Read_of_a_never_written_value_is_rejected() => AssertVerdict(Verdict.Refused, Write("a", 0, 1), Read("x", 2, 3));
+    public void Read_of_a_never_written_value_is_rejected() => AssertVerdict(Verdict.Rejected, Write("a", 0, 1), Read("x", 2, 3));
 
     [Fact]
     public void Compare_and_set_result_must_match_the_current_value()
@@ -69,8 +69,8 @@ public class LinearizabilityTests
             Set("a", "b", true, 2, 10),
             Set("a", "c", false, 3, 11),
             Read("b", 12, 13));
-        AssertVerdict(Verdict.Refused, Write("a", 0, 1), Set("a", "b", false, 2, 3));
-        AssertVerdict(Verdict.Refused, Write("a", 0, 1), Set("b", "c", true, 2, 3));
+        AssertVerdict(Verdict.Rejected, Write("a", 0, 1), Set("a", "b", false, 2, 3));
+        AssertVerdict(Verdict.Rejected, Write("a", 0, 1), Set("b", "c", true, 2, 3));
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), Write(null, 2, 3), Set(null, "b", true, 4, 5));
     }
 
@@ -81,9 +81,9 @@ public class LinearizabilityTests
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), lost, Read("a", 3, 4), Read("b", 50, 51));
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), lost, Read("a", 3, 4), Read("a", 50, 51));
         // A write that took effect and was overwritten cannot take effect again.
-        AssertVerdict(Verdict.Refused, Write("a", 0, 1), lost, Read("b", 3, 4), Write("c", 5, 6), Read("c", 7, 8), Read("b", 9, 10));
+        AssertVerdict(Verdict.Rejected, Write("a", 0, 1), lost, Read("b", 3, 4), Write("c", 5, 6), Read("c", 7, 8), Read("b", 9, 10));
         // A write cannot take effect before it is invoked.
-        AssertVerdict(Verdict.Refused, Read("b", 0, 1), lost);
+        AssertVerdict(Verdict.Rejected, Read("b", 0, 1), lost);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public class LinearizabilityTests
         Operation first = Write("b", 0, Operation.Never);
         Operation second = Write("b", 8, Operation.Never);
         Operation[] twice = [first, Read("b", 1, 2), Write("c", 3, 4), Read("c", 5, 6), Read("b", 9, 10)];
-        AssertVerdict(Verdict.Refused, twice);
+        AssertVerdict(Verdict.Rejected, twice);
         AssertVerdict(Verdict.Linearizable, [.. twice, second]);
     }
 
@@ -102,7 +102,7 @@ public class LinearizabilityTests
         Operation write = Write("a", 0, Operation.Never);
         Operation set = Set("a", "b", true, 1, Operation.Never);
         AssertVerdict(Verdict.Linearizable, write, set, Read(null, 2, 3), Read("b", 4, 5));
-        AssertVerdict(Verdict.Refused, set, Read("b", 4, 5));
+        AssertVerdict(Verdict.Rejected, set, Read("b", 4, 5));
         // No read returns the lost write's value, but that write explains the failed check-and-set.
         AssertVerdict(Verdict.Linearizable, Write("x", 0, 1), Write("y", 2, Operation.Never), Set("x", "z", false, 3, 4));
         AssertVerdict(Verdict.Linearizable, Write("y", 2, Operation.Never), Read("y", 3, 4), Write("x", 5, 6), Set("x", "z", true, 7, 8));
@@ -117,7 +117,7 @@ public class LinearizabilityTests
     {
         HistoryCheck check = Linearizability.Check(
             [Write("a", 0, 1), Read("a", 2, 3), Write("b", 0, 1) with { Key = "q" }, Read("a", 2, 3) with { Key = "q" }]);
-        Assert.Equal(Verdict.Refused, check.Verdict);
+        Assert.Equal(Verdict.Rejected, check.Verdict);
         Assert.Equal("q", check.Key);
         Assert.All(check.Operations, o => Assert.Equal("q", o.Key));
     }
@@ -130,7 +130,7 @@ public class LinearizabilityTests
         Operation stale = cut[^1] with { Value = cut[100].Value };
         history[history.IndexOf(cut[^1])] = stale;
         HistoryCheck check = Linearizability.Check(history);
-        Assert.Equal(Verdict.Refused, check.Verdict);
+        Assert.Equal(Verdict.Rejected, check.Verdict);
         Assert.InRange(check.Operations.Count, 2, 12);
         Assert.Contains($"read k -> '{stale.Value}'", check.ToString());
     }
@@ -148,7 +148,7 @@ public class LinearizabilityTests
         Assert.Equal("k", check.Key);
         // A violation on another key is still reported.
         history.AddRange([Write("a", 0, 1) with { Key = "z" }, Read("b", 2, 3) with { Key = "z" }]);
-        Assert.Equal(Verdict.Refused, Linearizability.Check(history, budget: 1000).Verdict);
+        Assert.Equal(Verdict.Rejected, Linearizability.Check(history, budget: 1000).Verdict);
     }
 
     [Fact]
@@ -158,14 +158,14 @@ public class LinearizabilityTests
         for (int seed = 0; seed < 10000; seed++)
         {
             Operation[] history = HistoryMaker.MakeAnything(seed);
-            Verdict expected = NaiveSearch.IsLinearizable(history) ? Verdict.Linearizable : Verdict.Refused;
+            Verdict expected = NaiveSearch.IsLinearizable(history) ? Verdict.Linearizable : Verdict.Rejected;
             Verdict found = Linearizability.Check(history).Verdict;
             if (expected != found) Assert.Fail($"seed {seed}: {found}, not {expected}\n{string.Join('\n', history)}");
             verdicts[expected] = verdicts.GetValueOrDefault(expected) + 1;
         }
 
         // Both verdicts must be frequent enough for the comparison to be meaningful.
-        Assert.All([Verdict.Linearizable, Verdict.Refused], v => Assert.InRange(verdicts[v], 1000, 9000));
+        Assert.All([Verdict.Linearizable, Verdict.Rejected], v => Assert.InRange(verdicts[v], 1000, 9000));
     }
 
     [Theory]
@@ -210,7 +210,7 @@ public class LinearizabilityTests
     {
         HistoryCheck check = Linearizability.Check(history);
         Assert.True(expected == check.Verdict, $"{check}");
-        Assert.Equal(expected == Verdict.Refused, check.Operations.Count > 0);
+        Assert.Equal(expected == Verdict.Rejected, check.Operations.Count > 0);
     }
 
     private static Operation Write(string? value, long invoked, long returned) =>

@@ -102,7 +102,7 @@ internal sealed class Chaos
     private void Crash(SimServer server, TimeSpan duration)
     {
         if (!server.IsUp) return;
-        server.Crash(refusesQuickly: _random.Below(2) == 0);
+        server.Crash(rejectsQuickly: _random.Below(2) == 0);
         _cluster.Time.After(duration, () =>
         {
             if (!server.IsUp) server.Start();
@@ -181,7 +181,7 @@ internal sealed class Chaos
     private void Move()
     {
         SimServer server = _cluster.Pick();
-        if (server.IsUp) server.Crash(refusesQuickly: true);
+        if (server.IsUp) server.Crash(rejectsQuickly: true);
         server.Move();
         _cluster.Time.After(Duration(), () =>
         {

@@ -9,20 +9,20 @@ internal sealed class LimitHarm(SimCluster cluster, SeededRandom random)
 
     private bool _stopped;
 
-    public void Start() => cluster.Time.After(random.Spread(Pause), Refuse);
+    public void Start() => cluster.Time.After(random.Spread(Pause), Reject);
 
     public void Stop()
     {
         _stopped = true;
-        foreach (SimServer server in cluster.Servers) server.Writer.RefusesEntries = false;
+        foreach (SimServer server in cluster.Servers) server.Writer.RejectsEntries = false;
     }
 
-    private void Refuse()
+    private void Reject()
     {
         if (_stopped) return;
         SimServer server = cluster.Servers[random.Below((ulong)cluster.Servers.Length)];
-        server.Writer.RefusesEntries = true;
-        cluster.Time.After(TimeSpan.FromMilliseconds(random.Below(2000)), () => server.Writer.RefusesEntries = false);
+        server.Writer.RejectsEntries = true;
+        cluster.Time.After(TimeSpan.FromMilliseconds(random.Below(2000)), () => server.Writer.RejectsEntries = false);
         Start();
     }
 }

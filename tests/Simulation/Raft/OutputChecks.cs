@@ -34,7 +34,7 @@ internal sealed class OutputChecks(SimCluster cluster)
     /// </summary>
     public void OnWriteFailed(SimServer server)
     {
-        if (!server.Leads) return;
+        if (!server.IsLeader) return;
         for (ulong index = server.Core.DurableIndex + 1; index <= server.Record.LastIndex; index++) _entries.Remove((index, server.Core.Term));
     }
 
@@ -50,7 +50,7 @@ internal sealed class OutputChecks(SimCluster cluster)
             OnAppend(server, entry, prevTerm);
             prevTerm = entry.Term;
             prevIndex = entry.Index;
-            if (entry.Type == EntryType.Configuration && server.Leads && entry.Term == server.Core.Term) CheckChange(server, entry);
+            if (entry.Type == EntryType.Configuration && server.IsLeader && entry.Term == server.Core.Term) CheckChange(server, entry);
         }
     }
 

@@ -21,7 +21,7 @@ internal static class RestoringUser
             foreach (Recorder.OpenOperation write in writes)
             {
                 if (outcome == RequestOutcome.Done) write.Done();
-                else if (outcome == RequestOutcome.Refused) write.HadNoEffect();
+                else if (outcome == RequestOutcome.Rejected) write.HadNoEffect();
             }
         });
     }

@@ -10,7 +10,7 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 internal sealed class SimClient(SimCluster cluster, int number, SeededRandom random)
 {
     private const int MaxTries = 12;
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
 
     /// <summary>
     /// The first client mostly reads and sticks to its last known leader. A deposed leader that comes back is therefore queried
@@ -39,7 +39,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
         {
             case ulong kind when kind < (_clings ? 7u : 3u):
                 Recorder.OpenOperation read = cluster.History.BeginRead(number, key);
-                Try(0, (server, answer) => server.Read(register, answer), (outcome, value) => EndRead(read, register, outcome, value));
+                Try(0, (server, handler) => server.Read(register, handler), (outcome, value) => EndRead(read, register, outcome, value));
                 break;
             case < 6:
                 Change(register, null);
@@ -60,7 +60,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
             : cluster.History.BeginWrite(number, key, Text(value));
         Try(
             0,
-            (server, answer) => server.Propose(command, outcome => answer(outcome, 0)),
+            (server, handler) => server.Propose(command, outcome => handler(outcome, 0)),
             (outcome, _) => EndChange(operation, register, value, outcome));
     }
 
@@ -88,7 +88,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
             case RequestOutcome.Mismatched:
                 operation.Mismatched();
                 break;
-            case RequestOutcome.Refused:
+            case RequestOutcome.Rejected:
                 operation.HadNoEffect();
                 break;
         }
@@ -101,20 +101,20 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
     {
         long attempt = ++_attempt;
         SimServer server = _favourite ?? cluster.Servers[random.Below((ulong)cluster.Servers.Length)];
-        cluster.Time.After(random.Spread(Patience), () => Answer(RequestOutcome.Unknown, 0));
+        cluster.Time.After(random.Spread(Timeout), () => Respond(RequestOutcome.Unknown, 0));
         cluster.Network.CarryForClient(() =>
         {
-            if (!server.IsUp && server.RefusesQuickly) Answer(RequestOutcome.Refused, 0);
-            else send(server, (outcome, value) => cluster.Network.CarryForClient(() => Answer(outcome, value)));
+            if (!server.IsUp && server.RejectsQuickly) Respond(RequestOutcome.Rejected, 0);
+            else send(server, (outcome, value) => cluster.Network.CarryForClient(() => Respond(outcome, value)));
         });
 
-        void Answer(RequestOutcome outcome, ulong value)
+        void Respond(RequestOutcome outcome, ulong value)
         {
             if (attempt != _attempt) return;
             _attempt++;
-            bool answered = outcome is RequestOutcome.Done or RequestOutcome.Mismatched;
-            _favourite = answered || (_clings && outcome == RequestOutcome.Unknown && random.Below(16) > 0) ? server : null;
-            if (outcome == RequestOutcome.Refused && tries < MaxTries && !Stopped)
+            bool responded = outcome is RequestOutcome.Done or RequestOutcome.Mismatched;
+            _favourite = responded || (_clings && outcome == RequestOutcome.Unknown && random.Below(16) > 0) ? server : null;
+            if (outcome == RequestOutcome.Rejected && tries < MaxTries && !Stopped)
             {
                 cluster.Time.After(random.Spread(TimeSpan.FromMilliseconds(10)), () => Try(tries + 1, send, end));
             }

@@ -56,7 +56,7 @@ internal sealed class SimCluster
     public Recorder History { get; } = new();
 
     /// <summary>The server with the highest term among those that believe they are the leader, or null.</summary>
-    public SimServer? Leader => Servers.Where(s => s.Leads).MaxBy(s => s.Core.Term);
+    public SimServer? Leader => Servers.Where(s => s.IsLeader).MaxBy(s => s.Core.Term);
 
     public SimServer? Find(string id) => Array.Find(Servers, s => s.Id == id);
 

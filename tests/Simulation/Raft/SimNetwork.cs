@@ -19,7 +19,7 @@ internal sealed class SimCall(SimServer sender, int senderLife, RaftRequest requ
 
     public byte[]? SnapshotState => snapshotState;
 
-    public bool Answered { get; set; }
+    public bool HasReply { get; set; }
 
     public TimeSpan SentAt { get; init; }
 }
@@ -73,18 +73,18 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         RaftRequest? request = Complete(sender, peerRequest.Request, out byte[]? state);
         // The request passed back to the core must reflect what was actually sent.
         RaftRequest sent = peerRequest.Request;
-        if (request is AppendRequest append && sent is AppendRequest { Entries: null } asked) sent = asked with { Count = append.Count };
+        if (request is AppendRequest append && sent is AppendRequest { Entries: null } query) sent = query with { Count = append.Count };
         SimCall call = new(sender, sender.Life, sent, request, state) { SentAt = cluster.Time.Now };
         string peerId = peerRequest.Peer.Id;
         SimServer? target = cluster.Find(peerId);
-        if (request is PreVoteRequest && target is not null && (sender.IsStranger || target.IsStranger))
+        if (request is PreVoteRequest && target is not null && (sender.IsForeign || target.IsForeign))
         {
             // A server without pre-vote support starts an election immediately, and the transport reports its pre-vote as granted.
             cluster.Time.After(Delay(), () => Finish(call, peerId, new PreVoteResponse(0, Granted: true)));
             return;
         }
 
-        if (target is null || request is null || (!target.IsUp && target.RefusesQuickly))
+        if (target is null || request is null || (!target.IsUp && target.RejectsQuickly))
         {
             cluster.Time.After(Delay(), () => Finish(call, peerId, null));
             return;
@@ -143,26 +143,26 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
 
     private static void Finish(SimCall call, string peerId, RaftResponse? response)
     {
-        if (call.Answered || call.SenderLife != call.Sender.Life) return;
-        call.Answered = true;
+        if (call.HasReply || call.SenderLife != call.Sender.Life) return;
+        call.HasReply = true;
         call.Sender.Step((core, now) =>
         {
             switch (call.Request, response)
             {
-                case (AppendRequest request, AppendResponse answer):
-                    if (answer.Success) call.Sender.OnAccepted(peerId, request.SentAt);
-                    core.OnAppendResponse(now, peerId, request, answer);
+                case (AppendRequest request, AppendResponse reply):
+                    if (reply.Success) call.Sender.OnAccepted(peerId, request.SentAt);
+                    core.OnAppendResponse(now, peerId, request, reply);
                     break;
-                case (VoteRequest request, VoteResponse answer):
-                    core.OnVoteResponse(now, peerId, request, answer);
+                case (VoteRequest request, VoteResponse result):
+                    core.OnVoteResponse(now, peerId, request, result);
                     break;
-                case (PreVoteRequest request, PreVoteResponse answer):
-                    core.OnPreVoteResponse(now, peerId, request, answer);
+                case (PreVoteRequest request, PreVoteResponse actual):
+                    core.OnPreVoteResponse(now, peerId, request, actual);
                     break;
                 case (TimeoutNowRequest, TimeoutNowResponse):
                     break;
-                case (InstallSnapshotRequest request, InstallSnapshotResponse answer):
-                    core.OnSnapshotResponse(now, peerId, request, answer);
+                case (InstallSnapshotRequest request, InstallSnapshotResponse installResponse):
+                    core.OnSnapshotResponse(now, peerId, request, installResponse);
                     break;
                 default:
                     core.OnRequestFailed(now, peerId, call.Request);

@@ -86,7 +86,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         SimServer leader = _cluster.Leader!;
         ulong term = leader.Core.Term;
         _cluster.Run(TimeSpan.FromSeconds(5));
-        if (!leader.Leads || leader.Core.Term != term) throw new InvariantException("leadership changed in a quiet cluster");
+        if (!leader.IsLeader || leader.Core.Term != term) throw new InvariantException("leadership changed in a quiet cluster");
         if (!IsConverged()) throw new InvariantException("servers of a quiet cluster differ");
     }
 

@@ -6,7 +6,7 @@ namespace Consul.Fast.Simulation.Tests.Raft;
 internal enum RequestOutcome
 {
     /// <summary>The request had no effect and never will.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>The request may have taken effect, or may still take effect.</summary>
     Unknown,
@@ -39,7 +39,7 @@ internal sealed partial class SimServer
         ulong round = _ready ? Core.VerifyLeader(Clock.Now) : 0;
         if (round == 0)
         {
-            done(RequestOutcome.Refused, 0);
+            done(RequestOutcome.Rejected, 0);
             return;
         }
 
@@ -72,7 +72,7 @@ internal sealed partial class SimServer
         ulong index = _restoring ? 0 : Core.Propose(Clock.Now, type, data);
         if (index == 0)
         {
-            done(RequestOutcome.Refused);
+            done(RequestOutcome.Rejected);
             return;
         }
 
@@ -95,25 +95,25 @@ internal sealed partial class SimServer
         }
 
         FailProposals(0);
-        RefuseReads();
+        RejectReads();
         AbandonRestore();
     }
 
     /// <summary>Appends a barrier. A new leader serves reads only after applying all entries from earlier terms.</summary>
     private void MakeReady(ulong term)
     {
-        if (!Leads || Core.Term != term) return;
+        if (!IsLeader || Core.Term != term) return;
         Append(EntryType.Barrier, [], outcome =>
         {
-            if (outcome == RequestOutcome.Done) _ready = Leads && Core.Term == term;
+            if (outcome == RequestOutcome.Done) _ready = IsLeader && Core.Term == term;
             else After(TimeSpan.FromMilliseconds(100), () => MakeReady(term));
         });
     }
 
-    private void RefuseReads()
+    private void RejectReads()
     {
         _ready = false;
-        foreach (PendingRead read in _reads) read.Done(RequestOutcome.Refused, 0);
+        foreach (PendingRead read in _reads) read.Done(RequestOutcome.Rejected, 0);
         _reads.Clear();
     }
 
@@ -131,9 +131,9 @@ internal sealed partial class SimServer
     private void CheckConfirmed(PendingRead read)
     {
         string[] voters = [.. Core.Latest.Configuration.Servers.Where(server => server.Suffrage == Suffrage.Voter).Select(server => server.Id)];
-        int asked = voters.Count(id => id == Id || (_accepted.TryGetValue(id, out TimeSpan sentAt) && sentAt >= read.AskedAt));
-        if (asked <= voters.Length / 2)
-            throw new InvariantException($"{Id} answers a read that {asked} of {voters.Length} voters have confirmed since it came");
+        int requestCount = voters.Count(id => id == Id || (_accepted.TryGetValue(id, out TimeSpan sentAt) && sentAt >= read.RequestedAt));
+        if (requestCount <= voters.Length / 2)
+            throw new InvariantException($"{Id} answers a read that {requestCount} of {voters.Length} voters have confirmed since it came");
     }
 
     private void FailProposals(ulong above)
@@ -153,5 +153,5 @@ internal sealed partial class SimServer
         _ready = false;
     }
 
-    private readonly record struct PendingRead(ulong Round, TimeSpan AskedAt, int Register, Action<RequestOutcome, ulong> Done);
+    private readonly record struct PendingRead(ulong Round, TimeSpan RequestedAt, int Register, Action<RequestOutcome, ulong> Done);
 }

@@ -16,7 +16,7 @@ internal sealed partial class SimServer
         if (Core.CanRestore() is not null)
         {
             LeaveTurn();
-            done(RequestOutcome.Refused);
+            done(RequestOutcome.Rejected);
             return;
         }
 
@@ -30,33 +30,33 @@ internal sealed partial class SimServer
     /// <summary>Picks the restore index once no write is in flight, because no entry can then take a higher index.</summary>
     private void ContinueRestore()
     {
-        if (_restore is not { } restore || Core.HasWriteUnderWay) return;
+        if (_restore is not { } restore || Core.HasWriteInFlight) return;
         _restore = null;
         ulong index = Math.Max(restore.AtLeast, Core.LastIndex) + 1;
-        Place place = new(index, Core.Term, Core.Latest);
-        After(Disturbance(20), () => Applier.RunInTurn(() => Replace(restore, place)));
+        Position position = new(index, Core.Term, Core.Latest);
+        After(Disturbance(20), () => Applier.RunInTurn(() => Replace(restore, position)));
     }
 
-    private void Replace(UserRestore restore, Place place)
+    private void Replace(UserRestore restore, Position position)
     {
-        EarlierState before = Applier.Restore(restore.State, place.Index, place.Term, place.Configuration);
+        EarlierState before = Applier.Restore(restore.State, position.Index, position.Term, position.Configuration);
         IsReplacingState = true;
         // Reject reads until a quorum has the new state, because the next leader may still have the old state.
-        RefuseReads();
+        RejectReads();
         After(Disturbance(5), () =>
         {
-            if (!IsGood(place) || _writer.Faulty)
+            if (!IsGood(position) || _writer.Faulty)
             {
                 Undo(restore, before);
                 return;
             }
 
-            SnapshotMeta stored = Disk.ReplaceSnapshots(place.Index, place.Term, place.Configuration, restore.State);
+            SnapshotMeta stored = Disk.ReplaceSnapshots(position.Index, position.Term, position.Configuration, restore.State);
             After(TimeSpan.FromMicroseconds(_cluster.DiskRandom.Below(3000)), () =>
             {
-                if (IsGood(place))
+                if (IsGood(position))
                 {
-                    Finish(restore, place);
+                    Finish(restore, position);
                     return;
                 }
 
@@ -66,17 +66,17 @@ internal sealed partial class SimServer
         });
     }
 
-    private void Finish(UserRestore restore, Place place)
+    private void Finish(UserRestore restore, Position position)
     {
-        Core.OnSnapshotRestored(place.Index, place.Term);
+        Core.OnSnapshotRestored(position.Index, position.Term);
         EndHold();
         Pump();
         LeaveTurn();
         // Committing the next entry proves that a quorum has the restored snapshot.
         Append(EntryType.Barrier, [], outcome =>
         {
-            restore.Done(outcome == RequestOutcome.Refused ? RequestOutcome.Unknown : outcome);
-            After(TimeSpan.Zero, () => MakeReady(place.Term));
+            restore.Done(outcome == RequestOutcome.Rejected ? RequestOutcome.Unknown : outcome);
+            After(TimeSpan.Zero, () => MakeReady(position.Term));
         });
     }
 
@@ -86,11 +86,11 @@ internal sealed partial class SimServer
         EndHold();
         Pump();
         LeaveTurn();
-        restore.Done(RequestOutcome.Refused);
+        restore.Done(RequestOutcome.Rejected);
         After(TimeSpan.Zero, () => MakeReady(Core.Term));
     }
 
-    private bool IsGood(Place place) => Core.Role == RaftRole.Leader && Core.Term == place.Term;
+    private bool IsGood(Position position) => Core.Role == RaftRole.Leader && Core.Term == position.Term;
 
     /// <summary>Aborts a restore when leadership is lost before the restore index is chosen.</summary>
     private void AbandonRestore()
@@ -99,7 +99,7 @@ internal sealed partial class SimServer
         _restore = null;
         EndHold();
         LeaveTurn();
-        restore.Done(RequestOutcome.Refused);
+        restore.Done(RequestOutcome.Rejected);
     }
 
     private void EndHold()
@@ -111,5 +111,5 @@ internal sealed partial class SimServer
 
     private sealed record UserRestore(byte[] State, ulong AtLeast, Action<RequestOutcome> Done);
 
-    private sealed record Place(ulong Index, ulong Term, ConfigurationPoint Configuration);
+    private sealed record Position(ulong Index, ulong Term, ConfigurationPoint Configuration);
 }

@@ -35,7 +35,7 @@ internal sealed partial class SimServer
     public string Address { get; private set; }
 
     /// <summary>Whether the server lacks pre-vote support: it neither sends nor handles pre-vote requests.</summary>
-    public bool IsStranger => _cluster.Shape.IsMixed && Number % 2 == 1;
+    public bool IsForeign => _cluster.Shape.IsMixed && Number % 2 == 1;
 
     public SimDisk Disk { get; } = new();
 
@@ -54,11 +54,11 @@ internal sealed partial class SimServer
     public bool IsUp => Core is not null;
 
     /// <summary>True if the process is down but its host is up, so connections are refused immediately.</summary>
-    public bool RefusesQuickly { get; private set; }
+    public bool RejectsQuickly { get; private set; }
 
     public bool IsPaused => _cluster.Time.Now < _pausedUntil;
 
-    public bool Leads => IsUp && Core.Role == RaftRole.Leader;
+    public bool IsLeader => IsUp && Core.Role == RaftRole.Leader;
 
     /// <summary>Incremented on each start and crash, so that work from before a restart is discarded.</summary>
     public int Life { get; private set; }
@@ -110,11 +110,11 @@ internal sealed partial class SimServer
         Pump();
     }
 
-    /// <param name="refusesQuickly">True if only the process crashed and its host is still up.</param>
-    public void Crash(bool refusesQuickly)
+    /// <param name="rejectsQuickly">True if only the process crashed and its host is still up.</param>
+    public void Crash(bool rejectsQuickly)
     {
         Life++;
-        RefusesQuickly = refusesQuickly;
+        RejectsQuickly = rejectsQuickly;
         _pausedUntil = default;
         _backlog.Clear();
         ForgetRequests();

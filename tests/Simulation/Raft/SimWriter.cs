@@ -21,7 +21,7 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
     public bool Faulty { get; set; }
 
     /// <summary>When set, syncs that contain entries fail, but the term and vote are still persisted.</summary>
-    public bool RefusesEntries { get; set; }
+    public bool RejectsEntries { get; set; }
 
     /// <summary>The rate of syncs that take one to two seconds, per thousand.</summary>
     public ulong SlowPerMille { get; set; }
@@ -82,7 +82,7 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
     {
         List<Write> batch = _syncing!;
         _syncing = null;
-        bool success = !Faulty && !(RefusesEntries && batch.Exists(static write => write.Entries.Length > 0));
+        bool success = !Faulty && !(RejectsEntries && batch.Exists(static write => write.Entries.Length > 0));
         if (success)
         {
             _failed = null;

@@ -20,7 +20,7 @@ public sealed class CommandCodecTests
     {
         ReadOnlyMemory<byte> data = RecordedCluster.Log.Single(e => e.Index == index).Data;
         byte[] again = Recode((CommandType)data.Span[0], data.Span[1..]);
-        Assert.Equal(MsgPackText.Of(data.Span[1..]), MsgPackText.Of(again.AsSpan(1)));
+        Assert.Equal(MsgPackText.Format(data.Span[1..]), MsgPackText.Format(again.AsSpan(1)));
         Assert.Equal(data.Length, again.Length);
         // Only free-form maps may be encoded in a different order.
         if (!HasMaps(index)) Assert.Equal(data.ToArray(), again);

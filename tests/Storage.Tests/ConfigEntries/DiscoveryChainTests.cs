@@ -13,7 +13,7 @@ public sealed class DiscoveryChainTests
     private const string TrustDomain = "fddcc9fa-2a7b-a69c-64d5-28dbec8dc0ca.consul";
 
     /// <summary>The index of the last entry written before the chains were queried.</summary>
-    private const ulong AskedAfter = 147;
+    private const ulong QueryAfter = 147;
 
     [Theory]
     [InlineData("plain", "chain-default.json", "", 0)]
@@ -21,11 +21,11 @@ public sealed class DiscoveryChainTests
     [InlineData("shop", "chain-shop-tcp.json", "tcp", 1_000_000_000)]
     public void Recorded_entries_give_the_recorded_chain(string service, string file, string protocol, long timeout)
     {
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         if (service != "plain")
         {
-            LogEntry[] log = [.. RecordedCluster.MeshLog.Where(static e => e.Type == EntryType.Command && e.Index <= AskedAfter)];
-            bed.Store.Apply(log, new object?[log.Length]);
+            LogEntry[] log = [.. RecordedCluster.MeshLog.Where(static e => e.Type == EntryType.Command && e.Index <= QueryAfter)];
+            fixture.Store.Apply(log, new object?[log.Length]);
         }
 
         var request = new DiscoveryChainQuery(service, "dc1", "dc1", TrustDomain)
@@ -33,12 +33,12 @@ public sealed class DiscoveryChainTests
             OverrideProtocol = protocol,
             OverrideConnectTimeoutNs = timeout,
         };
-        ServiceChain found = bed.State.DiscoveryChain(request, null).Value;
-        Assert.Null(found.Fault);
-        Assert.Same(found, bed.State.DiscoveryChain(request with { }, null).Value);
+        ServiceChain found = fixture.State.DiscoveryChain(request, null).Value;
+        Assert.Null(found.Error);
+        Assert.Same(found, fixture.State.DiscoveryChain(request with { }, null).Value);
         CompiledDiscoveryChain? chain = found.Chain;
         JsonNode recorded = JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Vectors", file)))!;
-        Assert.True(JsonNode.DeepEquals(recorded, RecordJson.Of(chain)), RecordJson.Of(chain)!.ToJsonString());
+        Assert.True(JsonNode.DeepEquals(recorded, RecordJson.Format(chain)), RecordJson.Format(chain)!.ToJsonString());
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class DiscoveryChainTests
     [InlineData("", "tcp", 1, "fe172f19")]
     [InlineData("", "", 0, "")]
     public void Customization_hash_of_overrides_matches_Consul(string gateway, string protocol, int seconds, string hash) =>
-        Assert.Equal(hash, CustomizationHash.Of(gateway, protocol, seconds * 1_000_000_000L));
+        Assert.Equal(hash, CustomizationHash.Compute(gateway, protocol, seconds * 1_000_000_000L));
 
     [Fact]
     public void Deeply_chained_splitters_do_not_overflow_the_stack()
@@ -59,6 +59,6 @@ public sealed class DiscoveryChainTests
         entries.Add(new ProxyConfigEntry { Name = "global", Config = new([new("protocol", "http")]) });
         var compiler = new DiscoveryChainCompiler(
             new DiscoveryChainQuery("s0", "dc1", "dc1", ""), DiscoveryChainEntries.Collect(entries, "s0"));
-        Assert.True(compiler.TryAssemble(), compiler.Fault);
+        Assert.True(compiler.TryAssemble(), compiler.Error);
     }
 }

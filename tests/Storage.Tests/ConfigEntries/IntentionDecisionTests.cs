@@ -30,7 +30,7 @@ public sealed class IntentionDecisionTests
             Assert.Equal(closest, found is null ? null : (found.SourceName, found.DestinationName));
             foreach (bool byDefault in new[] { false, true })
             {
-                var decision = IntentionDecision.Of(found, byDefault);
+                var decision = IntentionDecision.From(found, byDefault);
                 Assert.Equal(closest is null ? byDefault : rules[closest.Value] == SourceIntention.Allow, decision.Allowed);
                 Assert.Equal(closest is { Item1: not Any, Item2: not Any }, decision.HasExact);
             }
@@ -43,19 +43,19 @@ public sealed class IntentionDecisionTests
     public void L7_permissions_allow_or_deny_as_the_caller_specifies(bool isAllowed)
     {
         var found = new Intention { SourceName = "a", DestinationName = "b", Permissions = [new IntentionPermission(SourceIntention.Allow, null)] };
-        var decision = IntentionDecision.Of(found, defaultAllow: !isAllowed, permissionsAllow: isAllowed);
+        var decision = IntentionDecision.From(found, defaultAllow: !isAllowed, permissionsAllow: isAllowed);
         Assert.Equal((isAllowed, true), (decision.Allowed, decision.HasPermissions));
     }
 
     private static Gen<string> OneOf(params string[] texts) => Gen.Int[0, texts.Length - 1].Select(i => texts[i]);
 
     private static IReadOnlyList<Intention> Made(Dictionary<(string Source, string Destination), string> rules) =>
-        IntentionList.Sorted(IntentionList.EntriesOf(rules.Select(static rule => new Intention
+        IntentionList.Sorted(IntentionList.GetEntries(rules.Select(static rule => new Intention
         {
             Id = Guid.NewGuid().ToString(),
             SourceName = rule.Key.Source,
             DestinationName = rule.Key.Destination,
             SourceType = SourceIntention.Consul,
             Action = rule.Value,
-        })).SelectMany(IntentionList.Of));
+        })).SelectMany(IntentionList.Flatten));
 }

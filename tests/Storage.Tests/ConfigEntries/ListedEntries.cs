@@ -16,5 +16,5 @@ internal sealed class ListedEntries : IConfigEntrySource
 
     public IConfigEntry? Find(string kind, string name) => _entries.GetValueOrDefault((kind, name));
 
-    public IReadOnlyList<IConfigEntry> OfKind(string kind) => [.. _entries.Values.Where(entry => entry.EntryKind == kind)];
+    public IReadOnlyList<IConfigEntry> GetByKind(string kind) => [.. _entries.Values.Where(entry => entry.EntryKind == kind)];
 }

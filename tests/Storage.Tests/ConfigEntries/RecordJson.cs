@@ -11,7 +11,7 @@ internal static class RecordJson
     /// <summary>Objects that are included even when empty.</summary>
     private static readonly string[] Always = ["MeshGateway", "Subset"];
 
-    public static JsonNode? Of(object? value)
+    public static JsonNode? Format(object? value)
     {
         switch (value)
         {
@@ -29,23 +29,24 @@ internal static class RecordJson
                 // Keep the float's own decimal form instead of widening it to a double.
                 return JsonNode.Parse(number.ToString("R"));
             case IEnumerable items when items.GetType().Name == typeof(SortedMap<>).Name:
-                return OfMap(items);
+                return ForMap(items);
             case IEnumerable items:
-                return new JsonArray([.. items.Cast<object?>().Select(Of)]);
+                return new JsonArray([.. items.Cast<object?>().Select(Format)]);
             default:
-                return OfRecord(value);
+                return ForRecord(value);
         }
     }
 
-    private static JsonObject OfMap(IEnumerable pairs)
+    private static JsonObject ForMap(IEnumerable pairs)
     {
         var map = new JsonObject();
         foreach (object pair in pairs)
-            map.Add((string)pair.GetType().GetProperty("Key")!.GetValue(pair)!, Of(pair.GetType().GetProperty("Value")!.GetValue(pair)));
+            map.Add(
+                (string)pair.GetType().GetProperty("Key")!.GetValue(pair)!, Format(pair.GetType().GetProperty("Value")!.GetValue(pair)));
         return map;
     }
 
-    private static JsonObject OfRecord(object record)
+    private static JsonObject ForRecord(object record)
     {
         var fields = new JsonObject();
         foreach (PropertyInfo property in record.GetType().GetProperties().Where(static p => p.SetMethod is not null))
@@ -53,7 +54,7 @@ internal static class RecordJson
             string key = property.GetCustomAttribute<FieldAttribute>()?.Name ?? property.Name;
             object? value = property.GetValue(record);
             bool isDuration = property.Name.EndsWith("Ns", StringComparison.Ordinal) && value is not 0L;
-            JsonNode? shown = isDuration ? $"{(long)value! / 1_000_000_000}s" : Of(value);
+            JsonNode? shown = isDuration ? $"{(long)value! / 1_000_000_000}s" : Format(value);
             if (shown is not null && (shown is not JsonObject { Count: 0 } || Always.Contains(key))) fields.Add(key, shown);
         }
 

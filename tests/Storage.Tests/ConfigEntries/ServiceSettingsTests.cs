@@ -44,10 +44,10 @@ public sealed class ServiceSettingsTests
         });
         SortedMap<FreeMap> upstreams = Resolve("web", "remote", "db").Upstreams;
         Assert.Equal(["*", "api", "db"], upstreams.Select(static pair => pair.Key));
-        Assert.Equal(["limits", "mesh_gateway"], KeysOf(upstreams[0].Value));
-        Assert.Equal(["connect_timeout_ms", "limits", "mesh_gateway", "protocol"], KeysOf(upstreams[1].Value));
-        Assert.Equal(("tcp", "none"), (Get(upstreams[1].Value, "protocol"), ModeOf(upstreams[1].Value)));
-        Assert.Equal(("grpc", "remote"), (Get(upstreams[2].Value, "protocol"), ModeOf(upstreams[2].Value)));
+        Assert.Equal(["limits", "mesh_gateway"], GetKeys(upstreams[0].Value));
+        Assert.Equal(["connect_timeout_ms", "limits", "mesh_gateway", "protocol"], GetKeys(upstreams[1].Value));
+        Assert.Equal(("tcp", "none"), (Get(upstreams[1].Value, "protocol"), GetMode(upstreams[1].Value)));
+        Assert.Equal(("grpc", "remote"), (Get(upstreams[2].Value, "protocol"), GetMode(upstreams[2].Value)));
     }
 
     [Fact]
@@ -68,14 +68,14 @@ public sealed class ServiceSettingsTests
 
     private ServiceSettings Resolve(string service, string gateway = "", params string[] upstreams)
     {
-        (ServiceSettings? settings, string? fault) = ServiceSettings.Resolve(_entries, new ServiceSettingsQuery(service, "", gateway, upstreams));
-        Assert.Null(fault);
+        (ServiceSettings? settings, string? error) = ServiceSettings.Resolve(_entries, new ServiceSettingsQuery(service, "", gateway, upstreams));
+        Assert.Null(error);
         return settings!;
     }
 
-    private static IEnumerable<string> KeysOf(FreeMap map) => map.Pairs.Select(static pair => pair.Key);
+    private static IEnumerable<string> GetKeys(FreeMap map) => map.Pairs.Select(static pair => pair.Key);
 
     private static object? Get(FreeMap map, string key) => map.Pairs.TryGetValue(key, out object? value) ? value : null;
 
-    private static object? ModeOf(FreeMap map) => Get((FreeMap)Get(map, "mesh_gateway")!, "Mode");
+    private static object? GetMode(FreeMap map) => Get((FreeMap)Get(map, "mesh_gateway")!, "Mode");
 }

@@ -59,7 +59,7 @@ public sealed class GradualDeleterTests : IDisposable
         string path = Create("a", LargeFile.Small);
         _deleter.Delete(path);
         _deleter.Delete(_directory.Sub("missing"));
-        AssertGoneAtOnce(path);
+        AssertDeletedImmediately(path);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class GradualDeleterTests : IDisposable
         using Process link = Process.Start("ln", [path, backup]);
         await link.WaitForExitAsync();
         _deleter.Delete(path);
-        AssertGoneAtOnce(path);
+        AssertDeletedImmediately(path);
         Assert.Equal(Large, new FileInfo(backup).Length);
     }
 
@@ -108,8 +108,8 @@ public sealed class GradualDeleterTests : IDisposable
         Directory.CreateSymbolicLink(toDirectory, _directory.Sub("elsewhere"));
         _deleter.Delete(toFile);
         _deleter.DeleteDirectory(toDirectory);
-        AssertGoneAtOnce(toFile);
-        AssertGoneAtOnce(toDirectory);
+        AssertDeletedImmediately(toFile);
+        AssertDeletedImmediately(toDirectory);
         Assert.Equal(Large, new FileInfo(target).Length);
     }
 
@@ -169,7 +169,7 @@ public sealed class GradualDeleterTests : IDisposable
         return steps;
     }
 
-    private void AssertGoneAtOnce(string path)
+    private void AssertDeletedImmediately(string path)
     {
         Assert.Equal((false, 0), (Path.Exists(path), _starts));
         Assert.Empty(HeldFiles.In(_directory.Path));

@@ -10,8 +10,8 @@ namespace Consul.Fast.Storage.Tests.Inspection;
 /// <summary>Tests restoring snapshots for inspection and comparing them record by record.</summary>
 public sealed class StateComparisonTests : IDisposable
 {
-    private readonly StateTestBed _first = new();
-    private readonly StateTestBed _second = new();
+    private readonly StateFixture _first = new();
+    private readonly StateFixture _second = new();
 
     public void Dispose()
     {
@@ -22,13 +22,13 @@ public sealed class StateComparisonTests : IDisposable
     [Fact]
     public void Each_record_that_differs_is_named_with_its_fields()
     {
-        foreach (StateTestBed bed in (StateTestBed[])[_first, _second])
+        foreach (StateFixture fixture in (StateFixture[])[_first, _second])
         {
-            bool isSecond = bed == _second;
-            bed.Register("n1", service: StateTestBed.Service("web", "web", isSecond ? "new" : "old"));
-            bed.Kv(KvsOp.Set, "both", "same");
-            bed.Kv(KvsOp.Set, isSecond ? "right" : "left", "x");
-            bed.Kv(KvsOp.Set, "value", isSecond ? "hidden1" : "hidden2");
+            bool isSecond = fixture == _second;
+            fixture.Register("n1", service: StateFixture.Service("web", "web", isSecond ? "new" : "old"));
+            fixture.Kv(KvsOp.Set, "both", "same");
+            fixture.Kv(KvsOp.Set, isSecond ? "right" : "left", "x");
+            fixture.Kv(KvsOp.Set, "value", isSecond ? "hidden1" : "hidden2");
         }
 
         Assert.Equal(
@@ -52,12 +52,12 @@ public sealed class StateComparisonTests : IDisposable
     [Fact]
     public void Fields_inside_configuration_entries_are_found()
     {
-        foreach (StateTestBed bed in (StateTestBed[])[_first, _second])
+        foreach (StateFixture fixture in (StateFixture[])[_first, _second])
         {
-            FreeMap config = new([new("deep", new FreeMap([new("x", bed == _first ? 1L : 2L)]))]);
+            FreeMap config = new([new("deep", new FreeMap([new("x", fixture == _first ? 1L : 2L)]))]);
             var entry = new ProxyConfigEntry { Name = ConfigEntryKinds.Global, Config = config };
             var request = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry };
-            bed.ApplyRaw(CommandBytes.Of((byte)CommandType.ConfigEntry, writer => ConfigEntryRequestCodec.Write(writer, request)));
+            fixture.ApplyRaw(CommandBytes.Encode((byte)CommandType.ConfigEntry, writer => ConfigEntryRequestCodec.Write(writer, request)));
         }
 
         Assert.Equal(["""config entry "proxy-defaults/global": Changed Entry.Config.deep.x 1 and 2;"""], Compare());
@@ -67,7 +67,7 @@ public sealed class StateComparisonTests : IDisposable
     public void Only_the_first_differences_are_described()
     {
         for (int i = 0; i < 9; i++) _first.Kv(KvsOp.Set, $"k{i}", "x");
-        StateComparison comparison = StateComparison.Of(Restore(_first), Restore(_second), limit: 2);
+        StateComparison comparison = StateComparison.Compare(Restore(_first), Restore(_second), limit: 2);
         Assert.Equal(10, comparison.Count);
         Assert.Equal(["key \"k0\"", "key \"k1\""], comparison.Shown.Select(static difference => difference.Record));
     }
@@ -77,12 +77,12 @@ public sealed class StateComparisonTests : IDisposable
     {
         _first.Register("n1");
         _first.CreateSession("n1");
-        _first.Kv(KvsOp.Lock, "held", "x", session: StateTestBed.SessionId);
-        Assert.Empty(Restore(_first).FindFaults(_first.Index));
-        Assert.Contains("""index "kvs" is 3, beyond the snapshot's own index 2""", Restore(_first).FindFaults(2));
+        _first.Kv(KvsOp.Lock, "held", "x", session: StateFixture.SessionId);
+        Assert.Empty(Restore(_first).FindErrors(_first.Index));
+        Assert.Contains("""index "kvs" is 3, beyond the snapshot's own index 2""", Restore(_first).FindErrors(2));
         // Deleting a session in a transaction does not release its locks.
-        _first.Apply(new TxnOp { Session = new TxnSessionOp("delete", new Session { Id = StateTestBed.SessionId }) });
-        Assert.Equal([$"""key "held" is locked by session {StateTestBed.SessionId}, which does not exist"""], Restore(_first).FindFaults(_first.Index));
+        _first.Apply(new TxnOp { Session = new TxnSessionOp("delete", new Session { Id = StateFixture.SessionId }) });
+        Assert.Equal([$"""key "held" is locked by session {StateFixture.SessionId}, which does not exist"""], Restore(_first).FindErrors(_first.Index));
     }
 
     [Fact]
@@ -91,13 +91,13 @@ public sealed class StateComparisonTests : IDisposable
         using ReadSnapshot snapshot = await SavedState.OpenAsync(RecordedCluster.SnapshotFile, Path.GetTempPath());
         ScratchState state = ScratchState.Restore(snapshot.State);
         Assert.Empty(state.Warnings);
-        Assert.Empty(state.FindFaults(snapshot.Meta.Index));
+        Assert.Empty(state.FindErrors(snapshot.Meta.Index));
         Assert.Contains(new("nodes", 6), state.Count());
     }
 
-    private static ScratchState Restore(StateTestBed bed) => ScratchState.Restore(new MemoryStream(bed.Snapshot()));
+    private static ScratchState Restore(StateFixture fixture) => ScratchState.Restore(new MemoryStream(fixture.Snapshot()));
 
     private IEnumerable<string> Compare(bool ignoreIndexes = false) =>
-        StateComparison.Of(Restore(_first), Restore(_second), ignoreIndexes).Shown.Select(static difference =>
+        StateComparison.Compare(Restore(_first), Restore(_second), ignoreIndexes).Shown.Select(static difference =>
             $"{difference.Record}: {difference.Kind} {string.Join(", ", difference.Fields)};");
 }

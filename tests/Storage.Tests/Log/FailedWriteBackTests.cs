@@ -43,14 +43,14 @@ public sealed class FailedWriteBackTests : IDisposable
         public SafeFileHandle Open(string path, long size)
         {
             var file = DiskIo.Instance.Open(path, size);
-            _disk.TryAdd(PathOf(file), new byte[size]);
+            _disk.TryAdd(GetPath(file), new byte[size]);
             return file;
         }
 
         public void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
         {
             DiskIo.Instance.Write(file, bytes, offset);
-            if (!DropsWrites) bytes.CopyTo(_disk[PathOf(file)].AsSpan((int)offset));
+            if (!DropsWrites) bytes.CopyTo(_disk[GetPath(file)].AsSpan((int)offset));
         }
 
         public void Sync(SafeFileHandle file) => DiskIo.Instance.Sync(file);
@@ -64,6 +64,6 @@ public sealed class FailedWriteBackTests : IDisposable
             foreach (var (path, content) in _disk) File.WriteAllBytes(path, content);
         }
 
-        private static string PathOf(SafeFileHandle file) => new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget!;
+        private static string GetPath(SafeFileHandle file) => new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget!;
     }
 }

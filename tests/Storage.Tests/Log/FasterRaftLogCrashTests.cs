@@ -152,9 +152,9 @@ public sealed class FasterRaftLogCrashTests : IDisposable
             using var reopened = Open(Image);
             AssertHolds(reopened, [.. found, Entry((found.Length == 0 ? 0 : found[^1].Index) + 1, seed: 77)]);
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
-            throw new InvalidOperationException($"{what}: {fault.Message}", fault);
+            throw new InvalidOperationException($"{what}: {ex.Message}", ex);
         }
     }
 

@@ -40,7 +40,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         {
             TemporaryDirectory.Copy(Original, Broken);
             using (var file = File.OpenHandle(Segment(Broken, 0), access: FileAccess.Write)) RandomAccess.SetLength(file, end);
-            AssertFallsBackAndGoesOn();
+            AssertFallsBackAndContinues();
         }
     }
 
@@ -55,7 +55,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         {
             TemporaryDirectory.Copy(Original, Broken);
             Flip(Segment(Broken, 0), at);
-            AssertFallsBackAndGoesOn();
+            AssertFallsBackAndContinues();
         }
     }
 
@@ -68,7 +68,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
             TemporaryDirectory.Copy(Original, Broken);
             using (var file = File.OpenHandle(Segment(Broken, 0), access: FileAccess.Write))
                 RandomAccess.Write(file, new byte[Math.Min(512, to - at)], at);
-            AssertFallsBackAndGoesOn();
+            AssertFallsBackAndContinues();
         }
     }
 
@@ -246,7 +246,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         Assert.Equal(0UL, damage.LastGoodIndex);
     }
 
-    private void AssertFallsBackAndGoesOn()
+    private void AssertFallsBackAndContinues()
     {
         using (var log = Open(Broken))
         {

@@ -53,7 +53,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     {
         var whole = File.ReadAllBytes(Segment(2));
         var end = whole.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
-        var kept = 0;
+        var retained = 0;
         for (var cut = 0; cut < end; cut += 37)
         {
             File.WriteAllBytes(Segment(2), whole[..(end - 1 - cut)]);
@@ -62,7 +62,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
             {
                 using var log = Open(_directory.Path);
                 Assert.Equal(59UL, log.LastIndex);
-                kept++;
+                retained++;
             }
             catch (LogDamagedException damage)
             {
@@ -71,7 +71,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
             }
             File.WriteAllBytes(_directory.Sub("mark"), mark);
         }
-        Assert.InRange(kept, 700 / 37 - 1, 800 / 37 + 1);
+        Assert.InRange(retained, 700 / 37 - 1, 800 / 37 + 1);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class FasterRaftLogModelTests
     {
         using var directory = new TemporaryDirectory();
         var io = new FaultyIo();
-        var twin = new Twin();
+        var model = new ReferenceModel();
         var log = Open(directory.Path, io);
         try
         {
@@ -80,44 +80,44 @@ public sealed class FasterRaftLogModelTests
                 {
                     case Action.Append:
                     case Action.Replace:
-                        var next = twin.Now.Entries.Count == 0 ? (ulong)a + 1 : twin.Now.Entries.Keys[^1] + 1;
+                        var next = model.Now.Entries.Count == 0 ? (ulong)a + 1 : model.Now.Entries.Keys[^1] + 1;
                         var from = action == Action.Append ? next : next - Math.Min(next - 1, (ulong)a);
                         var indexes = Enumerable.Range(0, a % 5 + 1).Select(i => from + (ulong)i);
                         LogEntry[] entries = [.. indexes.Select(i => Entry(i, b, term: (ulong)b, seed: b))];
                         log.Append(entries);
-                        twin.Append(entries);
+                        model.Append(entries);
                         break;
                     case Action.HardState:
                         log.SetHardState(new HardState((ulong)a, (ulong)b, $"s{a}"));
-                        twin.Now.HardState = new HardState((ulong)a, (ulong)b, $"s{a}");
+                        model.Now.HardState = new HardState((ulong)a, (ulong)b, $"s{a}");
                         break;
                     case Action.TruncateHead:
-                        var until = (twin.Now.Entries.Count == 0 ? 0 : twin.Now.Entries.Keys[0]) + (ulong)a;
+                        var until = (model.Now.Entries.Count == 0 ? 0 : model.Now.Entries.Keys[0]) + (ulong)a;
                         log.TruncateHead(until);
-                        twin.TruncateHead(until);
+                        model.TruncateHead(until);
                         break;
                     case Action.Reset:
                         log.Reset();
-                        twin.Now.Entries.Clear();
+                        model.Now.Entries.Clear();
                         break;
                     case Action.Sync:
                         log.Sync();
-                        twin.Sync();
+                        model.Sync();
                         break;
                     case Action.FailingSync:
                         io.CallsUntilFailure = a % 3;
                         io.PartialBytes = b;
-                        if (TrySync(log)) twin.Sync();
-                        else twin.Discard();
+                        if (TrySync(log)) model.Sync();
+                        else model.Discard();
                         io.CallsUntilFailure = -1;
                         break;
                     default:
                         log.Dispose();
                         log = Open(directory.Path, io);
-                        twin.Discard();
+                        model.Discard();
                         break;
                 }
-                AssertAgree(log, twin);
+                AssertAgree(log, model);
             }
         }
         finally
@@ -139,13 +139,13 @@ public sealed class FasterRaftLogModelTests
         }
     }
 
-    private static void AssertAgree(FasterRaftLog log, Twin twin)
+    private static void AssertAgree(FasterRaftLog log, ReferenceModel model)
     {
-        AssertHolds(log, [.. twin.Now.Entries.Values]);
-        Assert.Equal(twin.Now.HardState, log.HardState);
+        AssertHolds(log, [.. model.Now.Entries.Values]);
+        Assert.Equal(model.Now.HardState, log.HardState);
     }
 
-    private sealed class Twin
+    private sealed class ReferenceModel
     {
         public View Now { get; private set; } = new([], new HardState(0, 0, ""));
 

@@ -64,7 +64,7 @@ public class StartTimeTests(ITestOutputHelper output)
     private static void Fill(string directory)
     {
         using FasterRaftLog log = FasterRaftLog.Open(directory);
-        byte[] configuration = CommandBytes.Of(0, writer =>
+        byte[] configuration = CommandBytes.Encode(0, writer =>
         {
             writer.WriteMapHeader(1);
             writer.WriteKey("Servers"u8);
@@ -94,7 +94,7 @@ public class StartTimeTests(ITestOutputHelper output)
     private static byte[] Put(ulong index, byte[] value)
     {
         DirEntry entry = new() { Key = Encoding.ASCII.GetBytes($"start/{index % 20_000}"), Value = value };
-        return CommandBytes.Of((byte)CommandType.Kvs, writer =>
+        return CommandBytes.Encode((byte)CommandType.Kvs, writer =>
             KvsRequestCodec.Write(writer, new KvsRequest { Datacenter = "dc1", Op = "set", DirEnt = entry, Token = "" }));
     }
 }

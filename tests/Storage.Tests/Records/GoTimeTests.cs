@@ -53,7 +53,7 @@ public sealed class GoTimeTests
     {
         Assert.True(GoTime.TryParse("2024-11-30T16:35:12.5+01:00", out GoTime time));
         Assert.Equal(new DateTime(2024, 11, 30, 15, 35, 12, 500, DateTimeKind.Utc), time.ToUtc());
-        Assert.Equal("2024-11-30T15:35:12.5Z", GoTime.Of(time.ToUtc()).ToString());
+        Assert.Equal("2024-11-30T15:35:12.5Z", GoTime.From(time.ToUtc()).ToString());
     }
 
     [Theory]

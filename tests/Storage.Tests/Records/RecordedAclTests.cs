@@ -48,7 +48,7 @@ public sealed class RecordedAclTests
             byte[]? written = (file == Snapshot ? s_records : s_commands)[(CommandType)message[0]](message[1..]);
             Assert.NotNull(written);
             // An auth method's config is a free-form map, which Consul encodes in random order.
-            Assert.Equal(MsgPackText.Of(message.AsSpan(1)), MsgPackText.Of(written));
+            Assert.Equal(MsgPackText.Format(message.AsSpan(1)), MsgPackText.Format(written));
             Assert.Equal(message.Length - 1, written.Length);
             if ((CommandType)message[0] != CommandType.AclAuthMethodSet) Assert.Equal(message[1..], written);
         }

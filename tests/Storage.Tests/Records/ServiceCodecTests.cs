@@ -33,7 +33,7 @@ public sealed class ServiceCodecTests
         Assert.Equal(["q"], Assert.IsAssignableFrom<IReadOnlyList<object?>>(config[3].Value));
         Assert.Equal(
             """{"bin": "ab", "ext8": "abc", "fixext": "xy", "list": ["q"], "nothing": ""}""",
-            MsgPackText.Of(Encoded(w => ServiceProxyCodec.Write(w, service.Proxy))).Split("\"Config\": ")[1].Split('}')[0] + "}");
+            MsgPackText.Format(Encoded(w => ServiceProxyCodec.Write(w, service.Proxy))).Split("\"Config\": ")[1].Split('}')[0] + "}");
     }
 
     [Theory]
@@ -93,7 +93,7 @@ public sealed class ServiceCodecTests
             $$"""{"Native": false, "SidecarService": {"Address": "", "Check": {{check}}, "Checks": [{{check.Replace("\"TTL\": 0", "\"TTL\": 5", StringComparison.Ordinal)}}, null],"""
             + """ "Connect": null, "EnableTagOverride": false, "ID": "", "Kind": "", "Meta": null, "Name": "side", "Port": 0, "Proxy": null,"""
             + """ "SocketPath": "", "TaggedAddresses": null, "Tags": null, "Token": "", "Weights": null}}""",
-            MsgPackText.Of(Encoded(w => ServiceConnectCodec.Write(w, service.Connect))));
+            MsgPackText.Format(Encoded(w => ServiceConnectCodec.Write(w, service.Connect))));
     }
 
     [Fact]

@@ -202,11 +202,11 @@ public sealed class FileSnapshotStoreTests : IDisposable
     public async Task Removal_is_permanent_and_the_previous_snapshot_becomes_the_newest()
     {
         FileSnapshotStore store = Store();
-        SnapshotMeta kept = await SaveAsync(store, 5, 2, State(100, true));
+        SnapshotMeta retained = await SaveAsync(store, 5, 2, State(100, true));
         SnapshotMeta removed = await SaveAsync(store, 9, 2, State(100, true));
         store.Remove(removed);
         store.Remove(removed);
-        Assert.Equal(kept.Id, Assert.Single(Store().List()).Id);
+        Assert.Equal(retained.Id, Assert.Single(Store().List()).Id);
         Assert.Single(Directory.EnumerateFileSystemEntries(Snapshots));
     }
 

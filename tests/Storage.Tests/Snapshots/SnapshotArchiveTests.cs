@@ -81,7 +81,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     public async Task Truncated_archive_is_rejected()
     {
         for (var length = 0; length < _recorded.Length; length += length < 20 ? 1 : 37)
-            await AssertRefusedAsync(_recorded[..length]);
+            await AssertRejectedAsync(_recorded[..length]);
         Assert.Empty(Directory.GetFiles(_directory.Path));
     }
 
@@ -93,7 +93,7 @@ public sealed class SnapshotArchiveTests : IDisposable
         {
             var changed = _recorded.ToArray();
             changed[at] ^= 1;
-            await AssertRefusedAsync(changed);
+            await AssertRejectedAsync(changed);
         }
     }
 
@@ -104,14 +104,14 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(10_000)]
     public async Task Data_after_the_archive_is_rejected(int bytes)
     {
-        await AssertRefusedAsync([.. _recorded, .. new byte[bytes]]);
-        await AssertRefusedAsync([.. _recorded, .. State(bytes)]);
+        await AssertRejectedAsync([.. _recorded, .. new byte[bytes]]);
+        await AssertRejectedAsync([.. _recorded, .. State(bytes)]);
     }
 
     [Fact]
     public async Task Second_gzip_stream_is_rejected()
     {
-        var error = await AssertRefusedAsync([.. _recorded, .. _recorded]);
+        var error = await AssertRejectedAsync([.. _recorded, .. _recorded]);
         Assert.EndsWith("unread uncompressed bytes remain", error.Message, StringComparison.Ordinal);
     }
 
@@ -121,7 +121,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData("not a snapshot at all", "failed to decompress snapshot: gzip: invalid header")]
     public async Task Uncompressed_input_is_rejected_with_the_Consul_error(string input, string expected)
     {
-        Assert.Equal(expected, (await AssertRefusedAsync(Encoding.ASCII.GetBytes(input))).Message);
+        Assert.Equal(expected, (await AssertRejectedAsync(Encoding.ASCII.GetBytes(input))).Message);
     }
 
     [Theory]
@@ -131,7 +131,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     public async Task Unexpected_or_duplicate_file_is_rejected(string name, string expected)
     {
         var members = Members(_recorded).Append((name, "x"u8.ToArray()));
-        Assert.EndsWith(expected, (await AssertRefusedAsync(Pack(members))).Message, StringComparison.Ordinal);
+        Assert.EndsWith(expected, (await AssertRejectedAsync(Pack(members))).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -140,14 +140,14 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData("SHA256SUMS", "file missing for \"meta.json\"")]
     public async Task Missing_member_fails_the_integrity_check(string name, string expected)
     {
-        var error = await AssertRefusedAsync(Pack(Members(_recorded).Where(m => m.Name != name)));
+        var error = await AssertRejectedAsync(Pack(Members(_recorded).Where(m => m.Name != name)));
         Assert.Equal("failed to read snapshot file: failed checking integrity of snapshot: " + expected, error.Message);
     }
 
     [Fact]
     public async Task Archive_without_members_fails_the_integrity_check()
     {
-        var error = await AssertRefusedAsync([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
+        var error = await AssertRejectedAsync([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
         Assert.EndsWith("failed checking integrity of snapshot: file missing for \"meta.json\"", error.Message, StringComparison.Ordinal);
     }
 
@@ -156,8 +156,8 @@ public sealed class SnapshotArchiveTests : IDisposable
     {
         var members = Members(_recorded).Select(m => m.Name != "state.bin" ? m : (m.Name, (byte[])[.. m.Content, (byte)'x']));
         var padded = Pack(members, padding: 4096);
-        Assert.EndsWith("hash check failed for \"state.bin\"", (await AssertRefusedAsync(padded)).Message, StringComparison.Ordinal);
-        Assert.EndsWith("unread uncompressed bytes remain", (await AssertRefusedAsync(Pack(Members(_recorded), 4096))).Message, StringComparison.Ordinal);
+        Assert.EndsWith("hash check failed for \"state.bin\"", (await AssertRejectedAsync(padded)).Message, StringComparison.Ordinal);
+        Assert.EndsWith("unread uncompressed bytes remain", (await AssertRejectedAsync(Pack(Members(_recorded), 4096))).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -166,7 +166,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(3000, "failed to read or write snapshot data")]
     public async Task Truncated_archive_error_names_the_unreadable_part(int length, string expected)
     {
-        var error = await AssertRefusedAsync(Compress(Decompress(_recorded)[..length]));
+        var error = await AssertRejectedAsync(Compress(Decompress(_recorded)[..length]));
         Assert.Equal($"failed to read snapshot file: {expected}: unexpected EOF", error.Message);
     }
 
@@ -180,7 +180,7 @@ public sealed class SnapshotArchiveTests : IDisposable
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
         Assert.Equal(
             "failed to read snapshot file: failed to decode snapshot metadata: unexpected end of JSON input",
-            (await AssertRefusedAsync(Pack(members))).Message);
+            (await AssertRejectedAsync(Pack(members))).Message);
     }
 
     [Theory]
@@ -210,7 +210,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
         Assert.Equal(
-            "failed to read snapshot file: failed to decode snapshot metadata: " + expected, (await AssertRefusedAsync(Pack(members))).Message);
+            "failed to read snapshot file: failed to decode snapshot metadata: " + expected, (await AssertRejectedAsync(Pack(members))).Message);
     }
 
     [Theory]
@@ -218,15 +218,15 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(9000)]
     public async Task Bytes_after_the_end_of_the_tar_are_counted(int bytes)
     {
-        Assert.Equal($"{bytes} unread uncompressed bytes remain", (await AssertRefusedAsync(Pack(Members(_recorded), bytes))).Message);
+        Assert.Equal($"{bytes} unread uncompressed bytes remain", (await AssertRejectedAsync(Pack(Members(_recorded), bytes))).Message);
     }
 
     [Fact]
     public async Task Temp_file_creation_failure_is_reported_with_the_Consul_error()
     {
-        var fault = await Assert.ThrowsAsync<SnapshotFileException>(() =>
+        var ex = await Assert.ThrowsAsync<SnapshotFileException>(() =>
             SnapshotArchive.ReadAsync(new MemoryStream(_recorded), Path.Combine(_directory.Path, "missing")));
-        Assert.Equal("failed to create temp snapshot file: no such file or directory", fault.Message);
+        Assert.Equal("failed to create temp snapshot file: no such file or directory", ex.Message);
     }
 
     [Theory]
@@ -237,14 +237,14 @@ public sealed class SnapshotArchiveTests : IDisposable
         var members = Members(_recorded);
         var sums = Encoding.ASCII.GetString(members[2].Content).Split('\n').Where(l => !l.Contains(name, StringComparison.Ordinal));
         members[2] = ("SHA256SUMS", Encoding.ASCII.GetBytes(string.Join('\n', sums)));
-        Assert.Contains($"file missing for \"{name}\"", (await AssertRefusedAsync(Pack(members))).Message, StringComparison.Ordinal);
+        Assert.Contains($"file missing for \"{name}\"", (await AssertRejectedAsync(Pack(members))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Changed_state_fails_its_hash()
     {
         var members = Members(_recorded).Select(m => m.Name != "state.bin" ? m : (m.Name, m.Content.Reverse().ToArray()));
-        var error = await AssertRefusedAsync(Pack(members));
+        var error = await AssertRejectedAsync(Pack(members));
         Assert.EndsWith("integrity of snapshot: hash check failed for \"state.bin\"", error.Message, StringComparison.Ordinal);
     }
 
@@ -252,7 +252,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     public async Task Unknown_version_is_rejected()
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, "{\"Version\":2}"u8.ToArray()));
-        var error = await AssertRefusedAsync(Pack(members));
+        var error = await AssertRejectedAsync(Pack(members));
         Assert.Contains("unsupported snapshot version 2", error.Message, StringComparison.Ordinal);
     }
 
@@ -266,7 +266,7 @@ public sealed class SnapshotArchiveTests : IDisposable
             meta.Configuration.Servers);
     }
 
-    private async Task<InvalidDataException> AssertRefusedAsync(byte[] archive) =>
+    private async Task<InvalidDataException> AssertRejectedAsync(byte[] archive) =>
         await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(archive));
 
     private Task<ReadSnapshot> ReadAsync(byte[] archive) => SnapshotArchive.ReadAsync(new MemoryStream(archive), _directory.Path);

@@ -11,9 +11,9 @@ public sealed class AclQueryTests : IDisposable
     private const string Policy = "aaaaaaaa-0000-0000-0000-000000000001";
     private const string Accessor = "bbbbbbbb-0000-0000-0000-000000000001";
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Token_links_reflect_policy_renames_and_deletes()
@@ -21,12 +21,12 @@ public sealed class AclQueryTests : IDisposable
         SetPolicy("old");
         SetToken("secret");
         SetPolicy("new");
-        Assert.Equal("new", Assert.Single(_bed.State.AclTokenBySecret("secret", null).Value!.Policies!).Name);
-        Assert.Equal(Policy, _bed.State.AclPolicyByName("NEW", null).Value!.Id);
-        Assert.Null(_bed.State.AclPolicyByName("old", null).Value);
+        Assert.Equal("new", Assert.Single(_fixture.State.AclTokenBySecret("secret", null).Value!.Policies!).Name);
+        Assert.Equal(Policy, _fixture.State.AclPolicyByName("NEW", null).Value!.Id);
+        Assert.Null(_fixture.State.AclPolicyByName("old", null).Value);
         Apply(CommandType.AclPolicyDelete, new AclPolicyDeleteRequest([Policy]), AclPolicyDeleteRequestCodec.Write);
-        Assert.Empty(_bed.State.AclTokenByAccessor(Accessor.ToUpperInvariant(), null).Value!.Policies!);
-        Assert.Equal((2ul, 4ul), (_bed.State.AclTokens(null).Index, _bed.State.AclPolicy(Policy, null).Index));
+        Assert.Empty(_fixture.State.AclTokenByAccessor(Accessor.ToUpperInvariant(), null).Value!.Policies!);
+        Assert.Equal((2ul, 4ul), (_fixture.State.AclTokens(null).Index, _fixture.State.AclPolicy(Policy, null).Index));
     }
 
     [Fact]
@@ -34,10 +34,10 @@ public sealed class AclQueryTests : IDisposable
     {
         SetPolicy("p");
         WatchSet mine = new(), other = new();
-        Assert.Null(_bed.State.AclTokenBySecret("secret", mine).Value);
-        _bed.State.AclTokenBySecret("another", other);
-        ValueTask<WakeReason> waiting = _bed.WaitAsync(mine);
-        ValueTask<WakeReason> sleeping = _bed.WaitAsync(other);
+        Assert.Null(_fixture.State.AclTokenBySecret("secret", mine).Value);
+        _fixture.State.AclTokenBySecret("another", other);
+        ValueTask<WakeReason> waiting = _fixture.WaitAsync(mine);
+        ValueTask<WakeReason> sleeping = _fixture.WaitAsync(other);
         SetToken("secret");
         Assert.Equal(WakeReason.Changed, await waiting);
         Assert.False(sleeping.IsCompleted);
@@ -57,6 +57,6 @@ public sealed class AclQueryTests : IDisposable
         var output = new ArrayBufferWriter<byte>();
         output.Write([(byte)type]);
         write(new MsgPackWriter(output), request);
-        Assert.Null(_bed.ApplyRaw(output.WrittenSpan.ToArray()));
+        Assert.Null(_fixture.ApplyRaw(output.WrittenSpan.ToArray()));
     }
 }

@@ -8,19 +8,19 @@ public sealed class AutopilotCommandTests
     [Fact]
     public void Configuration_is_initially_null()
     {
-        using var bed = new StateTestBed();
-        Assert.Null(bed.State.Autopilot);
+        using var fixture = new StateFixture();
+        Assert.Null(fixture.State.Autopilot);
     }
 
     [Fact]
     public void Set_stores_the_config_and_keeps_its_create_index()
     {
-        using var bed = new StateTestBed();
-        Assert.Null(bed.Apply(Request(trailing: 250)));
-        Assert.Equal(Configuration(250, create: 1, modify: 1), bed.State.Autopilot);
-        Assert.Null(bed.Apply(Request(trailing: 7, modifyIndex: 99)));
-        Assert.Equal(Configuration(7, create: 1, modify: 2), bed.State.Autopilot);
-        Assert.Empty(bed.State.IndexRows());
+        using var fixture = new StateFixture();
+        Assert.Null(fixture.Apply(Request(trailing: 250)));
+        Assert.Equal(Configuration(250, create: 1, modify: 1), fixture.State.Autopilot);
+        Assert.Null(fixture.Apply(Request(trailing: 7, modifyIndex: 99)));
+        Assert.Equal(Configuration(7, create: 1, modify: 2), fixture.State.Autopilot);
+        Assert.Empty(fixture.State.IndexRows());
     }
 
     [Theory]
@@ -29,24 +29,24 @@ public sealed class AutopilotCommandTests
     [InlineData(1ul, true)]
     public void Cas_compares_the_modify_index(ulong modifyIndex, bool applies)
     {
-        using var bed = new StateTestBed();
-        bed.Apply(Request(trailing: 250));
-        Assert.Equal(applies, bed.Apply(Request(trailing: 7, modifyIndex, cas: true)));
-        Assert.Equal(applies ? Configuration(7, create: 1, modify: 2) : Configuration(250, create: 1, modify: 1), bed.State.Autopilot);
+        using var fixture = new StateFixture();
+        fixture.Apply(Request(trailing: 250));
+        Assert.Equal(applies, fixture.Apply(Request(trailing: 7, modifyIndex, cas: true)));
+        Assert.Equal(applies ? Configuration(7, create: 1, modify: 2) : Configuration(250, create: 1, modify: 1), fixture.State.Autopilot);
     }
 
     [Fact]
     public void Cas_fails_without_an_existing_config()
     {
-        using var bed = new StateTestBed();
-        Assert.Equal(false, bed.Apply(Request(trailing: 7, modifyIndex: 0, cas: true)));
-        Assert.Null(bed.State.Autopilot);
+        using var fixture = new StateFixture();
+        Assert.Equal(false, fixture.Apply(Request(trailing: 7, modifyIndex: 0, cas: true)));
+        Assert.Null(fixture.State.Autopilot);
     }
 
     [Fact]
     public void Configuration_survives_a_snapshot()
     {
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         var full = new AutopilotConfiguration
         {
             CleanupDeadServers = true,
@@ -58,9 +58,9 @@ public sealed class AutopilotCommandTests
             DisableUpgradeMigration = true,
             UpgradeVersionTag = "build",
         };
-        bed.Apply(new AutopilotRequest { Configuration = full });
-        using var other = new StateTestBed();
-        other.Store.Restore(new MemoryStream(bed.Snapshot()));
+        fixture.Apply(new AutopilotRequest { Configuration = full });
+        using var other = new StateFixture();
+        other.Store.Restore(new MemoryStream(fixture.Snapshot()));
         Assert.Equal(full with { CreateIndex = 1, ModifyIndex = 1 }, other.State.Autopilot);
     }
 

@@ -18,18 +18,18 @@ public sealed class CatalogDumpTests
     [Fact]
     public void Dump_matches_service_queries_and_reuses_unchanged_entries() => Step.Array[0, 60].Holds(static steps =>
     {
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         IReadOnlyList<CheckServiceNode> before = [];
         foreach ((int op, int node, int id, int choice) in steps)
         {
-            Apply(bed, op, Nodes[node], Ids[id], choice);
-            IReadOnlyList<CheckServiceNode> all = Dump(bed.State);
-            IEnumerable<CheckServiceNode> expected = Services.SelectMany(name => bed.State.CheckServiceNodes(name, null).Value)
+            Apply(fixture, op, Nodes[node], Ids[id], choice);
+            IReadOnlyList<CheckServiceNode> all = Dump(fixture.State);
+            IEnumerable<CheckServiceNode> expected = Services.SelectMany(name => fixture.State.CheckServiceNodes(name, null).Value)
                 .OrderBy(static one => $"{one.Node.Name}\0{one.Service.Id}".ToLowerInvariant(), StringComparer.Ordinal);
             Assert.Equal(expected, all, HaveSameParts);
             Assert.All(all, one => Assert.Same(before.FirstOrDefault(old => HaveSameParts(old, one)) ?? one, one));
-            bed.Kv(KvsOp.Set, "key", $"{bed.Index}");
-            Assert.Same(all, Dump(bed.State));
+            fixture.Kv(KvsOp.Set, "key", $"{fixture.Index}");
+            Assert.Same(all, Dump(fixture.State));
             before = all;
         }
     }, rounds: 200);
@@ -37,11 +37,11 @@ public sealed class CatalogDumpTests
     [Fact]
     public void An_older_state_version_returns_its_own_dump()
     {
-        using var bed = new StateTestBed();
-        bed.Register("a", service: StateTestBed.Service("web"));
-        ClusterState older = bed.State;
-        bed.Register("a", service: StateTestBed.Service("db"));
-        Assert.Equal([2, 1, 2], [Dump(bed.State).Count, Dump(older).Count, Dump(bed.State).Count]);
+        using var fixture = new StateFixture();
+        fixture.Register("a", service: StateFixture.Service("web"));
+        ClusterState older = fixture.State;
+        fixture.Register("a", service: StateFixture.Service("db"));
+        Assert.Equal([2, 1, 2], [Dump(fixture.State).Count, Dump(older).Count, Dump(fixture.State).Count]);
     }
 
     private static IReadOnlyList<CheckServiceNode> Dump(ClusterState state) => state.ServiceDump(kind: null, null).Value;
@@ -49,17 +49,17 @@ public sealed class CatalogDumpTests
     private static bool HaveSameParts(CheckServiceNode left, CheckServiceNode right) => ReferenceEquals(left.Node, right.Node)
         && ReferenceEquals(left.Service, right.Service) && left.Checks.SequenceEqual(right.Checks, ReferenceEqualityComparer.Instance);
 
-    private static void Apply(StateTestBed bed, int op, string node, string id, int choice)
+    private static void Apply(StateFixture fixture, int op, string node, string id, int choice)
     {
         string status = choice == 0 ? CheckStatus.Passing : CheckStatus.Critical;
         _ = op switch
         {
-            < 3 => bed.Register(node, service: StateTestBed.Service(id, Services[choice])),
-            3 => bed.Register(node, checks: StateTestBed.Check(node, id, status)),
-            4 or 5 => bed.Register(node, checks: StateTestBed.Check(node, $"{id}:{op}", status, serviceId: id)),
-            6 => bed.Apply(new DeregisterRequest { Node = node, ServiceId = id }),
-            7 => bed.Apply(new DeregisterRequest { Node = node, CheckId = choice == 0 ? id : $"{id}:4" }),
-            _ => bed.Apply(new DeregisterRequest { Node = node }),
+            < 3 => fixture.Register(node, service: StateFixture.Service(id, Services[choice])),
+            3 => fixture.Register(node, checks: StateFixture.Check(node, id, status)),
+            4 or 5 => fixture.Register(node, checks: StateFixture.Check(node, $"{id}:{op}", status, serviceId: id)),
+            6 => fixture.Apply(new DeregisterRequest { Node = node, ServiceId = id }),
+            7 => fixture.Apply(new DeregisterRequest { Node = node, CheckId = choice == 0 ? id : $"{id}:4" }),
+            _ => fixture.Apply(new DeregisterRequest { Node = node }),
         };
     }
 }

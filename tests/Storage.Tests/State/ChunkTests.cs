@@ -31,13 +31,13 @@ public sealed class ChunkTests
     [Fact]
     public void A_reassembled_command_may_itself_be_a_chunk()
     {
-        using var bed = new StateTestBed();
-        byte[] whole = CommandOf("k", "v");
-        Assert.Null(bed.ApplyRaw(whole[..9], Header(1, 0, 2)));
+        using var fixture = new StateFixture();
+        byte[] whole = GetCommand("k", "v");
+        Assert.Null(fixture.ApplyRaw(whole[..9], Header(1, 0, 2)));
         byte[] inner = Header(1, 1, 2);
-        Assert.Null(bed.ApplyRaw(whole[9..12], [.. Header(2, 0, 2), 0x22, (byte)inner.Length, .. inner]));
-        Assert.IsType<ChunkedResult>(bed.ApplyRaw(whole[12..], [.. Header(2, 1, 2), 0x22, (byte)inner.Length, .. inner]));
-        Assert.Equal("v"u8, bed.Get("k")!.Value!);
+        Assert.Null(fixture.ApplyRaw(whole[9..12], [.. Header(2, 0, 2), 0x22, (byte)inner.Length, .. inner]));
+        Assert.IsType<ChunkedResult>(fixture.ApplyRaw(whole[12..], [.. Header(2, 1, 2), 0x22, (byte)inner.Length, .. inner]));
+        Assert.Equal("v"u8, fixture.Get("k")!.Value!);
     }
 
     [Theory]
@@ -50,31 +50,31 @@ public sealed class ChunkTests
     [InlineData("08011802220500")]
     public void Malformed_chunk_headers_are_rejected_and_change_nothing(string header)
     {
-        using var bed = new StateTestBed();
-        byte[] before = bed.Snapshot();
-        Assert.IsType<ApplyError>(bed.ApplyRaw([1], Convert.FromHexString(header)));
-        Assert.Equal(before, bed.Snapshot());
+        using var fixture = new StateFixture();
+        byte[] before = fixture.Snapshot();
+        Assert.IsType<ApplyError>(fixture.ApplyRaw([1], Convert.FromHexString(header)));
+        Assert.Equal(before, fixture.Snapshot());
     }
 
     [Fact]
     public void A_failed_batch_leaves_pending_chunks_unchanged()
     {
-        using var bed = new StateTestBed();
-        byte[] whole = CommandOf("k", "v");
-        bed.ApplyRaw(whole[..9], Header(1, 0, 2));
-        byte[] before = bed.Snapshot();
+        using var fixture = new StateFixture();
+        byte[] whole = GetCommand("k", "v");
+        fixture.ApplyRaw(whole[..9], Header(1, 0, 2));
+        byte[] before = fixture.Snapshot();
         LogEntry[] batch =
         [
             new(2, 1, EntryType.Command, whole.AsMemory(9), Header(1, 1, 2)), new(3, 1, EntryType.Command, new byte[] { 99 }),
         ];
-        Assert.Throws<FatalApplyException>(() => bed.Store.Apply(batch, new object?[2]));
-        Assert.Equal(before, bed.Snapshot());
+        Assert.Throws<FatalApplyException>(() => fixture.Store.Apply(batch, new object?[2]));
+        Assert.Equal(before, fixture.Snapshot());
     }
 
-    private static byte[] CommandOf(string key, string value)
+    private static byte[] GetCommand(string key, string value)
     {
         var output = new ArrayBufferWriter<byte>();
-        CommandCodec.Encode(new KvsRequest { Op = KvsOp.Set, DirEnt = StateTestBed.Entry(key, value) }, output);
+        CommandCodec.Encode(new KvsRequest { Op = KvsOp.Set, DirEnt = StateFixture.Entry(key, value) }, output);
         return output.WrittenSpan.ToArray();
     }
 
@@ -82,8 +82,8 @@ public sealed class ChunkTests
 
     private sealed class Run : IDisposable
     {
-        private readonly StateTestBed _bed = new();
-        private readonly StateTestBed _plain = new();
+        private readonly StateFixture _fixture = new();
+        private readonly StateFixture _plain = new();
         private readonly Dictionary<int, byte[]?[]> _pieces = [];
         private readonly int[] _attempts = new int[Operations];
         private ulong _term = 1;
@@ -98,10 +98,10 @@ public sealed class ChunkTests
                     _pieces.Clear();
                     break;
                 case 1:
-                    _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+                    _fixture.Store.Restore(new MemoryStream(_fixture.Snapshot()));
                     break;
                 case 2:
-                    _bed.Kv(KvsOp.Set, "plain", $"{_bed.Index}");
+                    _fixture.Kv(KvsOp.Set, "plain", $"{_fixture.Index}");
                     _plain.Kv(KvsOp.Set, "plain", $"{_plain.Index}");
                     break;
                 default:
@@ -111,28 +111,28 @@ public sealed class ChunkTests
         }
 
         /// <summary>Compares all records except pending chunks.</summary>
-        public void Compare() => Assert.Equal(RecordsOf(_plain), RecordsOf(_bed));
+        public void Compare() => Assert.Equal(GetRecords(_plain), GetRecords(_fixture));
 
         public void Dispose()
         {
-            _bed.Dispose();
+            _fixture.Dispose();
             _plain.Dispose();
         }
 
-        private static IEnumerable<string> RecordsOf(StateTestBed bed) =>
-            from record in StateStreamText.Of(bed.Snapshot())
+        private static IEnumerable<string> GetRecords(StateFixture fixture) =>
+            from record in StateStreamText.Format(fixture.Snapshot())
             where record.Type != CommandType.ChunkingState
             select record.Text;
 
         private void AddPiece(int operation, int piece, bool isEmpty, byte[] unknown)
         {
-            byte[] whole = CommandOf($"k{operation}", $"attempt {_attempts[operation]}");
+            byte[] whole = GetCommand($"k{operation}", $"attempt {_attempts[operation]}");
             int count = operation + 1;
             byte[] data = isEmpty ? [] : whole[(piece * whole.Length / count)..((piece + 1) * whole.Length / count)];
             byte[]?[] pieces = _pieces.TryGetValue(operation, out byte[]?[]? known) ? known : _pieces[operation] = new byte[]?[count];
             pieces[piece] = data;
             byte[] header = [.. unknown, .. Header((byte)(operation + 1), (byte)piece, (byte)count)];
-            object? result = _bed.ApplyRaw(data, header, _term);
+            object? result = _fixture.ApplyRaw(data, header, _term);
             if (pieces.Any(static part => part is null or []))
             {
                 Assert.Null(result);

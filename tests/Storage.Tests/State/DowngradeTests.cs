@@ -17,10 +17,10 @@ public sealed class DowngradeTests : IDisposable
     private const string Id = "11111111-0000-0000-0000-000000000001";
     private const string Jwt = """ "JWT":{"Providers":[{"Name":"okta"}]} """;
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
     private int _level;
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [InlineData("""{"Name":"web","Peer":"p","Action":"allow"},{"Name":"*","Action":"deny"}""", "*=deny")]
@@ -91,9 +91,9 @@ public sealed class DowngradeTests : IDisposable
             Record(CommandType.PreparedQuery, """{"ID":"11111111-0000-0000-0000-000000000001","Service":{"Service":"a","Peer":"p"}}"""),
             Record(CommandType.PreparedQuery, """{"ID":"11111111-0000-0000-0000-000000000002","Service":{"Service":"b","Peer":""}}"""));
         Assert.Equal("b", Assert.Single(Restored<ServiceConfigEntry>("service-defaults").UpstreamConfig!.Overrides!)!.Name);
-        Assert.Equal("b", Assert.Single(_bed.State.NodeService("n", "s")!.Proxy.Upstreams!).DestinationName);
-        Assert.Null(_bed.State.NodeService("n", "imported"));
-        Assert.Equal("b", Assert.Single(_bed.State.PreparedQueries(null).Value).Service.Service);
+        Assert.Equal("b", Assert.Single(_fixture.State.NodeService("n", "s")!.Proxy.Upstreams!).DestinationName);
+        Assert.Null(_fixture.State.NodeService("n", "imported"));
+        Assert.Equal("b", Assert.Single(_fixture.State.PreparedQueries(null).Value).Service.Service);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class DowngradeTests : IDisposable
                 "registrations: dropped unsupported fields: Rack",
             ],
             warnings);
-        Assert.NotNull(_bed.Get("k"));
+        Assert.NotNull(_fixture.Get("k"));
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class DowngradeTests : IDisposable
         SnapshotLevel level = SnapshotLevel.Measure(new MemoryStream([0x80, .. Entry("service-defaults", """ "MaxInboundConnections":7 """)]));
         Assert.Equal((1, 1, 1), (level.Highest.Level, level.Required.Level, level.Replicated.Level));
         Assert.Empty(Restore(own));
-        Assert.Equal(0, _bed.State.Level);
+        Assert.Equal(0, _fixture.State.Level);
     }
 
     [Fact]
@@ -164,10 +164,10 @@ public sealed class DowngradeTests : IDisposable
     {
         byte[] route = Entry("tcp-route", """ "Services":[{"Name":"web"}] """);
         Assert.Equal(["skipped config entry tcp-route/db: needs state level 1"], Restore(route));
-        Assert.Null(_bed.State.ConfigEntry("tcp-route", "db", watches: null).Value);
+        Assert.Null(_fixture.State.ConfigEntry("tcp-route", "db", watches: null).Value);
         _level = 1;
         Assert.Empty(Restore(route));
-        Assert.NotNull(_bed.State.ConfigEntry("tcp-route", "db", watches: null).Value);
+        Assert.NotNull(_fixture.State.ConfigEntry("tcp-route", "db", watches: null).Value);
     }
 
     [Theory]
@@ -178,7 +178,7 @@ public sealed class DowngradeTests : IDisposable
     {
         IReadOnlyList<string> warnings = Restore(Record(
             CommandType.AclPolicySet, $$"""{"ID":"{{Id}}","Name":"p","Rules":"{{JsonEncodedText.Encode(rules)}}"}"""));
-        Assert.Equal(expected, _bed.State.AclPolicy(Id, null).Value!.Rules);
+        Assert.Equal(expected, _fixture.State.AclPolicy(Id, null).Value!.Rules);
         Assert.Equal(rules == expected ? 0 : 1, warnings.Count);
     }
 
@@ -198,7 +198,7 @@ public sealed class DowngradeTests : IDisposable
             Restore(records));
         _level = 1;
         Assert.Empty(Restore(records));
-        Assert.Single(_bed.State.AclRole(Id, null).Value!.TemplatedPolicies!);
+        Assert.Single(_fixture.State.AclRole(Id, null).Value!.TemplatedPolicies!);
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class DowngradeTests : IDisposable
         Restore(Record(CommandType.Register, """
             {"Node":"n","Check":{"Node":"n","CheckID":"c","Type":"session","Status":"passing","Definition":{"SessionName":"s"}}}
             """));
-        Assert.Equal(CheckStatus.Critical, _bed.State.NodeCheck("n", "c")!.Status);
+        Assert.Equal(CheckStatus.Critical, _fixture.State.NodeCheck("n", "c")!.Status);
     }
 
     [Fact]
@@ -235,17 +235,17 @@ public sealed class DowngradeTests : IDisposable
         Assert.Equal(["skipped 1 virtual IPs that need state level 1", Imported], Restore(records));
         _level = 1;
         Assert.Equal([Imported], Restore(records));
-        Assert.Single(StateStreamText.Of(_bed.Snapshot()), static record => record.Type == CommandType.ServiceVirtualIp);
+        Assert.Single(StateStreamText.Format(_fixture.Snapshot()), static record => record.Type == CommandType.ServiceVirtualIp);
     }
 
     [Fact]
     public void Own_snapshot_passes_through_unchanged()
     {
-        _bed.Register("n1", service: StateTestBed.Service("web"), checks: StateTestBed.Check("n1", "c"));
-        _bed.CreateSession("n1");
-        for (int i = 0; i < 300; i++) _bed.Kv("set", $"key/{i}", new string('v', 1000));
-        _bed.Kv("delete", "key/0");
-        byte[] snapshot = _bed.Snapshot();
+        _fixture.Register("n1", service: StateFixture.Service("web"), checks: StateFixture.Check("n1", "c"));
+        _fixture.CreateSession("n1");
+        for (int i = 0; i < 300; i++) _fixture.Kv("set", $"key/{i}", new string('v', 1000));
+        _fixture.Kv("delete", "key/0");
+        byte[] snapshot = _fixture.Snapshot();
         for (_level = 0; _level <= StateFeature.SupportedLevel; _level++)
         {
             (byte[] downgraded, IReadOnlyList<string> warnings) = Downgrade(snapshot);
@@ -272,21 +272,21 @@ public sealed class DowngradeTests : IDisposable
         // Nothing may remain that another server could interpret differently.
         Assert.Empty(Downgrade(state).Warnings);
         Assert.InRange(SnapshotLevel.Measure(new MemoryStream(state)).Highest.Level, 0, _level);
-        _bed.Store.Restore(new MemoryStream(state));
+        _fixture.Store.Restore(new MemoryStream(state));
         return warnings;
     }
 
     /// <summary>Returns the restored config entry and asserts that it passes API validation.</summary>
     private T Restored<T>(string kind)
     {
-        IConfigEntry entry = _bed.State.ConfigEntry(kind, "db", watches: null).Value!;
+        IConfigEntry entry = _fixture.State.ConfigEntry(kind, "db", watches: null).Value!;
         Assert.Null(ConfigEntryRules.Check(ConfigEntryRules.Normalize(entry)));
         return Assert.IsType<T>(entry);
     }
 
     private string? DescribeIntentions()
     {
-        if (_bed.State.ConfigEntry("service-intentions", "db", watches: null).Value is null) return null;
+        if (_fixture.State.ConfigEntry("service-intentions", "db", watches: null).Value is null) return null;
         return string.Join(' ', Restored<ServiceIntentionsConfigEntry>("service-intentions").Sources!.Select(static source =>
             $"{source.Name}={source.Action}{string.Join(',', (source.Permissions ?? []).Select(Describe))}"));
 

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
-using static Consul.Fast.Storage.Tests.State.StateTestBed;
+using static Consul.Fast.Storage.Tests.State.StateFixture;
 
 namespace Consul.Fast.Storage.Tests.State;
 
@@ -14,11 +14,11 @@ public sealed class HealthChangeTests : IDisposable
     private static readonly string[] s_names = ["web", "WEB", "db"];
     private static readonly string[] s_statuses = [CheckStatus.Passing, CheckStatus.Warning, CheckStatus.Critical];
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -30,15 +30,16 @@ public sealed class HealthChangeTests : IDisposable
         {
             var watches = new WatchSet();
             ClusterState.WatchHealth("web", watches);
-            Task<WakeReason> woken = _bed.WaitAsync(watches).AsTask();
+            Task<WakeReason> woken = _fixture.WaitAsync(watches).AsTask();
             WriteRandomly(random);
-            states.Add(_bed.State.CheckServiceNodes("web", watches: null).Value);
+            states.Add(_fixture.State.CheckServiceNodes("web", watches: null).Value);
             if (!AreSame(states[^2], states[^1])) Assert.Equal(WakeReason.Changed, await woken.WaitAsync(Until.Deadline));
         }
 
         for (int start = 0; start < states.Count; start += 1 + random.Next(40))
         {
-            Dictionary<ulong, HealthCommit> commits = _bed.State.ReadHealthChanges("Web", (ulong)start)!.ToDictionary(each => each.Index);
+            Dictionary<ulong, HealthCommit> commits =
+                _fixture.State.ReadHealthChanges("Web", (ulong)start)!.ToDictionary(each => each.Index);
             Assert.Equal(commits.Keys.Order(), commits.Keys);
             List<CheckServiceNode> held = [.. states[start]];
             for (int index = start + 1; index < states.Count; index++)
@@ -60,18 +61,18 @@ public sealed class HealthChangeTests : IDisposable
     [Fact]
     public void Changes_that_were_evicted_or_precede_a_snapshot_are_reported_as_missing()
     {
-        _bed.Register("n1", service: Service("web"));
-        ulong registered = _bed.Index;
+        _fixture.Register("n1", service: Service("web"));
+        ulong registered = _fixture.Index;
         for (int i = 0; i < 40; i++)
-            _bed.Register("n2", checks: Check("n2", "large") with { Output = new string((char)('A' + i), 100_000) });
-        Assert.Null(_bed.State.ReadHealthChanges("web", registered));
-        Assert.Empty(_bed.State.ReadHealthChanges("web", _bed.Index - 1)!);
+            _fixture.Register("n2", checks: Check("n2", "large") with { Output = new string((char)('A' + i), 100_000) });
+        Assert.Null(_fixture.State.ReadHealthChanges("web", registered));
+        Assert.Empty(_fixture.State.ReadHealthChanges("web", _fixture.Index - 1)!);
 
-        using var restarted = new StateTestBed { Index = _bed.Index };
-        restarted.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        using var restarted = new StateFixture { Index = _fixture.Index };
+        restarted.Store.Restore(new MemoryStream(_fixture.Snapshot()));
         restarted.Apply(new DeregisterRequest { Node = "n1" });
-        Assert.Null(restarted.State.ReadHealthChanges("web", _bed.Index - 1));
-        Assert.Null(Assert.Single(Assert.Single(restarted.State.ReadHealthChanges("web", _bed.Index)!).Updates).After);
+        Assert.Null(restarted.State.ReadHealthChanges("web", _fixture.Index - 1));
+        Assert.Null(Assert.Single(Assert.Single(restarted.State.ReadHealthChanges("web", _fixture.Index)!).Updates).After);
     }
 
     private static bool AreSame(IReadOnlyList<CheckServiceNode> left, IReadOnlyList<CheckServiceNode> right) =>
@@ -82,26 +83,26 @@ public sealed class HealthChangeTests : IDisposable
         switch (random.Next(8))
         {
             case 0:
-                _bed.Apply(new DeregisterRequest { Node = Pick(s_nodes), ServiceId = random.Next(3) == 0 ? "" : Pick(s_ids) });
+                _fixture.Apply(new DeregisterRequest { Node = Pick(s_nodes), ServiceId = random.Next(3) == 0 ? "" : Pick(s_ids) });
                 break;
             case 1:
-                _bed.Apply(new DeregisterRequest { Node = Pick(s_nodes), CheckId = Pick(s_ids) });
+                _fixture.Apply(new DeregisterRequest { Node = Pick(s_nodes), CheckId = Pick(s_ids) });
                 break;
             case 2:
                 // A shared ID renames the node.
                 string id = random.Next(2) == 0 ? SessionId : "";
-                _bed.Apply(new RegisterRequest { Node = Pick(s_nodes), Id = id, Address = $"10.0.0.{random.Next(3)}" });
+                _fixture.Apply(new RegisterRequest { Node = Pick(s_nodes), Id = id, Address = $"10.0.0.{random.Next(3)}" });
                 break;
             case 3 or 4:
                 // Many of these transactions fail, and are rolled back.
-                _bed.Apply(
+                _fixture.Apply(
                     new TxnOp { Service = new TxnServiceOp("set", Pick(s_nodes), CreateService()) },
                     new TxnOp { Service = new TxnServiceOp(random.Next(2) == 0 ? "set" : "delete", Pick(s_nodes), CreateService()) },
                     new TxnOp { Check = new TxnCheckOp("set", CreateCheck(Pick(s_nodes))) });
                 break;
             default:
                 string node = Pick(s_nodes);
-                _bed.Register(node, service: CreateService(), checks: CreateCheck(node));
+                _fixture.Register(node, service: CreateService(), checks: CreateCheck(node));
                 break;
         }
 

@@ -15,8 +15,8 @@ public sealed class KvLookaheadTests
     [Fact]
     public void Looking_ahead_changes_no_result()
     {
-        using var batched = new StateTestBed();
-        using var single = new StateTestBed();
+        using var batched = new StateFixture();
+        using var single = new StateFixture();
         var random = new Random(1);
         Apply([.. Enumerable.Range(0, Keys).Select(static number => Command(KvsOp.Set, $"k/{number}"))]);
         for (int size = 1; size < 70; size++) Apply([.. Enumerable.Range(0, size).Select(_ => RandomCommand(random))]);
@@ -46,7 +46,7 @@ public sealed class KvLookaheadTests
     private static byte[] Command(string operation, string key, string value = "0")
     {
         var output = new ArrayBufferWriter<byte>();
-        CommandCodec.Encode(new KvsRequest { Op = operation, DirEnt = StateTestBed.Entry(key, value) }, output);
+        CommandCodec.Encode(new KvsRequest { Op = operation, DirEnt = StateFixture.Entry(key, value) }, output);
         return output.WrittenSpan.ToArray();
     }
 }

@@ -8,9 +8,9 @@ namespace Consul.Fast.Storage.Tests.State;
 /// <summary>Tests snapshots and log entries written by newer Consul versions.</summary>
 public sealed class NewerRecordTests : IDisposable
 {
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Records_of_unsupported_features_are_skipped_and_counted()
@@ -24,9 +24,9 @@ public sealed class NewerRecordTests : IDisposable
                 "skipped 1 instances imported from peers",
             ],
             warnings);
-        Assert.Null(_bed.State.FindNode("remote"));
-        Assert.NotNull(_bed.State.FindNode("local"));
-        Assert.Empty(ScratchState.Restore(new MemoryStream(_bed.Snapshot())).Warnings);
+        Assert.Null(_fixture.State.FindNode("remote"));
+        Assert.NotNull(_fixture.State.FindNode("local"));
+        Assert.Empty(ScratchState.Restore(new MemoryStream(_fixture.Snapshot())).Warnings);
     }
 
     [Fact]
@@ -60,7 +60,8 @@ public sealed class NewerRecordTests : IDisposable
                 "token 11111111-0000-0000-0000-000000000001: templated policy builtin/later not supported, its permissions are missing",
             ],
             warnings);
-        Assert.Equal([CommandType.AclTokenSet], StateStreamText.Of(_bed.Snapshot()).Select(static r => r.Type).Where(static t => t is not
+        Assert.Equal(
+            [CommandType.AclTokenSet], StateStreamText.Format(_fixture.Snapshot()).Select(static r => r.Type).Where(static t => t is not
             (CommandType.Index or CommandType.ChunkingState)));
     }
 
@@ -68,8 +69,8 @@ public sealed class NewerRecordTests : IDisposable
     [InlineData(34, "Unrecognized msg type 34")]
     [InlineData(42, "a record of type 42 cannot be decoded")]
     [InlineData(65, "msg type <65> is a Consul Enterprise log entry. Consul CE cannot restore it")]
-    public void Records_that_cannot_be_skipped_safely_fail_the_restore(byte type, string fault) =>
-        Assert.StartsWith(fault, Assert.Throws<InvalidDataException>(() => Restore((type, static w => w.WriteMapHeader(0)))).Message);
+    public void Records_that_cannot_be_skipped_safely_fail_the_restore(byte type, string error) =>
+        Assert.StartsWith(error, Assert.Throws<InvalidDataException>(() => Restore((type, static w => w.WriteMapHeader(0)))).Message);
 
     [Fact]
     public void Resources_are_skipped_except_those_of_the_catalog()
@@ -89,9 +90,9 @@ public sealed class NewerRecordTests : IDisposable
     [Fact]
     public void A_log_verifier_checkpoint_changes_nothing()
     {
-        byte[] before = _bed.Snapshot();
-        Assert.Null(_bed.ApplyRaw([41, 0x80]));
-        Assert.Equal(before, _bed.Snapshot());
+        byte[] before = _fixture.Snapshot();
+        Assert.Null(_fixture.ApplyRaw([41, 0x80]));
+        Assert.Equal(before, _fixture.Snapshot());
     }
 
     private static byte[] Bytes(Action<MsgPackWriter> write)
@@ -130,7 +131,7 @@ public sealed class NewerRecordTests : IDisposable
             write(new MsgPackWriter(output));
         }
 
-        _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        _fixture.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
         return ScratchState.Restore(new MemoryStream(output.WrittenSpan.ToArray())).Warnings;
     }
 }

@@ -14,27 +14,27 @@ public sealed class RecordedClusterTests
     [InlineData(65)]
     public void Recorded_log_gives_the_recorded_state(int batchSize)
     {
-        using var bed = new StateTestBed();
-        foreach (LogEntry[] batch in Commands.Chunk(batchSize)) bed.Store.Apply(batch, new object?[batch.Length]);
-        Assert.Equal(StateStreamText.Of(RecordedCluster.State), StateStreamText.Of(bed.Snapshot()));
+        using var fixture = new StateFixture();
+        foreach (LogEntry[] batch in Commands.Chunk(batchSize)) fixture.Store.Apply(batch, new object?[batch.Length]);
+        Assert.Equal(StateStreamText.Format(RecordedCluster.State), StateStreamText.Format(fixture.Snapshot()));
     }
 
     [Fact]
     public void Failing_entries_of_the_log_report_their_errors()
     {
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         var results = new Dictionary<ulong, object?>();
         foreach (LogEntry entry in Commands)
         {
             var result = new object?[1];
-            bed.Store.Apply([entry], result);
+            fixture.Store.Apply([entry], result);
             results[entry.Index] = result[0];
         }
 
         Assert.Equal(new ApplyError("Missing check 'serfHealth' registration"), results[36]);
         Assert.IsType<ApplyError>(results[37]);
         Assert.Equal(new ApplyError("Missing check 'serfHealth' registration"), results[57]);
-        Assert.Equal(StateTestBed.SessionId, results[58]);
+        Assert.Equal(StateFixture.SessionId, results[58]);
         Assert.Equal(true, results[59]);
         Assert.Null(results[60]);
         Assert.Equal(new ChunkedResult(null), results[61]);
@@ -44,10 +44,10 @@ public sealed class RecordedClusterTests
     [Fact]
     public void Restored_state_is_saved_again_without_loss()
     {
-        using var bed = new StateTestBed();
-        bed.Store.Restore(new MemoryStream(RecordedCluster.State));
-        byte[] saved = bed.Snapshot();
-        Assert.Equal(StateStreamText.Of(RecordedCluster.State), StateStreamText.Of(saved));
+        using var fixture = new StateFixture();
+        fixture.Store.Restore(new MemoryStream(RecordedCluster.State));
+        byte[] saved = fixture.Snapshot();
+        Assert.Equal(StateStreamText.Format(RecordedCluster.State), StateStreamText.Format(saved));
         Assert.Equal(RecordedCluster.State.Length, saved.Length);
         Assert.Equal(RecordedCluster.State[..12], saved[..12]);
     }
@@ -55,16 +55,16 @@ public sealed class RecordedClusterTests
     [Fact]
     public void Entries_can_be_applied_after_a_restore()
     {
-        using var bed = new StateTestBed();
-        bed.Store.Restore(new MemoryStream(RecordedCluster.State));
-        bed.Index = 65;
-        Assert.Null(bed.Apply(new SessionRequest
+        using var fixture = new StateFixture();
+        fixture.Store.Restore(new MemoryStream(RecordedCluster.State));
+        fixture.Index = 65;
+        Assert.Null(fixture.Apply(new SessionRequest
         {
             Op = SessionRequest.Destroy,
-            Session = new Storage.Records.Session { Id = StateTestBed.SessionId },
+            Session = new Storage.Records.Session { Id = StateFixture.SessionId },
         }));
-        Assert.Null(bed.Get("locked"));
-        Assert.Equal(66ul, bed.State.IndexOf("sessions"));
-        Assert.Equal(66ul, bed.State.IndexOf("tombstones"));
+        Assert.Null(fixture.Get("locked"));
+        Assert.Equal(66ul, fixture.State.IndexOf("sessions"));
+        Assert.Equal(66ul, fixture.State.IndexOf("tombstones"));
     }
 }

@@ -11,36 +11,37 @@ public sealed class RecordedMeshTests
     [InlineData(200)]
     public void Recorded_log_gives_the_recorded_state(int batchSize)
     {
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         foreach (LogEntry[] batch in RecordedCluster.MeshLog.Where(static e => e.Type == EntryType.Command).Chunk(batchSize))
-            bed.Store.Apply(batch, new object?[batch.Length]);
-        Assert.Equal(StateStreamText.Of(RecordedCluster.MeshState), StateStreamText.Of(bed.Snapshot()));
+            fixture.Store.Apply(batch, new object?[batch.Length]);
+        Assert.Equal(StateStreamText.Format(RecordedCluster.MeshState), StateStreamText.Format(fixture.Snapshot()));
     }
 
     [Fact]
     public void Restored_state_is_saved_again_without_loss()
     {
-        using var bed = new StateTestBed();
-        bed.Store.Restore(new MemoryStream(RecordedCluster.MeshState));
-        byte[] saved = bed.Snapshot();
-        Assert.Equal(StateStreamText.Of(RecordedCluster.MeshState), StateStreamText.Of(saved));
+        using var fixture = new StateFixture();
+        fixture.Store.Restore(new MemoryStream(RecordedCluster.MeshState));
+        byte[] saved = fixture.Snapshot();
+        Assert.Equal(StateStreamText.Format(RecordedCluster.MeshState), StateStreamText.Format(saved));
         Assert.Equal(RecordedCluster.MeshState.Length, saved.Length);
     }
 
-    /// <summary>The vectors were recorded from Consul's FSM. <c>StateTwinTests</c> generates more such commands.</summary>
+    /// <summary>The vectors were recorded from Consul's FSM. <c>StateModelTests</c> generates more such commands.</summary>
     [Fact]
     public void Random_commands_match_recorded_Consul_results()
     {
-        using var bed = new StateTestBed();
-        foreach (string line in RecordedCluster.TextOf("mesh-random.txt.gz").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        using var fixture = new StateFixture();
+        foreach (string line in RecordedCluster.GetText("mesh-random.txt.gz").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             string[] fields = line.Split('\t');
             byte[] data = Convert.FromHexString(fields[1]);
-            string result = ResultText.Apply(bed.Store, new LogEntry(ulong.Parse(fields[0]), 1, EntryType.Command, data));
-            if (result != fields[2] && !ResultText.AreRefusals(result, fields[2])) Assert.Fail($"{fields[0]}: {result}, not {fields[2]}");
+            string result = ResultText.Apply(fixture.Store, new LogEntry(ulong.Parse(fields[0]), 1, EntryType.Command, data));
+            if (result != fields[2] && !ResultText.AreRejections(result, fields[2])) Assert.Fail($"{fields[0]}: {result}, not {fields[2]}");
         }
 
-        Assert.Equal(StateStreamText.Of(RecordedCluster.BytesOf("mesh-random-state.bin.gz")), StateStreamText.Of(bed.Snapshot()));
+        Assert.Equal(
+            StateStreamText.Format(RecordedCluster.GetBytes("mesh-random-state.bin.gz")), StateStreamText.Format(fixture.Snapshot()));
     }
 
     /// <summary>
@@ -57,17 +58,17 @@ public sealed class RecordedMeshTests
     {
         byte[][] whole = [.. RecordedCluster.MeshLog.Where(static e => e.Type == EntryType.Command).Select(static e => e.Data.ToArray())];
         var random = new Random(seed);
-        using var bed = new StateTestBed();
+        using var fixture = new StateFixture();
         for (int i = 0; i < 5000; i++)
         {
             byte[] data = (byte[])whole[random.Next(whole.Length)].Clone();
             for (int changes = random.Next(1, 5); changes > 0; changes--) data[random.Next(1, data.Length)] = (byte)random.Next(256);
-            ResultText.Apply(bed.Store, new LogEntry(++bed.Index, 1, EntryType.Command, data));
+            ResultText.Apply(fixture.Store, new LogEntry(++fixture.Index, 1, EntryType.Command, data));
         }
 
-        bed.Store.Restore(new MemoryStream(bed.Snapshot()));
-        byte[] saved = bed.Snapshot();
-        bed.Store.Restore(new MemoryStream(saved));
-        Assert.Equal(StateStreamText.Of(saved), StateStreamText.Of(bed.Snapshot()));
+        fixture.Store.Restore(new MemoryStream(fixture.Snapshot()));
+        byte[] saved = fixture.Snapshot();
+        fixture.Store.Restore(new MemoryStream(saved));
+        Assert.Equal(StateStreamText.Format(saved), StateStreamText.Format(fixture.Snapshot()));
     }
 }

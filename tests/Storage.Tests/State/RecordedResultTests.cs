@@ -13,22 +13,22 @@ public sealed class RecordedResultTests
     [Fact]
     public void Each_command_is_accepted_or_rejected_as_in_Consul()
     {
-        using var bed = new StateTestBed();
-        int refused = 0;
+        using var fixture = new StateFixture();
+        int rejected = 0;
         foreach (JsonElement line in Lines())
         {
             if (line.TryGetProperty("state", out JsonElement state))
             {
-                Assert.Equal(StateStreamText.Of(Convert.FromHexString(state.GetString()!)), StateStreamText.Of(bed.Snapshot()));
+                Assert.Equal(StateStreamText.Format(Convert.FromHexString(state.GetString()!)), StateStreamText.Format(fixture.Snapshot()));
                 continue;
             }
 
             string expected = line.GetProperty("result").GetString()!;
-            Assert.Equal(expected, TextOf(bed.ApplyRaw(Convert.FromHexString(line.GetProperty("data").GetString()!))));
-            if (expected.StartsWith("error: ", StringComparison.Ordinal)) refused++;
+            Assert.Equal(expected, GetText(fixture.ApplyRaw(Convert.FromHexString(line.GetProperty("data").GetString()!))));
+            if (expected.StartsWith("error: ", StringComparison.Ordinal)) rejected++;
         }
 
-        Assert.Equal((701ul, true), (bed.Index, refused > 200));
+        Assert.Equal((701ul, true), (fixture.Index, rejected > 200));
     }
 
     private static IEnumerable<JsonElement> Lines()
@@ -38,7 +38,7 @@ public sealed class RecordedResultTests
         while (reader.ReadLine() is { } line) yield return JsonDocument.Parse(line).RootElement;
     }
 
-    private static string TextOf(object? result) => result switch
+    private static string GetText(object? result) => result switch
     {
         ApplyError error => "error: " + error.Message,
         LegacyAcl acl => JsonSerializer.Serialize(new { ID = acl.Id, acl.Name, acl.Type, acl.Rules, acl.CreateIndex, acl.ModifyIndex }),

@@ -28,15 +28,15 @@ internal static class ResultText
             return Fatal;
         }
 
-        return results[0] is ChunkedResult whole ? Of(whole.Value) : Of(results[0]);
+        return results[0] is ChunkedResult whole ? Format(whole.Value) : Format(results[0]);
     }
 
     /// <summary>Returns whether both results are errors. If a command has several errors, Consul may report any of them.</summary>
-    public static bool AreRefusals(string left, string right) => IsRefusal(left) && IsRefusal(right);
+    public static bool AreRejections(string left, string right) => IsRejection(left) && IsRejection(right);
 
-    public static bool IsRefusal(string result) => result.StartsWith(Error, StringComparison.Ordinal);
+    public static bool IsRejection(string result) => result.StartsWith(Error, StringComparison.Ordinal);
 
-    public static string Of(object? result) => result switch
+    public static string Format(object? result) => result switch
     {
         ApplyError error => Error + error.Message,
         TxnResponse response => JsonSerializer.Serialize(response, s_plain).Replace(">", "\\u003e", StringComparison.Ordinal),

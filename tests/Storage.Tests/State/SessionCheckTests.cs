@@ -6,27 +6,27 @@ namespace Consul.Fast.Storage.Tests.State;
 /// <summary>Tests checks that follow a session.</summary>
 public sealed class SessionCheckTests : IDisposable
 {
-    private const string First = StateTestBed.SessionId;
+    private const string First = StateFixture.SessionId;
     private const string Second = "f25db593-8c45-05d3-a882-c594ea925431";
 
-    private static readonly HealthCheck s_check = StateTestBed.Check("n1", "job", CheckStatus.Critical) with
+    private static readonly HealthCheck s_check = StateFixture.Check("n1", "job", CheckStatus.Critical) with
     {
         Type = HealthCheck.SessionType,
         Definition = new HealthCheckDefinition { SessionName = "job" },
     };
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public SessionCheckTests() => _bed.Register("n1", checks: s_check);
+    public SessionCheckTests() => _fixture.Register("n1", checks: s_check);
 
-    private string Status => _bed.State.NodeCheck("n1", "job")!.Status;
+    private string Status => _fixture.State.NodeCheck("n1", "job")!.Status;
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Check_passes_while_a_session_with_its_name_exists()
     {
-        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        _fixture.Store.Restore(new MemoryStream(_fixture.Snapshot()));
         Create(First, "n1", "job", "job");
         Assert.Equal(CheckStatus.Passing, Status);
         Create(Second, "n1", "job");
@@ -39,7 +39,7 @@ public sealed class SessionCheckTests : IDisposable
     [Fact]
     public void Sessions_of_other_names_and_nodes_have_no_effect()
     {
-        _bed.Register("n2");
+        _fixture.Register("n2");
         Create(First, "n1", "other");
         Create(Second, "n2", "job");
         Assert.Equal(CheckStatus.Critical, Status);
@@ -48,10 +48,10 @@ public sealed class SessionCheckTests : IDisposable
     [Fact]
     public void Deleting_the_node_leaves_no_check()
     {
-        _bed.Register("n1", checks: StateTestBed.Check("n1", "alive"));
+        _fixture.Register("n1", checks: StateFixture.Check("n1", "alive"));
         Create(First, "n1", "job", "alive");
-        _bed.Apply(new DeregisterRequest { Node = "n1" });
-        Assert.Empty(_bed.State.ChecksInState(CheckStatus.Any, null).Value);
+        _fixture.Apply(new DeregisterRequest { Node = "n1" });
+        Assert.Empty(_fixture.State.ChecksInState(CheckStatus.Any, null).Value);
     }
 
     [Fact]
@@ -70,8 +70,9 @@ public sealed class SessionCheckTests : IDisposable
         }
     }
 
-    private void Create(string id, string node, string name, params string[] checks) => Assert.Equal(id, _bed.Apply(
+    private void Create(string id, string node, string name, params string[] checks) => Assert.Equal(id, _fixture.Apply(
         new SessionRequest { Op = SessionRequest.Create, Session = new Session { Id = id, Node = node, Name = name, NodeChecks = checks } }));
 
-    private void Destroy(string id) => _bed.Apply(new SessionRequest { Op = SessionRequest.Destroy, Session = new Session { Id = id } });
+    private void Destroy(string id) =>
+        _fixture.Apply(new SessionRequest { Op = SessionRequest.Destroy, Session = new Session { Id = id } });
 }

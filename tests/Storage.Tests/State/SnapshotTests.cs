@@ -11,17 +11,17 @@ public sealed class SnapshotTests : IDisposable
 {
     private const string NodeId = "aaaaaaaa-0000-0000-0000-000000000001";
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Capture_is_unaffected_by_later_writes()
     {
-        _bed.Kv(KvsOp.Set, "a", "1");
-        byte[] expected = _bed.Snapshot();
-        IStateCapture capture = _bed.Store.Capture();
-        _bed.Kv(KvsOp.Set, "b", "1");
+        _fixture.Kv(KvsOp.Set, "a", "1");
+        byte[] expected = _fixture.Snapshot();
+        IStateCapture capture = _fixture.Store.Capture();
+        _fixture.Kv(KvsOp.Set, "b", "1");
         using var stream = new MemoryStream();
         capture.WriteTo(stream, CancellationToken.None);
         Assert.Equal(expected, stream.ToArray());
@@ -30,69 +30,69 @@ public sealed class SnapshotTests : IDisposable
     [Fact]
     public void Restored_state_behaves_like_the_original()
     {
-        Fill(_bed);
-        using var other = new StateTestBed();
+        Fill(_fixture);
+        using var other = new StateFixture();
         other.Kv(KvsOp.Set, "old", "1");
-        other.Store.Restore(new SlowStream(_bed.Snapshot()));
-        Assert.Equal(_bed.Snapshot(), other.Snapshot());
+        other.Store.Restore(new SlowStream(_fixture.Snapshot()));
+        Assert.Equal(_fixture.Snapshot(), other.Snapshot());
         Assert.Null(other.Get("old"));
-        Assert.Equal(_bed.State.CheckServiceNodes("web", null).Index, other.State.CheckServiceNodes("web", null).Index);
+        Assert.Equal(_fixture.State.CheckServiceNodes("web", null).Index, other.State.CheckServiceNodes("web", null).Index);
         Assert.Single(other.State.CheckServiceNodes("web", null).Value[0].Checks);
         Assert.Equal("n1", other.State.FindNode("aaaaaaaa")!.Name);
-        other.Index = _bed.Index;
-        foreach (StateTestBed bed in new[] { _bed, other }) bed.Register("n1", NodeId, checks: StateTestBed.Check("n1", "c", CheckStatus.Critical));
+        other.Index = _fixture.Index;
+        foreach (StateFixture fixture in new[] { _fixture, other }) fixture.Register("n1", NodeId, checks: StateFixture.Check("n1", "c", CheckStatus.Critical));
         Assert.Equal("", other.Get("k")!.Session);
-        Assert.Equal(_bed.Snapshot(), other.Snapshot());
+        Assert.Equal(_fixture.Snapshot(), other.Snapshot());
     }
 
     [Fact]
     public void A_restore_can_be_rolled_back()
     {
-        Fill(_bed);
-        byte[] before = _bed.Snapshot();
-        IStateCapture earlier = _bed.Store.Capture();
-        using var other = new StateTestBed();
+        Fill(_fixture);
+        byte[] before = _fixture.Snapshot();
+        IStateCapture earlier = _fixture.Store.Capture();
+        using var other = new StateFixture();
         other.Kv(KvsOp.Set, "other", "1");
-        _bed.Store.Restore(new MemoryStream(other.Snapshot()));
-        Assert.NotNull(_bed.Get("other"));
-        _bed.Store.Revert(earlier);
-        Assert.Null(_bed.Get("other"));
-        Assert.Equal(before, _bed.Snapshot());
-        _bed.Kv(KvsOp.Set, "goes-on", "1");
-        Assert.NotNull(_bed.Get("goes-on"));
+        _fixture.Store.Restore(new MemoryStream(other.Snapshot()));
+        Assert.NotNull(_fixture.Get("other"));
+        _fixture.Store.Revert(earlier);
+        Assert.Null(_fixture.Get("other"));
+        Assert.Equal(before, _fixture.Snapshot());
+        _fixture.Kv(KvsOp.Set, "goes-on", "1");
+        Assert.NotNull(_fixture.Get("goes-on"));
     }
 
     [Fact]
     public void Restore_clears_lock_delays()
     {
-        Fill(_bed);
-        byte[] saved = _bed.Snapshot();
-        _bed.Apply(new DeregisterRequest { Node = "n1" });
-        Assert.NotEqual(TimeSpan.Zero, _bed.Store.KvLockDelay("k"u8));
-        _bed.Store.Restore(new MemoryStream(saved));
-        Assert.Equal(TimeSpan.Zero, _bed.Store.KvLockDelay("k"u8));
+        Fill(_fixture);
+        byte[] saved = _fixture.Snapshot();
+        _fixture.Apply(new DeregisterRequest { Node = "n1" });
+        Assert.NotEqual(TimeSpan.Zero, _fixture.Store.KvLockDelay("k"u8));
+        _fixture.Store.Restore(new MemoryStream(saved));
+        Assert.Equal(TimeSpan.Zero, _fixture.Store.KvLockDelay("k"u8));
     }
 
     [Fact]
     public async Task Restore_wakes_blocking_queries()
     {
-        byte[] saved = _bed.Snapshot();
+        byte[] saved = _fixture.Snapshot();
         var watches = new WatchSet();
-        _bed.State.KvGet("a"u8, watches);
-        ValueTask<WakeReason> waiting = _bed.WaitAsync(watches);
-        _bed.Store.Restore(new MemoryStream(saved));
+        _fixture.State.KvGet("a"u8, watches);
+        ValueTask<WakeReason> waiting = _fixture.WaitAsync(watches);
+        _fixture.Store.Restore(new MemoryStream(saved));
         Assert.Equal(WakeReason.Abandoned, await waiting);
     }
 
     [Fact]
     public void Damaged_stream_leaves_the_state_alone()
     {
-        Fill(_bed);
-        byte[] saved = _bed.Snapshot();
-        Assert.Contains("ends inside", FaultOf(saved[..^3]));
-        Assert.Equal("Unrecognized msg type 63 (record at byte 12 of the state stream)", FaultOf([.. saved[..12], 63, 0x80]));
-        Assert.Contains("not valid msgpack", FaultOf([.. saved[..12], 2, 0xc1]));
-        Assert.Equal(saved, _bed.Snapshot());
+        Fill(_fixture);
+        byte[] saved = _fixture.Snapshot();
+        Assert.Contains("ends inside", FindError(saved[..^3]));
+        Assert.Equal("Unrecognized msg type 63 (record at byte 12 of the state stream)", FindError([.. saved[..12], 63, 0x80]));
+        Assert.Contains("not valid msgpack", FindError([.. saved[..12], 2, 0xc1]));
+        Assert.Equal(saved, _fixture.Snapshot());
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public sealed class SnapshotTests : IDisposable
         writer.WriteKey("LastIndex"u8);
         writer.WriteUInt64(99);
         CommandCodec.Encode(new RegisterRequest { Node = "old" }, output);
-        _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
-        Assert.Equal(99ul, _bed.State.FindNode("old")!.CreateIndex);
+        _fixture.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        Assert.Equal(99ul, _fixture.State.FindNode("old")!.CreateIndex);
     }
 
     [Fact]
@@ -120,28 +120,28 @@ public sealed class SnapshotTests : IDisposable
         writer.WriteBool(true);
         writer.WriteKey("ModifyIndex"u8);
         writer.WriteUInt64(7);
-        _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
-        Assert.Equal(7ul, _bed.State.IndexOf("acl-token-bootstrap"));
+        _fixture.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        Assert.Equal(7ul, _fixture.State.IndexOf("acl-token-bootstrap"));
     }
 
     [Fact]
     public void Cancelled_writing_stops()
     {
-        Fill(_bed);
+        Fill(_fixture);
         using var stream = new MemoryStream();
-        Assert.Throws<OperationCanceledException>(() => _bed.Store.Capture().WriteTo(stream, new CancellationToken(canceled: true)));
+        Assert.Throws<OperationCanceledException>(() => _fixture.Store.Capture().WriteTo(stream, new CancellationToken(canceled: true)));
     }
 
-    private string FaultOf(byte[] stream) =>
-        Assert.Throws<InvalidDataException>(() => _bed.Store.Restore(new MemoryStream(stream))).Message;
+    private string FindError(byte[] stream) =>
+        Assert.Throws<InvalidDataException>(() => _fixture.Store.Restore(new MemoryStream(stream))).Message;
 
-    private static void Fill(StateTestBed bed)
+    private static void Fill(StateFixture fixture)
     {
-        bed.Register("n1", NodeId, StateTestBed.Service("web"), StateTestBed.Check("n1", "c"));
-        bed.CreateSession("n1", checks: "c");
-        bed.Kv(KvsOp.Lock, "k", new string('v', 100_000), session: StateTestBed.SessionId);
-        bed.Kv(KvsOp.Set, "gone", "1");
-        bed.Kv(KvsOp.Delete, "gone");
+        fixture.Register("n1", NodeId, StateFixture.Service("web"), StateFixture.Check("n1", "c"));
+        fixture.CreateSession("n1", checks: "c");
+        fixture.Kv(KvsOp.Lock, "k", new string('v', 100_000), session: StateFixture.SessionId);
+        fixture.Kv(KvsOp.Set, "gone", "1");
+        fixture.Kv(KvsOp.Delete, "gone");
     }
 
     /// <summary>Returns a few bytes per read, so that records are split at every position.</summary>

@@ -9,9 +9,9 @@ namespace Consul.Fast.Storage.Tests.State;
 
 public sealed class StateStoreTests : IDisposable
 {
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [InlineData(99)]
@@ -22,11 +22,11 @@ public sealed class StateStoreTests : IDisposable
     [InlineData(0)]
     public void Command_that_cannot_be_applied_stops_the_server(byte type)
     {
-        _bed.Kv(KvsOp.Set, "a", "1");
-        ulong version = _bed.State.Version;
-        var fault = Assert.Throws<FatalApplyException>(() => _bed.ApplyRaw([type, 0xc1]));
-        Assert.Equal((2ul, (CommandType)(type & 0x7f)), (fault.Index, fault.Type));
-        Assert.Equal(version, _bed.State.Version);
+        _fixture.Kv(KvsOp.Set, "a", "1");
+        ulong version = _fixture.State.Version;
+        var ex = Assert.Throws<FatalApplyException>(() => _fixture.ApplyRaw([type, 0xc1]));
+        Assert.Equal((2ul, (CommandType)(type & 0x7f)), (ex.Index, ex.Type));
+        Assert.Equal(version, _fixture.State.Version);
     }
 
     [Fact]
@@ -34,21 +34,21 @@ public sealed class StateStoreTests : IDisposable
     {
         LogEntry good = Entry(1, KvsOp.Set, "a");
         var empty = new LogEntry(2, 1, EntryType.Command, Array.Empty<byte>());
-        Assert.Throws<FatalApplyException>(() => _bed.Store.Apply([good, empty], new object?[2]));
-        Assert.Null(_bed.Get("a"));
-        _bed.Store.Apply([good], new object?[1]);
-        Assert.NotNull(_bed.Get("a"));
+        Assert.Throws<FatalApplyException>(() => _fixture.Store.Apply([good, empty], new object?[2]));
+        Assert.Null(_fixture.Get("a"));
+        _fixture.Store.Apply([good], new object?[1]);
+        Assert.NotNull(_fixture.Get("a"));
     }
 
     [Theory]
     [InlineData(99 | 0x80)]
     [InlineData(16 | 0x80)]
-    public void Unknown_command_with_the_ignore_flag_is_skipped(byte type) => Assert.Null(_bed.ApplyRaw([type, 0xc1]));
+    public void Unknown_command_with_the_ignore_flag_is_skipped(byte type) => Assert.Null(_fixture.ApplyRaw([type, 0xc1]));
 
     [Fact]
     public void Coordinates_are_kept_for_known_nodes_only()
     {
-        _bed.Register("n1");
+        _fixture.Register("n1");
         var point = new CoordinatePoint([1, 2], 1.5, 0, 0);
         Coordinate[] batch =
         [
@@ -57,57 +57,57 @@ public sealed class StateStoreTests : IDisposable
             new("n1", "bad", point with { Height = double.NaN }),
             new("n1", "bad", point with { Vec = [double.PositiveInfinity] }),
         ];
-        Assert.Null(_bed.ApplyRaw(CommandBytes.Of(0x86, w => MsgPackCollections.WriteList(w, batch, CoordinateCodec.Write))));
-        Assert.Equal(1, _bed.State.Tables.Coordinates.Count);
-        Assert.Equal(2ul, _bed.State.IndexOf("coordinates"));
-        _bed.ApplyRaw(CommandBytes.Of(0x86, static w => w.WriteNil()));
-        Assert.Equal(3ul, _bed.State.IndexOf("coordinates"));
-        _bed.Apply(new DeregisterRequest { Node = "n1" });
-        Assert.Equal((0, 4ul), (_bed.State.Tables.Coordinates.Count, _bed.State.IndexOf("coordinates")));
+        Assert.Null(_fixture.ApplyRaw(CommandBytes.Encode(0x86, w => MsgPackCollections.WriteList(w, batch, CoordinateCodec.Write))));
+        Assert.Equal(1, _fixture.State.Tables.Coordinates.Count);
+        Assert.Equal(2ul, _fixture.State.IndexOf("coordinates"));
+        _fixture.ApplyRaw(CommandBytes.Encode(0x86, static w => w.WriteNil()));
+        Assert.Equal(3ul, _fixture.State.IndexOf("coordinates"));
+        _fixture.Apply(new DeregisterRequest { Node = "n1" });
+        Assert.Equal((0, 4ul), (_fixture.State.Tables.Coordinates.Count, _fixture.State.IndexOf("coordinates")));
     }
 
     [Fact]
     public void A_coordinate_batch_is_encoded_as_in_Consul()
     {
-        _bed.Register("n1");
+        _fixture.Register("n1");
         Coordinate[] batch = [new("n1", "", new CoordinatePoint([1, 2], 1.5, -1, 0.1)), new("n1", "Alpha", new CoordinatePoint([3, 4], 1, 0, 0))];
         var written = new System.Buffers.ArrayBufferWriter<byte>();
         CommandCodec.Encode(new CoordinateBatch(batch), written);
-        Assert.Equal(CommandBytes.Of(0x86, w => MsgPackCollections.WriteList(w, batch, CoordinateCodec.Write)), written.WrittenSpan.ToArray());
-        Assert.Null(_bed.ApplyRaw(written.WrittenSpan.ToArray()));
-        Assert.Equal(["", "Alpha"], _bed.State.NodeCoordinates("N1", null).Value.Select(static each => each.Segment));
-        Assert.Equal(2, _bed.State.Coordinates(null).Value.Count);
-        Assert.Equal(2ul, _bed.State.NodeCoordinates("other", null).Index);
-        Assert.Empty(_bed.State.NodeCoordinates("other", null).Value);
+        Assert.Equal(CommandBytes.Encode(0x86, w => MsgPackCollections.WriteList(w, batch, CoordinateCodec.Write)), written.WrittenSpan.ToArray());
+        Assert.Null(_fixture.ApplyRaw(written.WrittenSpan.ToArray()));
+        Assert.Equal(["", "Alpha"], _fixture.State.NodeCoordinates("N1", null).Value.Select(static each => each.Segment));
+        Assert.Equal(2, _fixture.State.Coordinates(null).Value.Count);
+        Assert.Equal(2ul, _fixture.State.NodeCoordinates("other", null).Index);
+        Assert.Empty(_fixture.State.NodeCoordinates("other", null).Value);
     }
 
     [Fact]
     public void Chunks_are_reassembled_across_interleaved_entries()
     {
-        byte[] command = CommandOf(KvsOp.Cas, "big", new string('z', 100));
-        Assert.Null(_bed.ApplyRaw(command[..50], [0x08, 7, 0x18, 2]));
-        _bed.Kv(KvsOp.Set, "a", "1");
-        Assert.Null(_bed.ApplyRaw([], [0x08, 7, 0x10, 1, 0x18, 2]));
-        Assert.Equal(new ChunkedResult(true), _bed.ApplyRaw(command[50..], [0x08, 7, 0x10, 1, 0x18, 2]));
-        Assert.Equal(4ul, _bed.Get("big")!.CreateIndex);
+        byte[] command = GetCommand(KvsOp.Cas, "big", new string('z', 100));
+        Assert.Null(_fixture.ApplyRaw(command[..50], [0x08, 7, 0x18, 2]));
+        _fixture.Kv(KvsOp.Set, "a", "1");
+        Assert.Null(_fixture.ApplyRaw([], [0x08, 7, 0x10, 1, 0x18, 2]));
+        Assert.Equal(new ChunkedResult(true), _fixture.ApplyRaw(command[50..], [0x08, 7, 0x10, 1, 0x18, 2]));
+        Assert.Equal(4ul, _fixture.Get("big")!.CreateIndex);
     }
 
     [Fact]
     public void Chunks_of_an_older_term_are_dropped()
     {
-        byte[] command = CommandOf(KvsOp.Set, "big", "z");
-        _bed.ApplyRaw(command[..10], [0x08, 7, 0x18, 2]);
-        Assert.Null(_bed.ApplyRaw(command[10..], [0x08, 7, 0x10, 1, 0x18, 2], term: 2));
-        Assert.Null(_bed.Get("big"));
+        byte[] command = GetCommand(KvsOp.Set, "big", "z");
+        _fixture.ApplyRaw(command[..10], [0x08, 7, 0x18, 2]);
+        Assert.Null(_fixture.ApplyRaw(command[10..], [0x08, 7, 0x10, 1, 0x18, 2], term: 2));
+        Assert.Null(_fixture.Get("big"));
     }
 
     [Fact]
     public void Chunks_survive_a_snapshot()
     {
-        byte[] command = CommandOf(KvsOp.Set, "big", "z");
-        _bed.ApplyRaw(command[10..], [0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0x10, 1, 0x18, 2], term: 5);
-        byte[] saved = _bed.Snapshot();
-        using var other = new StateTestBed();
+        byte[] command = GetCommand(KvsOp.Set, "big", "z");
+        _fixture.ApplyRaw(command[10..], [0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0x10, 1, 0x18, 2], term: 5);
+        byte[] saved = _fixture.Snapshot();
+        using var other = new StateFixture();
         other.Store.Restore(new MemoryStream(saved));
         Assert.Equal(saved, other.Snapshot());
         other.ApplyRaw(command[..10], [0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0x18, 2], term: 5);
@@ -120,20 +120,20 @@ public sealed class StateStoreTests : IDisposable
     [InlineData(new byte[] { 0x08, 7, 0x10, 2, 0x18, 2 })]
     [InlineData(new byte[] { 0x08, 7, 0x18, 0xff, 0xff, 0xff, 0x7f })]
     public void Invalid_chunk_header_is_an_error(byte[] extensions) =>
-        Assert.Equal(new ApplyError("error unmarshaling chunk info"), _bed.ApplyRaw([2], extensions));
+        Assert.Equal(new ApplyError("error unmarshaling chunk info"), _fixture.ApplyRaw([2], extensions));
 
     [Fact]
     public void A_write_allocates_only_its_row_and_amortized_tree_nodes()
     {
         const int Keys = 20_000, Batch = 256, ValueSize = 100;
         string value = new('v', ValueSize);
-        for (int i = 0; i < Keys; i++) _bed.Kv(KvsOp.Set, "key/" + i, "old");
+        for (int i = 0; i < Keys; i++) _fixture.Kv(KvsOp.Set, "key/" + i, "old");
         LogEntry[] entries = [.. Enumerable.Range(1, 2 * Batch).Select(i => Entry((ulong)(Keys + i), KvsOp.Set, "key/" + (i * 7), value))];
         var results = new object?[Batch];
         // The first batch warms up the reused lists.
-        _bed.Store.Apply(entries.AsSpan(0, Batch), results);
+        _fixture.Store.Apply(entries.AsSpan(0, Batch), results);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        _bed.Store.Apply(entries.AsSpan(Batch), results);
+        _fixture.Store.Apply(entries.AsSpan(Batch), results);
         Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - before) / Batch, ValueSize, 896);
     }
 
@@ -161,11 +161,11 @@ public sealed class StateStoreTests : IDisposable
         Arrange();
         var watches = new WatchSet();
         Run(query, watches);
-        ValueTask<WakeReason> waiting = _bed.WaitAsync(watches);
-        _bed.Kv(KvsOp.DeleteTree, "a/");
-        _bed.Apply(new DeregisterRequest { Node = "n1" });
-        _bed.Kv(KvsOp.Set, "unrelated", "1");
-        Assert.Equal(wakes, waiting.IsCompleted || _bed.Store.Watches.Sleeping == 0);
+        ValueTask<WakeReason> waiting = _fixture.WaitAsync(watches);
+        _fixture.Kv(KvsOp.DeleteTree, "a/");
+        _fixture.Apply(new DeregisterRequest { Node = "n1" });
+        _fixture.Kv(KvsOp.Set, "unrelated", "1");
+        Assert.Equal(wakes, waiting.IsCompleted || _fixture.Store.Watches.Sleeping == 0);
         if (wakes) Assert.Equal(WakeReason.Changed, await waiting);
     }
 
@@ -187,12 +187,12 @@ public sealed class StateStoreTests : IDisposable
         Arrange();
         var watches = new WatchSet();
         Run(query, watches);
-        _ = _bed.WaitAsync(watches).AsTask();
-        _bed.Kv(KvsOp.Set, "unrelated", "1");
-        _bed.Kv(KvsOp.Delete, "unrelated");
-        Assert.IsType<ApplyError>(_bed.Register("n1", checks: StateTestBed.Check("n1", "x", serviceId: "none")));
-        _bed.Apply(new TxnOp { Kv = new TxnKvOp(KvsOp.DeleteTree, StateTestBed.Entry("")) }, new TxnOp());
-        Assert.Equal(1, _bed.Store.Watches.Sleeping);
+        _ = _fixture.WaitAsync(watches).AsTask();
+        _fixture.Kv(KvsOp.Set, "unrelated", "1");
+        _fixture.Kv(KvsOp.Delete, "unrelated");
+        Assert.IsType<ApplyError>(_fixture.Register("n1", checks: StateFixture.Check("n1", "x", serviceId: "none")));
+        _fixture.Apply(new TxnOp { Kv = new TxnKvOp(KvsOp.DeleteTree, StateFixture.Entry("")) }, new TxnOp());
+        Assert.Equal(1, _fixture.Store.Watches.Sleeping);
     }
 
     [Theory]
@@ -213,32 +213,32 @@ public sealed class StateStoreTests : IDisposable
         Arrange();
         var watches = new WatchSet();
         Run(query, watches);
-        _ = _bed.WaitAsync(watches).AsTask();
+        _ = _fixture.WaitAsync(watches).AsTask();
         object? error = change switch
         {
-            "check of the node" => _bed.Register("n1", checks: StateTestBed.Check("n1", "c", CheckStatus.Warning)),
-            "check of the service" => _bed.Register("n1", checks: StateTestBed.Check("n1", "s", serviceId: "web")),
-            "other service" => _bed.Register("n1", service: StateTestBed.Service("other")),
-            "address of the node" => _bed.Apply(new RegisterRequest { Node = "n1", Address = "10.9.9.9" }),
-            "instance" => _bed.Register("n2", service: StateTestBed.Service("web")),
-            _ => _bed.Register("n1", service: StateTestBed.Service("web", "renamed")),
+            "check of the node" => _fixture.Register("n1", checks: StateFixture.Check("n1", "c", CheckStatus.Warning)),
+            "check of the service" => _fixture.Register("n1", checks: StateFixture.Check("n1", "s", serviceId: "web")),
+            "other service" => _fixture.Register("n1", service: StateFixture.Service("other")),
+            "address of the node" => _fixture.Apply(new RegisterRequest { Node = "n1", Address = "10.9.9.9" }),
+            "instance" => _fixture.Register("n2", service: StateFixture.Service("web")),
+            _ => _fixture.Register("n1", service: StateFixture.Service("web", "renamed")),
         };
         Assert.Null(error);
-        Assert.Equal(wakes ? 0 : 1, _bed.Store.Watches.Sleeping);
+        Assert.Equal(wakes ? 0 : 1, _fixture.Store.Watches.Sleeping);
     }
 
     private void Arrange()
     {
-        _bed.Register("n1", service: StateTestBed.Service("web"), checks: StateTestBed.Check("n1", "c"));
-        _bed.Register("n2", service: StateTestBed.Service("db"));
-        _bed.CreateSession("n1");
-        _bed.Kv(KvsOp.Set, "a/1", "1");
-        _bed.Kv(KvsOp.Set, "b/1", "1");
+        _fixture.Register("n1", service: StateFixture.Service("web"), checks: StateFixture.Check("n1", "c"));
+        _fixture.Register("n2", service: StateFixture.Service("db"));
+        _fixture.CreateSession("n1");
+        _fixture.Kv(KvsOp.Set, "a/1", "1");
+        _fixture.Kv(KvsOp.Set, "b/1", "1");
     }
 
     private void Run(string query, WatchSet watches)
     {
-        ClusterState state = _bed.State;
+        ClusterState state = _fixture.State;
         switch (query.Split('/'))
         {
             case ["kv", var key]:
@@ -269,7 +269,7 @@ public sealed class StateStoreTests : IDisposable
                 state.Services(watches);
                 break;
             case ["session"]:
-                state.Session(StateTestBed.SessionId, watches);
+                state.Session(StateFixture.SessionId, watches);
                 break;
             case ["state", var status]:
                 state.ChecksInState(status, watches);
@@ -280,12 +280,12 @@ public sealed class StateStoreTests : IDisposable
     }
 
     private static LogEntry Entry(ulong index, string op, string key, string value = "1") =>
-        new(index, 1, EntryType.Command, CommandOf(op, key, value));
+        new(index, 1, EntryType.Command, GetCommand(op, key, value));
 
-    private static byte[] CommandOf(string op, string key, string value)
+    private static byte[] GetCommand(string op, string key, string value)
     {
         var output = new ArrayBufferWriter<byte>();
-        CommandCodec.Encode(new KvsRequest { Op = op, DirEnt = StateTestBed.Entry(key, value) }, output);
+        CommandCodec.Encode(new KvsRequest { Op = op, DirEnt = StateFixture.Entry(key, value) }, output);
         return output.WrittenSpan.ToArray();
     }
 }

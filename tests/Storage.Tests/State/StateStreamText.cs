@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.Tests.State;
 /// <summary>Formats a snapshot's state stream as text, one line per record.</summary>
 internal static class StateStreamText
 {
-    public static List<(CommandType Type, string Text)> Of(ReadOnlySpan<byte> stream)
+    public static List<(CommandType Type, string Text)> Format(ReadOnlySpan<byte> stream)
     {
         var records = new List<(CommandType, string)>();
         int position = Length(stream);
@@ -15,7 +15,7 @@ internal static class StateStreamText
             var type = (CommandType)stream[position++];
             int length = Length(stream[position..]);
             ReadOnlySpan<byte> record = stream.Slice(position, length);
-            records.Add((type, type == CommandType.ConfigEntry ? MsgPackText.OfWrapped(record) : MsgPackText.Of(record)));
+            records.Add((type, type == CommandType.ConfigEntry ? MsgPackText.ForWrapped(record) : MsgPackText.Format(record)));
             position += length;
         }
 

@@ -14,22 +14,22 @@ public sealed class SystemCommandTests : IDisposable
     private const string One = "aaaaaaaa-0000-0000-0000-000000000001";
     private const string Two = "aaaaaaaa-0000-0000-0000-000000000002";
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Metadata_keeps_its_create_index_and_keys_ignore_case()
     {
         Assert.Equal(true, Metadata("upsert", new SystemMetadataEntry("intention-format", "config-entry")));
         Assert.Equal(true, Metadata("upsert", new SystemMetadataEntry("INTENTION-format", "legacy", 7, 7)));
-        Assert.Equal(2ul, _bed.State.IndexOf("system-metadata"));
-        SystemMetadataEntry stored = Only(_bed.State.Tables.Rare.Of(SystemMetadataCommands.Table));
+        Assert.Equal(2ul, _fixture.State.IndexOf("system-metadata"));
+        SystemMetadataEntry stored = Only(_fixture.State.Tables.Generic.Get(SystemMetadataCommands.Table));
         Assert.Equal(new SystemMetadataEntry("INTENTION-format", "legacy", 1, 2), stored);
         Assert.Null(Metadata("delete", new SystemMetadataEntry("Intention-Format", "")));
-        Assert.Equal(3ul, _bed.State.IndexOf("system-metadata"));
+        Assert.Equal(3ul, _fixture.State.IndexOf("system-metadata"));
         Assert.Null(Metadata("delete", new SystemMetadataEntry("intention-format", "")));
-        Assert.Equal(3ul, _bed.State.IndexOf("system-metadata"));
+        Assert.Equal(3ul, _fixture.State.IndexOf("system-metadata"));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class SystemCommandTests : IDisposable
         Assert.Equal(new ApplyError("missing key on system metadata"), Metadata("upsert", new SystemMetadataEntry("", "x")));
         Assert.Equal(new ApplyError("invalid system metadata operation type: swap"), Metadata("swap", null));
         Assert.Throws<FatalApplyException>(() => Metadata("upsert", null));
-        Assert.Equal(0ul, _bed.State.IndexOf("system-metadata"));
+        Assert.Equal(0ul, _fixture.State.IndexOf("system-metadata"));
     }
 
     [Fact]
@@ -46,13 +46,13 @@ public sealed class SystemCommandTests : IDisposable
     {
         Assert.Equal(true, Federation("upsert", new FederationState { Datacenter = "dc1" }));
         Assert.Equal(true, Federation("upsert", new FederationState { Datacenter = "DC1", MeshGateways = [], PrimaryModifyIndex = 40 }));
-        FederationState stored = Only(_bed.State.Tables.Rare.Of(FederationCommands.Table));
+        FederationState stored = Only(_fixture.State.Tables.Generic.Get(FederationCommands.Table));
         Assert.Equal(("DC1", 40ul, 1ul, 2ul), (stored.Datacenter, stored.PrimaryModifyIndex, stored.CreateIndex, stored.ModifyIndex));
-        Assert.Equal(2ul, _bed.State.IndexOf("federation-states"));
+        Assert.Equal(2ul, _fixture.State.IndexOf("federation-states"));
         Assert.Null(Federation("delete", new FederationState { Datacenter = "dc2" }));
-        Assert.Equal(2ul, _bed.State.IndexOf("federation-states"));
+        Assert.Equal(2ul, _fixture.State.IndexOf("federation-states"));
         Assert.Null(Federation("delete", new FederationState { Datacenter = "dc1" }));
-        Assert.Equal(4ul, _bed.State.IndexOf("federation-states"));
+        Assert.Equal(4ul, _fixture.State.IndexOf("federation-states"));
     }
 
     [Fact]
@@ -67,26 +67,26 @@ public sealed class SystemCommandTests : IDisposable
     public void Intention_migration_bumps_three_indexes()
     {
         Assert.Null(Intention("delete-all"));
-        Assert.Equal([1ul, 1ul, 1ul], _bed.Rows("connect-intentions", "config-entries", "system-metadata"));
+        Assert.Equal([1ul, 1ul, 1ul], _fixture.Rows("connect-intentions", "config-entries", "system-metadata"));
         Assert.Equal(
             new SystemMetadataEntry("intention-format", "config-entry", 1, 1),
-            Only(_bed.State.Tables.Rare.Of(SystemMetadataCommands.Table)));
+            Only(_fixture.State.Tables.Generic.Get(SystemMetadataCommands.Table)));
     }
 
     [Fact]
     public void Legacy_intentions_are_kept_until_deleted()
     {
-        _bed.Store.Restore(new MemoryStream(StateWithIntentions(One, Two)));
-        byte[] kept = _bed.Snapshot();
-        Assert.Equal(2, StateStreamText.Of(kept).Count(static r => r.Type == CommandType.Intention));
-        _bed.Index = 9;
+        _fixture.Store.Restore(new MemoryStream(StateWithIntentions(One, Two)));
+        byte[] retained = _fixture.Snapshot();
+        Assert.Equal(2, StateStreamText.Format(retained).Count(static r => r.Type == CommandType.Intention));
+        _fixture.Index = 9;
         Assert.Null(Intention("delete", Two.ToUpperInvariant()));
-        Assert.Equal(10ul, _bed.State.IndexOf("connect-intentions"));
+        Assert.Equal(10ul, _fixture.State.IndexOf("connect-intentions"));
         Assert.Null(Intention("delete", Two));
-        Assert.Equal(10ul, _bed.State.IndexOf("connect-intentions"));
-        Assert.Equal(1, StateStreamText.Of(_bed.Snapshot()).Count(static r => r.Type == CommandType.Intention));
+        Assert.Equal(10ul, _fixture.State.IndexOf("connect-intentions"));
+        Assert.Equal(1, StateStreamText.Format(_fixture.Snapshot()).Count(static r => r.Type == CommandType.Intention));
         Assert.Null(Intention("delete-all"));
-        Assert.Equal(0, StateStreamText.Of(_bed.Snapshot()).Count(static r => r.Type == CommandType.Intention));
+        Assert.Equal(0, StateStreamText.Format(_fixture.Snapshot()).Count(static r => r.Type == CommandType.Intention));
     }
 
     [Theory]
@@ -114,15 +114,15 @@ public sealed class SystemCommandTests : IDisposable
     [Fact]
     public void Signed_certificate_changes_nothing()
     {
-        Assert.Equal(1ul, _bed.ApplyRaw([(byte)CommandType.ConnectCaLeaf | 0x80, .. Map(("Op", "increment-index"))]));
-        Assert.Equal(new ApplyError("Invalid CA operation 'sign'"), _bed.ApplyRaw([(byte)CommandType.ConnectCaLeaf, .. Map(("Op", "sign"))]));
-        Assert.Empty(_bed.State.IndexRows());
+        Assert.Equal(1ul, _fixture.ApplyRaw([(byte)CommandType.ConnectCaLeaf | 0x80, .. Map(("Op", "increment-index"))]));
+        Assert.Equal(new ApplyError("Invalid CA operation 'sign'"), _fixture.ApplyRaw([(byte)CommandType.ConnectCaLeaf, .. Map(("Op", "sign"))]));
+        Assert.Empty(_fixture.State.IndexRows());
     }
 
     [Fact]
     public void Everything_survives_a_snapshot()
     {
-        var gateway = new FederationGateway(new Node { Name = "n1" }, StateTestBed.Service("gw"), [StateTestBed.Check("n1", "c"), null]);
+        var gateway = new FederationGateway(new Node { Name = "n1" }, StateFixture.Service("gw"), [StateFixture.Check("n1", "c"), null]);
         Federation("upsert", new FederationState
         {
             Datacenter = "dc2",
@@ -130,10 +130,10 @@ public sealed class SystemCommandTests : IDisposable
             UpdatedAt = new GoTime(60_000_000_000, 123_456_789, 3600),
         });
         Intention("delete-all");
-        byte[] saved = _bed.Snapshot();
-        _bed.Store.Restore(new MemoryStream(saved));
-        Assert.Equal(StateStreamText.Of(saved), StateStreamText.Of(_bed.Snapshot()));
-        Assert.Equal(saved, _bed.Snapshot());
+        byte[] saved = _fixture.Snapshot();
+        _fixture.Store.Restore(new MemoryStream(saved));
+        Assert.Equal(StateStreamText.Format(saved), StateStreamText.Format(_fixture.Snapshot()));
+        Assert.Equal(saved, _fixture.Snapshot());
     }
 
     private static T Only<T>(ByteMap<T> table)
@@ -163,7 +163,7 @@ public sealed class SystemCommandTests : IDisposable
         writer.WriteString(op);
     });
 
-    private object? Apply(CommandType type, BodyWriter write) => _bed.ApplyRaw([(byte)type, .. Encoded(write)]);
+    private object? Apply(CommandType type, BodyWriter write) => _fixture.ApplyRaw([(byte)type, .. Encoded(write)]);
 
     private static byte[] StateWithIntentions(params string[] ids)
     {

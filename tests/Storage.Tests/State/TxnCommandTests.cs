@@ -6,14 +6,14 @@ namespace Consul.Fast.Storage.Tests.State;
 
 public sealed class TxnCommandTests : IDisposable
 {
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Operations_see_each_other_and_report_results()
     {
-        TxnResponse response = _bed.Apply(
+        TxnResponse response = _fixture.Apply(
             Kv(KvsOp.Set, "a", "1"),
             Kv(KvsOp.Get, "a"),
             Kv(KvsOp.CheckIndex, "a", modifyIndex: 1),
@@ -23,15 +23,15 @@ public sealed class TxnCommandTests : IDisposable
         Assert.Equal(3, response.Results!.Count);
         Assert.Null(response.Results[0].Kv!.Value);
         Assert.Equal("1"u8.ToArray(), response.Results[1].Kv!.Value);
-        Assert.Null(_bed.Get("a"));
+        Assert.Null(_fixture.Get("a"));
     }
 
     [Fact]
     public void One_error_rolls_back_everything_and_all_errors_are_reported()
     {
-        _bed.Kv(KvsOp.Set, "k", "1");
-        byte[] before = _bed.Snapshot();
-        TxnResponse response = _bed.Apply(
+        _fixture.Kv(KvsOp.Set, "k", "1");
+        byte[] before = _fixture.Snapshot();
+        TxnResponse response = _fixture.Apply(
             Kv(KvsOp.Set, "k", "2"), Kv(KvsOp.Get, "none"), Node("set", "n1"), Kv("bogus", "k"), new TxnOp(), Kv(KvsOp.DeleteTree, ""));
         Assert.Null(response.Results);
         Assert.Equal(
@@ -41,15 +41,15 @@ public sealed class TxnCommandTests : IDisposable
                 new TxnError(4, "no operation specified"),
             ],
             response.Errors!);
-        Assert.Equal(before, _bed.Snapshot());
+        Assert.Equal(before, _fixture.Snapshot());
     }
 
     [Fact]
     public void Unchanged_write_returns_the_old_index()
     {
-        _bed.Kv(KvsOp.Set, "k", "1");
-        Assert.Equal(1ul, _bed.Apply(Kv(KvsOp.Set, "k", "1")).Results![0].Kv!.ModifyIndex);
-        Assert.Equal(3ul, _bed.Apply(Kv(KvsOp.Set, "k", "2")).Results![0].Kv!.ModifyIndex);
+        _fixture.Kv(KvsOp.Set, "k", "1");
+        Assert.Equal(1ul, _fixture.Apply(Kv(KvsOp.Set, "k", "1")).Results![0].Kv!.ModifyIndex);
+        Assert.Equal(3ul, _fixture.Apply(Kv(KvsOp.Set, "k", "2")).Results![0].Kv!.ModifyIndex);
     }
 
     [Theory]
@@ -67,19 +67,19 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData(KvsOp.CheckNotExists, "k", 0ul, "", "key \"k\" exists")]
     public void KV_errors_have_the_expected_messages(string verb, string key, ulong modifyIndex, string session, string error)
     {
-        _bed.Register("n1");
-        _bed.CreateSession("n1");
-        _bed.CreateSession("n1", id: Other);
-        _bed.Kv(KvsOp.Set, "k", "1");
-        _bed.Kv(KvsOp.Lock, "held", "1", session: StateTestBed.SessionId);
-        TxnResponse response = _bed.Apply(new TxnOp { Kv = new TxnKvOp(verb, StateTestBed.Entry(key, "2", modifyIndex, session)) });
+        _fixture.Register("n1");
+        _fixture.CreateSession("n1");
+        _fixture.CreateSession("n1", id: Other);
+        _fixture.Kv(KvsOp.Set, "k", "1");
+        _fixture.Kv(KvsOp.Lock, "held", "1", session: StateFixture.SessionId);
+        TxnResponse response = _fixture.Apply(new TxnOp { Kv = new TxnKvOp(verb, StateFixture.Entry(key, "2", modifyIndex, session)) });
         Assert.Equal([new TxnError(0, error)], response.Errors!);
     }
 
     [Fact]
     public void Missing_key_is_deleted_by_cas()
     {
-        TxnResponse response = _bed.Apply(Kv(KvsOp.DeleteCas, "none", modifyIndex: 3));
+        TxnResponse response = _fixture.Apply(Kv(KvsOp.DeleteCas, "none", modifyIndex: 3));
         Assert.Empty(response.Results!);
     }
 
@@ -98,12 +98,12 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData("delete-cas", "n1", 1ul, null)]
     public void Node_verbs(string verb, string name, ulong modifyIndex, string? error)
     {
-        _bed.Register("n1");
+        _fixture.Register("n1");
         var node = new Node { Name = name, Address = "1.1.1.1", ModifyIndex = modifyIndex };
-        TxnResponse response = _bed.Apply(new TxnOp { Node = new TxnNodeOp(verb, node) });
+        TxnResponse response = _fixture.Apply(new TxnOp { Node = new TxnNodeOp(verb, node) });
         AssertOutcome(response, error, verb, static r => r.Node is not null);
-        if (error is null && verb == "delete-cas") Assert.Null(_bed.State.FindNode("n1"));
-        if (error is null && verb is "set" or "cas") Assert.Equal("1.1.1.1", _bed.State.FindNode(name)!.Address);
+        if (error is null && verb == "delete-cas") Assert.Null(_fixture.State.FindNode("n1"));
+        if (error is null && verb is "set" or "cas") Assert.Equal("1.1.1.1", _fixture.State.FindNode(name)!.Address);
     }
 
     [Theory]
@@ -119,11 +119,11 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData("delete-cas", "web", 1ul, null)]
     public void Service_verbs(string verb, string id, ulong modifyIndex, string? error)
     {
-        _bed.Register("n1", service: StateTestBed.Service("web"));
-        NodeService service = StateTestBed.Service(id) with { Port = 81, ModifyIndex = modifyIndex };
-        TxnResponse response = _bed.Apply(new TxnOp { Service = new TxnServiceOp(verb, "n1", service) });
+        _fixture.Register("n1", service: StateFixture.Service("web"));
+        NodeService service = StateFixture.Service(id) with { Port = 81, ModifyIndex = modifyIndex };
+        TxnResponse response = _fixture.Apply(new TxnOp { Service = new TxnServiceOp(verb, "n1", service) });
         AssertOutcome(response, error, verb, static r => r.Service is not null);
-        if (error is null && verb is "set" or "cas") Assert.Equal(81, _bed.State.NodeService("n1", id)!.Port);
+        if (error is null && verb is "set" or "cas") Assert.Equal(81, _fixture.State.NodeService("n1", id)!.Port);
     }
 
     [Theory]
@@ -139,11 +139,11 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData("delete-cas", "c", 1ul, null)]
     public void Check_verbs(string verb, string id, ulong modifyIndex, string? error)
     {
-        _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
-        HealthCheck check = StateTestBed.Check("n1", id, CheckStatus.Warning) with { ModifyIndex = modifyIndex };
-        TxnResponse response = _bed.Apply(new TxnOp { Check = new TxnCheckOp(verb, check) });
+        _fixture.Register("n1", checks: StateFixture.Check("n1", "c"));
+        HealthCheck check = StateFixture.Check("n1", id, CheckStatus.Warning) with { ModifyIndex = modifyIndex };
+        TxnResponse response = _fixture.Apply(new TxnOp { Check = new TxnCheckOp(verb, check) });
         AssertOutcome(response, error, verb, static r => r.Check is not null);
-        if (error is null && verb is "set" or "cas") Assert.Equal(CheckStatus.Warning, _bed.State.NodeCheck("n1", id)!.Status);
+        if (error is null && verb is "set" or "cas") Assert.Equal(CheckStatus.Warning, _fixture.State.NodeCheck("n1", id)!.Status);
     }
 
     [Theory]
@@ -154,10 +154,10 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData("delete-cas", "check lookup failed: failed check lookup: ")]
     public void Check_must_name_its_node_and_its_id(string verb, string before)
     {
-        _bed.Register("n1");
+        _fixture.Register("n1");
         foreach ((string node, string id) in new[] { ("n1", ""), ("", "c") })
         {
-            TxnResponse response = _bed.Apply(new TxnOp { Check = new TxnCheckOp(verb, StateTestBed.Check(node, id)) });
+            TxnResponse response = _fixture.Apply(new TxnOp { Check = new TxnCheckOp(verb, StateFixture.Check(node, id)) });
             Assert.Equal([new TxnError(0, before + "index error: object is missing a value for this index")], response.Errors!);
         }
     }
@@ -165,30 +165,30 @@ public sealed class TxnCommandTests : IDisposable
     [Fact]
     public void Session_verb_removes_only_the_row()
     {
-        _bed.Register("n1");
-        _bed.CreateSession("n1");
-        _bed.Kv(KvsOp.Lock, "k", "1", session: StateTestBed.SessionId);
-        var op = new TxnOp { Session = new TxnSessionOp("delete", new Session { Id = StateTestBed.SessionId }) };
-        Assert.Null(_bed.Apply(op).Errors);
-        Assert.Null(_bed.State.Session(StateTestBed.SessionId, null).Value);
-        Assert.Equal(StateTestBed.SessionId, _bed.Get("k")!.Session);
-        Assert.Equal([new TxnError(0, "failed to delete session: failed deleting session: not found")], _bed.Apply(op).Errors!);
+        _fixture.Register("n1");
+        _fixture.CreateSession("n1");
+        _fixture.Kv(KvsOp.Lock, "k", "1", session: StateFixture.SessionId);
+        var op = new TxnOp { Session = new TxnSessionOp("delete", new Session { Id = StateFixture.SessionId }) };
+        Assert.Null(_fixture.Apply(op).Errors);
+        Assert.Null(_fixture.State.Session(StateFixture.SessionId, null).Value);
+        Assert.Equal(StateFixture.SessionId, _fixture.Get("k")!.Session);
+        Assert.Equal([new TxnError(0, "failed to delete session: failed deleting session: not found")], _fixture.Apply(op).Errors!);
     }
 
     [Theory]
-    [InlineData("b", StateTestBed.SessionId, "unknown Session verb \"b\"")]
-    [InlineData("", StateTestBed.SessionId, "unknown Session verb \"\"")]
+    [InlineData("b", StateFixture.SessionId, "unknown Session verb \"b\"")]
+    [InlineData("", StateFixture.SessionId, "unknown Session verb \"\"")]
     [InlineData("delete", "x", "failed deleting session: failed to build primary index: UUID must be 36 characters")]
     public void Session_operation_errors_have_the_failed_to_delete_prefix(string verb, string id, string what) => Assert.Equal(
         [new TxnError(0, "failed to delete session: " + what)],
-        _bed.Apply(new TxnOp { Session = new TxnSessionOp(verb, new Session { Id = id }) }).Errors!);
+        _fixture.Apply(new TxnOp { Session = new TxnSessionOp(verb, new Session { Id = id }) }).Errors!);
 
     [Fact]
     public void Reads_run_against_a_published_state()
     {
-        _bed.Kv(KvsOp.Set, "a", "1");
-        ClusterState state = _bed.State;
-        _bed.Kv(KvsOp.Set, "a", "2");
+        _fixture.Kv(KvsOp.Set, "a", "1");
+        ClusterState state = _fixture.State;
+        _fixture.Kv(KvsOp.Set, "a", "2");
         Assert.Equal("1"u8.ToArray(), state.ReadTxn([Kv(KvsOp.Get, "a")]).Results![0].Kv!.Value);
         Assert.Equal([new TxnError(0, "key \"b\" doesn't exist")], state.ReadTxn([Kv(KvsOp.Get, "b")]).Errors!);
     }
@@ -196,7 +196,7 @@ public sealed class TxnCommandTests : IDisposable
     private const string Other = "00000000-8c45-05d3-a882-c594ea925431";
 
     private static TxnOp Kv(string verb, string key, string? value = null, ulong modifyIndex = 0) =>
-        new() { Kv = new TxnKvOp(verb, StateTestBed.Entry(key, value, modifyIndex)) };
+        new() { Kv = new TxnKvOp(verb, StateFixture.Entry(key, value, modifyIndex)) };
 
     private static TxnOp Node(string verb, string name) => new() { Node = new TxnNodeOp(verb, new Node { Name = name }) };
 

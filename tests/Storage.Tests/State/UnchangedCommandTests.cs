@@ -20,9 +20,9 @@ public sealed class UnchangedCommandTests : IDisposable
 
     private static readonly string[] s_verbs = [.. s_ops, KvsOp.CheckIndex, KvsOp.CheckNotExists, KvsOp.CheckSession, KvsOp.Get];
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [InlineData(1)]
@@ -33,21 +33,21 @@ public sealed class UnchangedCommandTests : IDisposable
     {
         var random = new Random(seed);
         Prepare();
-        int answered = 0, changed = 0;
+        int responded = 0, changed = 0;
         for (int i = 0; i < 3000; i++)
         {
             (byte[] command, bool isLikely) = Next(random);
-            ClusterState before = _bed.State;
-            byte[] stream = _bed.Snapshot();
-            bool isAnswered = UnchangedCommands.TryAnswer(before, command, out object? answer);
-            Assert.Equal(stream, _bed.Snapshot());
-            string plain = ResultText.Apply(_bed.Store, new LogEntry(++_bed.Index, 1, EntryType.Command, command));
-            bool isSame = stream.AsSpan().SequenceEqual(_bed.Snapshot());
-            if (isAnswered)
+            ClusterState before = _fixture.State;
+            byte[] stream = _fixture.Snapshot();
+            bool hasResponded = UnchangedCommands.TryGetResult(before, command, out object? response);
+            Assert.Equal(stream, _fixture.Snapshot());
+            string plain = ResultText.Apply(_fixture.Store, new LogEntry(++_fixture.Index, 1, EntryType.Command, command));
+            bool isSame = stream.AsSpan().SequenceEqual(_fixture.Snapshot());
+            if (hasResponded)
             {
                 Assert.True(isSame, $"{plain} {Convert.ToHexString(command)}");
-                Assert.Equal(plain, ResultText.Of(answer));
-                if (isLikely) answered++;
+                Assert.Equal(plain, ResultText.Format(response));
+                if (isLikely) responded++;
             }
             else if (!isSame)
             {
@@ -56,32 +56,32 @@ public sealed class UnchangedCommandTests : IDisposable
         }
 
         // The cheap pre-check detects most no-ops, and commands that change state still go through the log.
-        Assert.InRange(answered, 500, 2900);
+        Assert.InRange(responded, 500, 2900);
         Assert.InRange(changed, 100, 2500);
     }
 
     [Fact]
     public void A_result_that_contains_the_new_index_goes_through_the_log()
     {
-        _bed.Kv(KvsOp.Set, "a", "1");
+        _fixture.Kv(KvsOp.Set, "a", "1");
         var request = new TxnRequest
         {
             Ops =
             [
-                new TxnOp { Kv = new TxnKvOp(KvsOp.Set, StateTestBed.Entry("a", "2")) },
-                new TxnOp { Kv = new TxnKvOp(KvsOp.CheckIndex, StateTestBed.Entry("a", modifyIndex: 5)) },
+                new TxnOp { Kv = new TxnKvOp(KvsOp.Set, StateFixture.Entry("a", "2")) },
+                new TxnOp { Kv = new TxnKvOp(KvsOp.CheckIndex, StateFixture.Entry("a", modifyIndex: 5)) },
             ],
         };
-        Assert.True(UnchangedCommands.IsLikely(_bed.State, request));
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Encode(request, CommandCodec.Encode), out _));
+        Assert.True(UnchangedCommands.IsLikely(_fixture.State, request));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, Encode(request, CommandCodec.Encode), out _));
     }
 
     [Fact]
     public void Other_commands_go_through_the_log()
     {
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, [], out _));
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, [(byte)CommandType.Kvs, 0xc1], out _));
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Encode(new TombstoneRequest(), CommandCodec.Encode), out _));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, [], out _));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, [(byte)CommandType.Kvs, 0xc1], out _));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, Encode(new TombstoneRequest(), CommandCodec.Encode), out _));
     }
 
     private static byte[] Encode<T>(T request, Action<T, IBufferWriter<byte>> encode)
@@ -100,10 +100,10 @@ public sealed class UnchangedCommandTests : IDisposable
     {
         var gateway = new TerminatingGatewayConfigEntry { Name = "out", Services = [new LinkedService("*", "", "", "", "")] };
         var request = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = gateway };
-        _bed.ApplyRaw(CommandBytes.Of((byte)CommandType.ConfigEntry, writer => ConfigEntryRequestCodec.Write(writer, request)));
-        _bed.Register("n1", "", null, StateTestBed.Check("n1", "alive"));
-        _bed.CreateSession("n1");
-        _bed.CreateSession("n1", "release", OtherSession, "alive");
+        _fixture.ApplyRaw(CommandBytes.Encode((byte)CommandType.ConfigEntry, writer => ConfigEntryRequestCodec.Write(writer, request)));
+        _fixture.Register("n1", "", null, StateFixture.Check("n1", "alive"));
+        _fixture.CreateSession("n1");
+        _fixture.CreateSession("n1", "release", OtherSession, "alive");
     }
 
     private (byte[] Command, bool IsLikely) Next(Random random)
@@ -112,13 +112,13 @@ public sealed class UnchangedCommandTests : IDisposable
         {
             case 0:
                 RegisterRequest registration = Registration(random);
-                return (Encode(registration, CommandCodec.Encode), UnchangedCommands.IsLikely(_bed.State, registration));
+                return (Encode(registration, CommandCodec.Encode), UnchangedCommands.IsLikely(_fixture.State, registration));
             case 1:
                 var transaction = new TxnRequest { Ops = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Operation(random))] };
-                return (Encode(transaction, CommandCodec.Encode), UnchangedCommands.IsLikely(_bed.State, transaction));
+                return (Encode(transaction, CommandCodec.Encode), UnchangedCommands.IsLikely(_fixture.State, transaction));
             default:
                 var write = new KvsRequest { Op = One(random, s_ops), DirEnt = Entry(random) };
-                return (Encode(write, CommandCodec.Encode), UnchangedCommands.IsLikely(_bed.State, write));
+                return (Encode(write, CommandCodec.Encode), UnchangedCommands.IsLikely(_fixture.State, write));
         }
     }
 
@@ -127,17 +127,17 @@ public sealed class UnchangedCommandTests : IDisposable
     private DirEntry Entry(Random random)
     {
         string key = One(random, "a", "a/1", "a/2", "b");
-        ulong current = _bed.Get(key)?.ModifyIndex ?? 0;
-        return StateTestBed.Entry(
-            key, One<string?>(random, null, "1", "2"), One(random, 0UL, current, current + 1), One(random, "", StateTestBed.SessionId, OtherSession, "gone"),
+        ulong current = _fixture.Get(key)?.ModifyIndex ?? 0;
+        return StateFixture.Entry(
+            key, One<string?>(random, null, "1", "2"), One(random, 0UL, current, current + 1), One(random, "", StateFixture.SessionId, OtherSession, "gone"),
             (ulong)random.Next(2));
     }
 
     private static RegisterRequest Registration(Random random)
     {
         string node = One(random, "n1", "n2");
-        HealthCheck check = StateTestBed.Check(node, "alive", One(random, CheckStatus.Passing, CheckStatus.Passing, CheckStatus.Critical));
-        NodeService service = StateTestBed.Service("web", "web", One(random, "v1", "v1", "v2"));
+        HealthCheck check = StateFixture.Check(node, "alive", One(random, CheckStatus.Passing, CheckStatus.Passing, CheckStatus.Critical));
+        NodeService service = StateFixture.Service("web", "web", One(random, "v1", "v1", "v2"));
         return new RegisterRequest
         {
             Node = One(random, node, node, node, "N1"),

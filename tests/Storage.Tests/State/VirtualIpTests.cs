@@ -9,42 +9,42 @@ namespace Consul.Fast.Storage.Tests.State;
 /// <summary>Tests how virtual IPs are assigned, released and restored.</summary>
 public sealed class VirtualIpTests : IDisposable
 {
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Enabling_assigns_addresses_in_name_order_and_tags_existing_instances()
     {
-        _bed.Register("N1", service: Proxy("web"));
-        _bed.Register("N1", service: StateTestBed.Service("plain"));
+        _fixture.Register("N1", service: Proxy("web"));
+        _fixture.Register("N1", service: StateFixture.Service("plain"));
         Write(ConfigEntryRequest.Upsert, new ServiceResolverConfigEntry { Name = "db" });
         Assert.Null(Address("web"));
         Enable();
         Assert.Equal(("240.0.0.1", "240.0.0.2", null), (Address("db"), Address("web"), Address("plain")));
         Assert.Equal("consul-virtual=240.0.0.2:80", Tags("web-proxy"));
-        Assert.Equal(_bed.Index, _bed.State.CheckConnectServiceNodes("web", null).Index);
-        byte[] before = _bed.Snapshot();
-        _bed.Register("N1", service: Proxy("web"));
-        Assert.Equal(before, _bed.Snapshot());
+        Assert.Equal(_fixture.Index, _fixture.State.CheckConnectServiceNodes("web", null).Index);
+        byte[] before = _fixture.Snapshot();
+        _fixture.Register("N1", service: Proxy("web"));
+        Assert.Equal(before, _fixture.Snapshot());
     }
 
     [Fact]
     public void Address_is_released_with_its_last_user_and_the_lowest_is_reused()
     {
         Enable();
-        foreach (string name in (string[])["a", "b", "c"]) _bed.Register("n1", service: Proxy(name));
+        foreach (string name in (string[])["a", "b", "c"]) _fixture.Register("n1", service: Proxy(name));
         Write(ConfigEntryRequest.Upsert, new ServiceConfigEntry { Name = "a" });
-        foreach (string id in (string[])["b-proxy", "a-proxy"]) _bed.Apply(new DeregisterRequest { Node = "n1", ServiceId = id });
+        foreach (string id in (string[])["b-proxy", "a-proxy"]) _fixture.Apply(new DeregisterRequest { Node = "n1", ServiceId = id });
         Assert.Equal(("240.0.0.1", null), (Address("a"), Address("b")));
         Write(ConfigEntryRequest.Delete, new ServiceConfigEntry { Name = "a" });
 
-        byte[] snapshot = _bed.Snapshot();
-        _bed.Store.Restore(new MemoryStream(snapshot));
-        Assert.Equal(snapshot, _bed.Snapshot());
-        foreach (string name in (string[])["x", "y", "z"]) _bed.Register("n1", service: Proxy(name));
+        byte[] snapshot = _fixture.Snapshot();
+        _fixture.Store.Restore(new MemoryStream(snapshot));
+        Assert.Equal(snapshot, _fixture.Snapshot());
+        foreach (string name in (string[])["x", "y", "z"]) _fixture.Register("n1", service: Proxy(name));
         Assert.Equal(("240.0.0.1", "240.0.0.2", "240.0.0.4"), (Address("x"), Address("y"), Address("z")));
-        _bed.Register("n1", service: Proxy("other") with { Id = "c-proxy" });
+        _fixture.Register("n1", service: Proxy("other") with { Id = "c-proxy" });
         Assert.Null(Address("c"));
     }
 
@@ -52,7 +52,7 @@ public sealed class VirtualIpTests : IDisposable
     public void Terminating_gateway_shows_the_addresses_of_its_services()
     {
         Enable();
-        _bed.Register("n1", service: StateTestBed.Service("gateway") with { Kind = ServiceKinds.TerminatingGateway });
+        _fixture.Register("n1", service: StateFixture.Service("gateway") with { Kind = ServiceKinds.TerminatingGateway });
         Write(ConfigEntryRequest.Upsert, Gateway("a", "b", "*"));
         Assert.Equal("consul-virtual:a=240.0.0.1:0 consul-virtual:b=240.0.0.2:0", Tags("gateway"));
         Write(ConfigEntryRequest.Upsert, Gateway("b"));
@@ -68,11 +68,11 @@ public sealed class VirtualIpTests : IDisposable
     public void Manual_address_moves_to_the_service_that_claims_it()
     {
         Enable();
-        foreach (string name in (string[])["a", "b"]) _bed.Register("n1", service: Proxy(name));
+        foreach (string name in (string[])["a", "b"]) _fixture.Register("n1", service: Proxy(name));
         Assert.Equal(new ManualVirtualIpsResult(true, null), Assign("a", "10.0.0.1", "10.0.0.2"));
         Assert.Equal(new ManualVirtualIpsResult(false, null), Assign("missing", "10.0.0.1"));
         Assert.Equal([PeeredServiceName.Local("a")], Assign("b", "10.0.0.2").UnassignedFrom!);
-        Assert.Equal(["10.0.0.1"], _bed.State.VirtualIpsOf("a", null).Value!.Manual!);
+        Assert.Equal(["10.0.0.1"], _fixture.State.GetVirtualIps("a", null).Value!.Manual!);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class VirtualIpTests : IDisposable
             new ServiceVirtualIp { Service = PeeredServiceName.Local("") with { LegacyName = "old" }, Offset = [0, 0, 0, 7] },
             new ServiceVirtualIp { Service = new(new("web"), "east"), Offset = [0, 0, 1, 0] });
         Assert.Equal(("240.0.0.7", null), (Address("old"), Address("web")));
-        _bed.Register("n1", service: Proxy("web"));
+        _fixture.Register("n1", service: Proxy("web"));
         Assert.Equal("240.0.1.1", Address("web"));
         Assert.Throws<InvalidDataException>(() => Restore(new ServiceVirtualIp { Offset = [1] }));
     }
@@ -94,20 +94,20 @@ public sealed class VirtualIpTests : IDisposable
         var output = new ArrayBufferWriter<byte>();
         output.Write<byte>([0x80, (byte)CommandType.SystemMetadata]);
         SystemMetadataEntryCodec.Write(new MsgPackWriter(output), new(SystemMetadataEntry.VirtualIps, "true"));
-        _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
-        _bed.Register("n1", service: Proxy("web"));
+        _fixture.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        _fixture.Register("n1", service: Proxy("web"));
         Assert.Null(Address("web"));
     }
 
-    private static NodeService Proxy(string destination) => StateTestBed.Service(destination + "-proxy") with
+    private static NodeService Proxy(string destination) => StateFixture.Service(destination + "-proxy") with
     {
         Kind = ServiceKinds.ConnectProxy,
         Proxy = new ServiceProxy { DestinationServiceName = destination },
     };
 
-    private string? Address(string service) => _bed.State.VirtualIpsOf(service, null).Value?.Automatic;
+    private string? Address(string service) => _fixture.State.GetVirtualIps(service, null).Value?.Automatic;
 
-    private string Tags(string id) => string.Join(' ', (_bed.State.NodeService("n1", id)!.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty)
+    private string Tags(string id) => string.Join(' ', (_fixture.State.NodeService("n1", id)!.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty)
         .Select(static pair => $"{pair.Key}={pair.Value.Address}:{pair.Value.Port}"));
 
     private void Enable() => Apply(
@@ -123,7 +123,7 @@ public sealed class VirtualIpTests : IDisposable
     {
         var output = new ArrayBufferWriter<byte>();
         encode(request, output);
-        return _bed.ApplyRaw(output.WrittenSpan.ToArray());
+        return _fixture.ApplyRaw(output.WrittenSpan.ToArray());
     }
 
     private void Restore(params ServiceVirtualIp[] rows)
@@ -136,6 +136,6 @@ public sealed class VirtualIpTests : IDisposable
             ServiceVirtualIpCodec.Write(new MsgPackWriter(output), row);
         }
 
-        _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        _fixture.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
     }
 }

@@ -13,9 +13,9 @@ public sealed class WriteResultTests : IDisposable
 {
     private const long Minute = 60_000, Day = 24 * 60 * Minute;
 
-    private readonly StateTestBed _bed = new();
+    private readonly StateFixture _fixture = new();
 
-    public void Dispose() => _bed.Dispose();
+    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [InlineData(0)]
@@ -24,20 +24,20 @@ public sealed class WriteResultTests : IDisposable
     {
         byte[] create = Wrap(Id(1, fingerprint), 0, Kv(KvsOp.Cas, "first"));
         byte[] failing = Wrap(Id(2, fingerprint), 0, Kv("bogus", ""));
-        Assert.Equal(true, _bed.ApplyRaw(create));
-        object? error = Assert.IsType<ApplyError>(_bed.ApplyRaw(failing));
-        _bed.Kv(KvsOp.Delete, "k");
+        Assert.Equal(true, _fixture.ApplyRaw(create));
+        object? error = Assert.IsType<ApplyError>(_fixture.ApplyRaw(failing));
+        _fixture.Kv(KvsOp.Delete, "k");
 
-        using var other = new StateTestBed();
-        other.Store.Restore(new MemoryStream(_bed.Snapshot()));
-        foreach (StateTestBed bed in (StateTestBed[])[_bed, other])
+        using var other = new StateFixture();
+        other.Store.Restore(new MemoryStream(_fixture.Snapshot()));
+        foreach (StateFixture fixture in (StateFixture[])[_fixture, other])
         {
-            Assert.Equal(true, bed.ApplyRaw(create));
-            Assert.Equal(error, bed.ApplyRaw(failing));
-            Assert.Null(bed.Get("k"));
+            Assert.Equal(true, fixture.ApplyRaw(create));
+            Assert.Equal(error, fixture.ApplyRaw(failing));
+            Assert.Null(fixture.Get("k"));
         }
 
-        Assert.Equal(_bed.Snapshot(), other.Snapshot());
+        Assert.Equal(_fixture.Snapshot(), other.Snapshot());
     }
 
     [Fact]
@@ -45,17 +45,17 @@ public sealed class WriteResultTests : IDisposable
     {
         byte[] create = Wrap(Id(1), 0, Kv(KvsOp.Cas, "v"));
         object?[] results = new object?[2];
-        _bed.Store.Apply([new LogEntry(1, 1, EntryType.Command, create), new LogEntry(2, 1, EntryType.Command, create)], results);
+        _fixture.Store.Apply([new LogEntry(1, 1, EntryType.Command, create), new LogEntry(2, 1, EntryType.Command, create)], results);
         Assert.Equal([true, true], results);
-        Assert.Equal(1UL, _bed.Get("k")!.ModifyIndex);
+        Assert.Equal(1UL, _fixture.Get("k")!.ModifyIndex);
     }
 
     [Fact]
     public void Key_of_a_different_request_is_rejected()
     {
-        _bed.ApplyRaw(Wrap(Id(1, fingerprint: 7), 0, Kv(KvsOp.Set, "a")));
-        Assert.Equal(new ApplyError(RpcErrors.KeyReused), _bed.ApplyRaw(Wrap(Id(1, fingerprint: 9), 0, Kv(KvsOp.Set, "b"))));
-        Assert.Equal("a"u8.ToArray(), _bed.Get("k")!.Value);
+        _fixture.ApplyRaw(Wrap(Id(1, fingerprint: 7), 0, Kv(KvsOp.Set, "a")));
+        Assert.Equal(new ApplyError(RpcErrors.KeyReused), _fixture.ApplyRaw(Wrap(Id(1, fingerprint: 9), 0, Kv(KvsOp.Set, "b"))));
+        Assert.Equal("a"u8.ToArray(), _fixture.Get("k")!.Value);
     }
 
     [Theory]
@@ -80,11 +80,11 @@ public sealed class WriteResultTests : IDisposable
         if (isFirstApplied) Write(Id(1), 0);
         Write(retry, 0);
         for (ulong n = 2; n <= 4; n++) Write(Id(n), (long)n * Minute);
-        _bed.Kv(KvsOp.Delete, "k");
-        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        _fixture.Kv(KvsOp.Delete, "k");
+        _fixture.Store.Restore(new MemoryStream(_fixture.Snapshot()));
 
         Assert.Null(Write(isFirstApplied ? retry : Id(1), 5 * Minute));
-        Assert.Null(_bed.Get("k"));
+        Assert.Null(_fixture.Get("k"));
     }
 
     [Fact]
@@ -97,27 +97,27 @@ public sealed class WriteResultTests : IDisposable
             .. Enumerable.Range(1, count + 1)
                 .Select(n => new LogEntry((ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7), n / 10, command))),
         ];
-        _bed.Store.Apply(batch, new object?[batch.Length]);
-        _bed.Index = (ulong)batch.Length;
+        _fixture.Store.Apply(batch, new object?[batch.Length]);
+        _fixture.Index = (ulong)batch.Length;
         Assert.Equal((false, true), (IsRetained(Id(1, 7)), IsRetained(Id(2, 7))));
 
         // The table now covers ten seconds.
         Assert.Equal(new ApplyError(RpcErrors.RetryTooOld), Write(Id(1, 7) with { Age = 10_000 }, count / 10));
-        Assert.Null(_bed.Get("k"));
+        Assert.Null(_fixture.Get("k"));
         Assert.Null(Write(Id(999_999, 7) with { Age = 1000 }, count / 10));
-        Assert.NotNull(_bed.Get("k"));
+        Assert.NotNull(_fixture.Get("k"));
     }
 
     [Fact]
     public void Results_are_bounded_in_size()
     {
-        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateTestBed.Entry("k")) }] });
-        _bed.Kv(KvsOp.Set, "k", new string('x', WriteResultValue.MaxBytes + 1));
-        Assert.IsType<TxnResponse>(_bed.ApplyRaw(Wrap(Id(1), 0, read)));
-        Assert.Equal(new ApplyError(RpcErrors.ResultNotRetained), _bed.ApplyRaw(Wrap(Id(1), 0, read)));
+        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateFixture.Entry("k")) }] });
+        _fixture.Kv(KvsOp.Set, "k", new string('x', WriteResultValue.MaxBytes + 1));
+        Assert.IsType<TxnResponse>(_fixture.ApplyRaw(Wrap(Id(1), 0, read)));
+        Assert.Equal(new ApplyError(RpcErrors.ResultNotRetained), _fixture.ApplyRaw(Wrap(Id(1), 0, read)));
 
-        _bed.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
-        for (ulong n = 2; n <= 36; n++) _bed.ApplyRaw(Wrap(Id(n), 0, read));
+        _fixture.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
+        for (ulong n = 2; n <= 36; n++) _fixture.ApplyRaw(Wrap(Id(n), 0, read));
         Assert.Equal((false, true), (IsRetained(Id(3)), IsRetained(Id(4))));
     }
 
@@ -128,12 +128,12 @@ public sealed class WriteResultTests : IDisposable
     public void Large_results_evict_only_their_owners_values_from_level_3_on(int level, ulong fingerprint)
     {
         SetLevel(level);
-        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateTestBed.Entry("k")) }] });
-        _bed.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
-        for (ulong n = 1; n <= 40; n++) _bed.ApplyRaw(Wrap(Id(n, fingerprint) with { Owner = n == 1 ? 1UL : 2 }, 0, read));
+        byte[] read = Encode(new TxnRequest { Ops = [new TxnOp { Kv = new(KvsOp.Get, StateFixture.Entry("k")) }] });
+        _fixture.Kv(KvsOp.Set, "k", new string('x', 1_000_000));
+        for (ulong n = 1; n <= 40; n++) _fixture.ApplyRaw(Wrap(Id(n, fingerprint) with { Owner = n == 1 ? 1UL : 2 }, 0, read));
 
-        _bed.Store.WriteResults.TryGet(Id(1, fingerprint), out object? modest);
-        _bed.Store.WriteResults.TryGet(Id(2, fingerprint), out object? greedy);
+        _fixture.Store.WriteResults.TryGet(Id(1, fingerprint), out object? modest);
+        _fixture.Store.WriteResults.TryGet(Id(2, fingerprint), out object? greedy);
         Assert.Equal(level == 3, modest is TxnResponse);
         Assert.Equal(level == 3 ? new ApplyError(RpcErrors.ResultNotRetained) : null, greedy);
     }
@@ -150,11 +150,11 @@ public sealed class WriteResultTests : IDisposable
         LogEntry[] batch =
         [
             .. Enumerable.Range(3, count).Select(n =>
-                new LogEntry(_bed.Index + (ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7) with { Owner = 2 }, Minute, command))),
+                new LogEntry(_fixture.Index + (ulong)n, 1, EntryType.Command, Wrap(Id((ulong)n, 7) with { Owner = 2 }, Minute, command))),
         ];
-        _bed.Store.Apply(batch, new object?[batch.Length]);
-        _bed.Index = batch[^1].Index;
-        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
+        _fixture.Store.Apply(batch, new object?[batch.Length]);
+        _fixture.Index = batch[^1].Index;
+        _fixture.Store.Restore(new MemoryStream(_fixture.Snapshot()));
         Assert.Equal([true, true, false, false, true], Enumerable.Range(1, 5).Select(n => IsRetained(Id((ulong)n, 7))));
 
         // Only the owner whose rows were evicted cannot tell whether its retry was applied.
@@ -166,11 +166,11 @@ public sealed class WriteResultTests : IDisposable
     public void Server_that_restored_a_snapshot_evicts_the_same_results()
     {
         SetLevel(3);
-        using var other = new StateTestBed();
+        using var other = new StateFixture();
         var random = new Random(1);
         for (ulong n = 1; n <= 300; n++)
         {
-            if (n % 60 == 1) other.Store.Restore(new MemoryStream(_bed.Snapshot()));
+            if (n % 60 == 1) other.Store.Restore(new MemoryStream(_fixture.Snapshot()));
             var origin = new CommandOrigin
             {
                 WriteId = Id(n) with { Owner = (ulong)random.Next(4) },
@@ -180,11 +180,11 @@ public sealed class WriteResultTests : IDisposable
             var command = new ArrayBufferWriter<byte>();
             CommandEnvelope.WriteHeader(origin, command);
             CommandCodec.Encode(new NoOpRequest(), command);
-            other.Index = _bed.Index;
-            foreach (StateTestBed bed in (StateTestBed[])[_bed, other]) bed.ApplyRaw(command.WrittenSpan.ToArray());
+            other.Index = _fixture.Index;
+            foreach (StateFixture fixture in (StateFixture[])[_fixture, other]) fixture.ApplyRaw(command.WrittenSpan.ToArray());
         }
 
-        Assert.True(_bed.Snapshot().AsSpan().SequenceEqual(other.Snapshot()));
+        Assert.True(_fixture.Snapshot().AsSpan().SequenceEqual(other.Snapshot()));
     }
 
     [Theory]
@@ -195,14 +195,14 @@ public sealed class WriteResultTests : IDisposable
         SetLevel(3);
         Write(Id(1, 7) with { Owner = 1 }, 0);
         using var converted = new MemoryStream();
-        using (var state = new DowngradedState(new MemoryStream(_bed.Snapshot()), conversion)) state.CopyTo(converted);
+        using (var state = new DowngradedState(new MemoryStream(_fixture.Snapshot()), conversion)) state.CopyTo(converted);
         Assert.Equal(conversion == 3, HasOwner(converted.ToArray()));
 
         // A converted snapshot has no level of its own.
-        _bed.Store.Restore(new MemoryStream(converted.ToArray()));
+        _fixture.Store.Restore(new MemoryStream(converted.ToArray()));
         SetLevel(2);
         Write(Id(2, 7) with { Owner = 1 }, 0);
-        Assert.Equal((true, false), (IsRetained(Id(1, 7)), HasOwner(_bed.Snapshot())));
+        Assert.Equal((true, false), (IsRetained(Id(1, 7)), HasOwner(_fixture.Snapshot())));
 
         static bool HasOwner(byte[] snapshot) => snapshot.AsSpan().IndexOf("Owner"u8) >= 0;
     }
@@ -216,7 +216,7 @@ public sealed class WriteResultTests : IDisposable
             new(1, 1, EntryType.Command, Wrap(Id(1), 0, Kv(KvsOp.Set, "v"))),
             new(2, 1, EntryType.Command, truncated),
         ];
-        Assert.Throws<FatalApplyException>(() => _bed.Store.Apply(batch, new object?[2]));
+        Assert.Throws<FatalApplyException>(() => _fixture.Store.Apply(batch, new object?[2]));
         Assert.False(IsRetained(Id(1)));
     }
 
@@ -224,9 +224,9 @@ public sealed class WriteResultTests : IDisposable
     public void Only_a_first_attempt_without_a_key_may_skip_the_log()
     {
         byte[] noOp = Kv(KvsOp.Delete, "");
-        Assert.True(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1), 0, noOp), out _));
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1) with { Age = 1 }, 0, noOp), out _));
-        Assert.False(UnchangedCommands.TryAnswer(_bed.State, Wrap(Id(1, fingerprint: 7), 0, noOp), out _));
+        Assert.True(UnchangedCommands.TryGetResult(_fixture.State, Wrap(Id(1), 0, noOp), out _));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, Wrap(Id(1) with { Age = 1 }, 0, noOp), out _));
+        Assert.False(UnchangedCommands.TryGetResult(_fixture.State, Wrap(Id(1, fingerprint: 7), 0, noOp), out _));
     }
 
     [Theory]
@@ -236,8 +236,8 @@ public sealed class WriteResultTests : IDisposable
     {
         Write(Id(1), 0);
         Write(Id(2, fingerprint: 7), 0);
-        using var converted = new DowngradedState(new MemoryStream(_bed.Snapshot()), level);
-        _bed.Store.Restore(converted);
+        using var converted = new DowngradedState(new MemoryStream(_fixture.Snapshot()), level);
+        _fixture.Store.Restore(converted);
         Assert.Equal(warning, string.Concat(converted.Warnings));
         Assert.Equal((false, level == 2), (IsRetained(Id(1)), IsRetained(Id(2, fingerprint: 7))));
         Assert.Equal(0, converted.Level.Required.Level);
@@ -248,7 +248,7 @@ public sealed class WriteResultTests : IDisposable
     private static byte[] Kv(string op, string value)
     {
         var output = new ArrayBufferWriter<byte>();
-        CommandCodec.Encode(new KvsRequest { Op = op, DirEnt = StateTestBed.Entry("k", value) }, output);
+        CommandCodec.Encode(new KvsRequest { Op = op, DirEnt = StateFixture.Entry("k", value) }, output);
         return output.WrittenSpan.ToArray();
     }
 
@@ -266,15 +266,15 @@ public sealed class WriteResultTests : IDisposable
         return [.. header.WrittenSpan, .. command];
     }
 
-    private object? Write(WriteId id, long clock) => _bed.ApplyRaw(Wrap(id, clock, Kv(KvsOp.Set, "v")));
+    private object? Write(WriteId id, long clock) => _fixture.ApplyRaw(Wrap(id, clock, Kv(KvsOp.Set, "v")));
 
     private void SetLevel(int level)
     {
         var output = new ArrayBufferWriter<byte>();
         var entry = new SystemMetadataEntry(SystemMetadataEntry.StateLevel, $"{level}");
         CommandCodec.Encode(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = entry }, output);
-        _bed.ApplyRaw(output.WrittenSpan.ToArray());
+        _fixture.ApplyRaw(output.WrittenSpan.ToArray());
     }
 
-    private bool IsRetained(WriteId id) => _bed.Store.WriteResults.TryGet(id, out _);
+    private bool IsRetained(WriteId id) => _fixture.Store.WriteResults.TryGet(id, out _);
 }

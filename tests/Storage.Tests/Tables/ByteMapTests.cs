@@ -24,7 +24,7 @@ public sealed class ByteMapTests
     {
         Step.Array[0, 600].Holds(steps =>
         {
-            var twin = new SortedDictionary<byte[], int>(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)));
+            var model = new SortedDictionary<byte[], int>(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)));
             var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);
             var versions = new List<(ByteMap<int> Map, KeyValuePair<byte[], int>[] Content)>();
             foreach ((int kind, byte[] key, int value) in steps)
@@ -32,29 +32,29 @@ public sealed class ByteMapTests
                 switch (kind)
                 {
                     case 0:
-                        versions.Add((edit.Freeze(), [.. twin]));
+                        versions.Add((edit.Freeze(), [.. model]));
                         break;
                     case 1 when versions.Count > 0 && value % 4 == 0:
                         edit.Reset(versions[^1].Map);
-                        twin = new SortedDictionary<byte[], int>(twin.Comparer);
-                        foreach ((byte[] k, int v) in versions[^1].Content) twin[k] = v;
+                        model = new SortedDictionary<byte[], int>(model.Comparer);
+                        foreach ((byte[] k, int v) in versions[^1].Content) model[k] = v;
                         break;
                     case 2 when value % 8 == 0:
-                        byte[][] doomed = [.. twin.Keys.Where(k => k.AsSpan().StartsWith(key))];
-                        foreach (byte[] k in doomed) twin.Remove(k);
+                        byte[][] doomed = [.. model.Keys.Where(k => k.AsSpan().StartsWith(key))];
+                        foreach (byte[] k in doomed) model.Remove(k);
                         Assert.Equal(doomed.Length, edit.RemovePrefix(key));
                         break;
                     case 3 or 4:
-                        Assert.Equal(twin.Remove(key), edit.Remove(key));
+                        Assert.Equal(model.Remove(key), edit.Remove(key));
                         break;
                     default:
-                        twin[key] = value;
+                        model[key] = value;
                         edit.Set(key, value);
                         break;
                 }
             }
 
-            versions.Add((edit.Freeze(), [.. twin]));
+            versions.Add((edit.Freeze(), [.. model]));
             foreach ((ByteMap<int> map, KeyValuePair<byte[], int>[] content) in versions) AssertSame(content, map);
         }, rounds: 300);
     }
@@ -97,28 +97,28 @@ public sealed class ByteMapTests
     {
         const int Count = 20_000;
         var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);
-        for (int i = 0; i < Count; i++) edit.Set(KeyOf(ascending ? i : Count - 1 - i), i);
+        for (int i = 0; i < Count; i++) edit.Set(GetKey(ascending ? i : Count - 1 - i), i);
         ByteMap<int> full = edit.Freeze();
-        for (int i = 0; i < Count; i++) Assert.True(full.TryGet(KeyOf(i), out _));
+        for (int i = 0; i < Count; i++) Assert.True(full.TryGet(GetKey(i), out _));
         int walked = 0;
-        foreach (ByteMapEntry<int> entry in full.All()) Assert.Equal(KeyOf(walked++), entry.Key);
+        foreach (ByteMapEntry<int> entry in full.All()) Assert.Equal(GetKey(walked++), entry.Key);
         Assert.Equal(Count, walked);
         Assert.Equal(1000, edit.RemovePrefix("key/07"u8));
-        Assert.False(edit.TryGet(KeyOf(7500), out _));
-        for (int i = 0; i < Count; i++) edit.Remove(KeyOf(i));
+        Assert.False(edit.TryGet(GetKey(7500), out _));
+        for (int i = 0; i < Count; i++) edit.Remove(GetKey(i));
         Assert.Equal(0, edit.Freeze().Count);
         Assert.Null(edit.Freeze().Root);
         Assert.Equal(Count, full.Count);
-        Assert.True(full.TryGet(KeyOf(7500), out _));
+        Assert.True(full.TryGet(GetKey(7500), out _));
     }
 
     [Fact]
     public void Lookup_and_walk_allocate_nothing()
     {
         var edit = new ByteMapEdit<string>(ByteMap<string>.Empty);
-        for (int i = 0; i < 5000; i++) edit.Set(KeyOf(i), "x");
+        for (int i = 0; i < 5000; i++) edit.Set(GetKey(i), "x");
         ByteMap<string> map = edit.Freeze();
-        byte[] key = KeyOf(4321);
+        byte[] key = GetKey(4321);
         int found = Use(map, key);
         Assert.Equal(11, found);
         Allocations.AssertNone(() =>
@@ -135,7 +135,7 @@ public sealed class ByteMapTests
         return found;
     }
 
-    private static byte[] KeyOf(int number) => [.. "key/"u8, .. System.Text.Encoding.ASCII.GetBytes(number.ToString("D5"))];
+    private static byte[] GetKey(int number) => [.. "key/"u8, .. System.Text.Encoding.ASCII.GetBytes(number.ToString("D5"))];
 
     private static void AssertSame(KeyValuePair<byte[], int>[] expected, ByteMap<int> actual)
     {

@@ -14,14 +14,14 @@ public sealed class GenericTableTests
     public void Versions_are_the_same_object_until_a_table_changes()
     {
         _edit.Set(First, [1], "a");
-        RareTables version = _edit.Freeze().Rare;
+        GenericTables version = _edit.Freeze().Generic;
         Assert.Null(_edit.Get(Second, [1]));
         Assert.False(_edit.Remove(First, [2]));
-        Assert.Same(version, _edit.Freeze().Rare);
+        Assert.Same(version, _edit.Freeze().Generic);
         _edit.Set(Second, [1], "b");
-        RareTables next = _edit.Freeze().Rare;
-        Assert.Equal((1, 0, 1), (version.Of(First).Count, version.Of(Second).Count, next.Of(Second).Count));
-        Assert.Same(version.Of(First), next.Of(First));
+        GenericTables next = _edit.Freeze().Generic;
+        Assert.Equal((1, 0, 1), (version.Get(First).Count, version.Get(Second).Count, next.Get(Second).Count));
+        Assert.Same(version.Get(First), next.Get(First));
     }
 
     [Fact]

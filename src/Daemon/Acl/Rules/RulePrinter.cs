@@ -97,7 +97,7 @@ internal readonly record struct RuleComment(int Line, string Text, bool IsBehind
 internal static class RuleComments
 {
     /// <param name="ends">The line on which each block ends, keyed by the block's start position.</param>
-    public static IReadOnlyList<RuleComment> Of(string text, out Dictionary<string, int> ends)
+    public static IReadOnlyList<RuleComment> Extract(string text, out Dictionary<string, int> ends)
     {
         var comments = new List<RuleComment>();
         var open = new Stack<string>();
@@ -127,7 +127,7 @@ internal static class RuleComments
             else
             {
                 if (c == '{') open.Push(string.Create(CultureInfo.InvariantCulture, $"{line}:{i - lineStart + 1}"));
-                if (c == '}' && open.TryPop(out string? place)) ends[place] = line;
+                if (c == '}' && open.TryPop(out string? position)) ends[position] = line;
                 isQuoted = c == '"';
                 isBehind |= !char.IsWhiteSpace(c);
             }

@@ -23,28 +23,29 @@ internal static class RuleTranslator
             IReadOnlyList<RuleItem> items = RulesText.Read(text);
             bool isJson = text.AsSpan().TrimStart().StartsWith('{');
             translated = isJson
-                ? new RulePrinter([]).Print(OfJson(text))
-                : new RulePrinter(RuleComments.Of(text, out Dictionary<string, int> ends)).Print(OfHcl(items, text.Split('\n'), ends));
+                ? new RulePrinter([]).Print(FromJson(text))
+                : new RulePrinter(RuleComments.Extract(text, out Dictionary<string, int> ends)).Print(
+                    FromHcl(items, text.Split('\n'), ends));
             return true;
         }
-        catch (RulesException fault)
+        catch (RulesException ex)
         {
-            error = fault.Message.Replace("Failed to parse ACL rules: ", "Failed to parse rules: ", StringComparison.Ordinal);
+            error = ex.Message.Replace("Failed to parse ACL rules: ", "Failed to parse rules: ", StringComparison.Ordinal);
             return false;
         }
     }
 
     /// <param name="ends">The line on which each block ends, keyed by the block's start position.</param>
-    private static PrintedItem[] OfHcl(IReadOnlyList<RuleItem> items, string[] lines, Dictionary<string, int> ends) =>
-        [.. items.Select(item => OfHcl(item, lines, ends))];
+    private static PrintedItem[] FromHcl(IReadOnlyList<RuleItem> items, string[] lines, Dictionary<string, int> ends) =>
+        [.. items.Select(item => FromHcl(item, lines, ends))];
 
-    private static PrintedItem OfHcl(RuleItem item, string[] lines, Dictionary<string, int> ends)
+    private static PrintedItem FromHcl(RuleItem item, string[] lines, Dictionary<string, int> ends)
     {
-        (int line, int column) = PlaceOf(item.Place);
+        (int line, int column) = ParsePosition(item.Position);
         bool isQuoted = lines[line - 1][column - 1] == '"';
-        string[] keys = [KeyOf(item.Keys[0], isQuoted), .. item.Keys.Skip(1).Select(GoText.Quote)];
+        string[] keys = [GetKey(item.Keys[0], isQuoted), .. item.Keys.Skip(1).Select(GoText.Quote)];
         return item.Value is RuleBlock block
-            ? new PrintedItem(line, keys, "", OfHcl(block.Items, lines, ends)) { End = ends.GetValueOrDefault(block.Place, line) }
+            ? new PrintedItem(line, keys, "", FromHcl(block.Items, lines, ends)) { End = ends.GetValueOrDefault(block.Position, line) }
             : new PrintedItem(line, keys, Literal(item.Value, lines), null);
     }
 
@@ -54,47 +55,48 @@ internal static class RuleTranslator
         switch (value)
         {
             case RuleText text:
-                (int line, int column) = PlaceOf(text.Place);
+                (int line, int column) = ParsePosition(text.Position);
                 return lines[line - 1][column - 1] is '"' or '<' ? GoText.Quote(text.Text) : text.Text;
             case RuleFlag flag:
-                (line, column) = PlaceOf(flag.Place);
+                (line, column) = ParsePosition(flag.Position);
                 return lines[line - 1].AsSpan(column - 1).StartsWith("true") ? "true" : "false";
             case RuleList list: return $"[{string.Join(", ", list.Values.Select(item => Literal(item, lines)))}]";
             default: return "{}";
         }
     }
 
-    private static (int Line, int Column) PlaceOf(string place)
+    private static (int Line, int Column) ParsePosition(string position)
     {
-        int colon = place.IndexOf(':');
-        return (Number(place.AsSpan(0, colon)), Number(place.AsSpan(colon + 1)));
+        int colon = position.IndexOf(':');
+        return (Number(position.AsSpan(0, colon)), Number(position.AsSpan(colon + 1)));
 
         static int Number(ReadOnlySpan<char> digits) => int.Parse(digits, CultureInfo.InvariantCulture);
     }
 
-    private static PrintedItem[] OfJson(string text)
+    private static PrintedItem[] FromJson(string text)
     {
         var options = new JsonReaderOptions { AllowTrailingCommas = true, MaxDepth = RulesText.MaxDepth + 2 };
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), options);
         using JsonDocument document = JsonDocument.ParseValue(ref reader);
-        return [.. document.RootElement.EnumerateObject().SelectMany(OfMember)];
+        return [.. document.RootElement.EnumerateObject().SelectMany(FromMember)];
     }
 
-    private static IEnumerable<PrintedItem> OfMember(JsonProperty member) => OfJson([KeyOf(member.Name, isQuoted: true)], member.Value);
+    private static IEnumerable<PrintedItem> FromMember(JsonProperty member) =>
+        FromJson([GetKey(member.Name, isQuoted: true)], member.Value);
 
     /// <summary>
     /// Converts a JSON value to items. An object whose members are all objects becomes one block per member, with the member's name
     /// appended to the keys.
     /// </summary>
-    private static IEnumerable<PrintedItem> OfJson(string[] keys, JsonElement value)
+    private static IEnumerable<PrintedItem> FromJson(string[] keys, JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static item => item.ValueKind == JsonValueKind.Object))
-            return value.EnumerateArray().SelectMany(item => OfJson(keys, item));
+            return value.EnumerateArray().SelectMany(item => FromJson(keys, item));
         if (value.ValueKind != JsonValueKind.Object) return [new PrintedItem(0, keys, JsonLiteral(value), null)];
         JsonProperty[] members = [.. value.EnumerateObject()];
         return members.Length > 0 && Array.TrueForAll(members, static member => member.Value.ValueKind == JsonValueKind.Object)
-            ? members.SelectMany(member => OfJson([.. keys, GoText.Quote(member.Name)], member.Value))
-            : [new PrintedItem(0, keys, "", [.. members.SelectMany(OfMember)])];
+            ? members.SelectMany(member => FromJson([.. keys, GoText.Quote(member.Name)], member.Value))
+            : [new PrintedItem(0, keys, "", [.. members.SelectMany(FromMember)])];
     }
 
     private static string JsonLiteral(JsonElement value) => value.ValueKind switch
@@ -105,7 +107,7 @@ internal static class RuleTranslator
         _ => value.GetRawText(),
     };
 
-    private static string KeyOf(string word, bool isQuoted) =>
+    private static string GetKey(string word, bool isQuoted) =>
         s_renamed.Contains(word) ? word + "_prefix" : isQuoted && word != "policy" ? GoText.Quote(word) : word;
 }
 

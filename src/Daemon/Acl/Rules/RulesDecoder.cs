@@ -22,11 +22,11 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     public AccessRules Decode(IReadOnlyList<RuleItem> items)
     {
         if (!old && Find(items, "revision").FirstOrDefault() is { Value: { } revision })
-            throw RulesException.At(revision.Place, "root.revision: unknown kind to decode into: uint64");
+            throw RulesException.At(revision.Position, "root.revision: unknown kind to decode into: uint64");
         RuleKind[] kinds = [.. RuleKind.All.Where(kind => !old || !kind.IsPrefix)];
         WarnAboutUnknownKeys(items, [.. s_settings.Where(word => !old || word != "acl"), .. kinds.Select(static kind => kind.Word)], "");
         string acl = old ? "" : Setting(items, "acl");
-        List<WrittenRule>[] written = [.. kinds.Select(kind => RulesOf(items, kind))];
+        List<WrittenRule>[] written = [.. kinds.Select(kind => GetRules(items, kind))];
         (string keyring, string operators) = (Setting(items, "keyring"), Setting(items, "operator"));
 
         CheckSetting("acl", acl);
@@ -65,16 +65,16 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         {
             string? text = item is { Keys.Count: 1, Value: RuleText value } ? value.Text : null;
             if (text == "" || level == AccessLevel.Deny) continue;
-            if (old && !IsDeny(text ?? "")) review?.Warn(item.Place, $"\"{word}\" is ignored in legacy rules unless it is \"deny\"");
-            else if (text is null || !IsValid(text, hasList: false)) review?.ReportInvalid(item.Place, word, Quote(text ?? ""));
-            else if ((level = SettingLevel(text)) == AccessLevel.None) WarnAboutCase(item.Place, word, text);
+            if (old && !IsDeny(text ?? "")) review?.Warn(item.Position, $"\"{word}\" is ignored in legacy rules unless it is \"deny\"");
+            else if (text is null || !IsValid(text, hasList: false)) review?.ReportInvalid(item.Position, word, Quote(text ?? ""));
+            else if ((level = SettingLevel(text)) == AccessLevel.None) WarnAboutCase(item.Position, word, text);
         }
 
         return level;
     }
 
-    private void WarnAboutCase(string place, string word, string level) =>
-        review?.Warn(place, $"{word} = {Quote(level)} is ignored; write the level in lower case");
+    private void WarnAboutCase(string position, string word, string level) =>
+        review?.Warn(position, $"{word} = {Quote(level)} is ignored; write the level in lower case");
 
     private static void CheckSetting(string word, string level)
     {
@@ -105,7 +105,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         bool isRepeated = false;
         foreach (RuleItem item in Find(items, word))
         {
-            if (isRepeated) review?.ReportDuplicate(item.Place, $"duplicate key {Quote(item.Keys[0])}{block}");
+            if (isRepeated) review?.ReportDuplicate(item.Position, $"duplicate key {Quote(item.Keys[0])}{block}");
             isRepeated = true;
             yield return item;
         }
@@ -117,7 +117,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         string level = "";
         foreach (RuleItem item in FindSingle(items, word, block))
         {
-            string text = TextOf(item, path);
+            string text = GetText(item, path);
             if (!IsDeny(level)) level = text;
         }
 
@@ -127,7 +127,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
     private string Setting(IReadOnlyList<RuleItem> items, string word)
     {
         string level = ReadLevel(items, word, $"root.{word}", "");
-        if (level.Length > 0 && SettingLevel(level) == AccessLevel.None) WarnAboutCase(Find(items, word).Last().Place, word, level);
+        if (level.Length > 0 && SettingLevel(level) == AccessLevel.None) WarnAboutCase(Find(items, word).Last().Position, word, level);
         return level;
     }
 
@@ -138,14 +138,16 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         {
             string key = item.Keys[0];
             if (known.Contains(key, StringComparer.OrdinalIgnoreCase)) continue;
-            string hint = key.Length <= MaxQuotedLength && Nearest.To(key, known) is { } near ? $"; did you mean \"{near}\"?" : "";
-            review.Warn(item.Place, $"unknown key {Quote(key)}{block} is ignored{hint}");
+            string hint = key.Length <= MaxQuotedLength && SpellingSuggestion.To(key, known) is { } near
+                ? $"; did you mean \"{near}\"?"
+                : "";
+            review.Warn(item.Position, $"unknown key {Quote(key)}{block} is ignored{hint}");
         }
     }
 
     private static string Quote(string text) => GoText.Quote(text.Length > MaxQuotedLength ? text[..MaxQuotedLength] + "..." : text);
 
-    private List<WrittenRule> RulesOf(IReadOnlyList<RuleItem> items, RuleKind kind)
+    private List<WrittenRule> GetRules(IReadOnlyList<RuleItem> items, RuleKind kind)
     {
         var rules = new List<WrittenRule>();
         foreach (RuleItem item in Find(items, kind.Word))
@@ -166,14 +168,14 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
                 foreach (RuleItem item in block.Items)
                 {
                     if (item.Value is not RuleText || !IsField(item.Keys[0])) AddRules(rules, item.Keys[0], item.Value, kind);
-                    else review?.Warn(item.Place, $"{Quote(item.Keys[0])} is ignored, because its {kind.Word} rule has no name");
+                    else review?.Warn(item.Position, $"{Quote(item.Keys[0])} is ignored, because its {kind.Word} rule has no name");
                 }
 
                 break;
             case RuleList list:
                 foreach (RuleValue part in list.Values) AddNamed(rules, part, kind);
                 break;
-            default: throw RulesException.At(value.Place, "unknown slice type: *ast.LiteralType");
+            default: throw RulesException.At(value.Position, "unknown slice type: *ast.LiteralType");
         }
     }
 
@@ -198,16 +200,17 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         rules.Add(new WrittenRule(name, policy, intentions));
     }
 
-    private static string TextOf(RuleItem item, string path)
+    private static string GetText(RuleItem item, string path)
     {
         if (item is { Keys.Count: 1, Value: RuleText text }) return text.Text;
-        (string place, string type) = item.Value switch
+        (string position, string type) = item.Value switch
         {
-            RuleBlock block when item.Keys.Count == 1 => (block.Items is [var first, ..] ? first.Place : RuleValue.NoPlace, "ObjectList"),
-            RuleBlock => (item.Place, "ObjectList"),
-            RuleList => (item.Value.Place, "ListType"),
-            _ => (item.Value.Place, "LiteralType"),
+            RuleBlock block when item.Keys.Count == 1 =>
+                (block.Items is [var first, ..] ? first.Position : RuleValue.NoPosition, "ObjectList"),
+            RuleBlock => (item.Position, "ObjectList"),
+            RuleList => (item.Value.Position, "ListType"),
+            _ => (item.Value.Position, "LiteralType"),
         };
-        throw RulesException.At(place, $"{path}: unknown type for string *ast.{type}");
+        throw RulesException.At(position, $"{path}: unknown type for string *ast.{type}");
     }
 }

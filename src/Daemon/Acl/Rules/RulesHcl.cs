@@ -27,7 +27,7 @@ internal sealed class RulesHcl(string text)
     /// <summary>Reads one item. An item at any level may be followed by one comma.</summary>
     private RuleItem ReadItem()
     {
-        string place = Place(_token);
+        string position = FormatPosition(_token);
         var keys = new List<string>();
         var written = new List<string>();
         while (_token.Kind is HclTokenKind.Identifier or HclTokenKind.Text)
@@ -40,7 +40,7 @@ internal sealed class RulesHcl(string text)
 
         RuleValue value = ReadValueOf(written);
         if (_token.Kind == HclTokenKind.Comma) Advance();
-        return new RuleItem(keys, value, place);
+        return new RuleItem(keys, value, position);
     }
 
     private RuleValue ReadValueOf(List<string> keys)
@@ -48,62 +48,62 @@ internal sealed class RulesHcl(string text)
         switch (_token.Kind)
         {
             case HclTokenKind.LeftBrace when keys.Count > 0: return ReadBlock();
-            case HclTokenKind.LeftBrace: throw Fault("expected: IDENT | STRING got: LBRACE");
-            case HclTokenKind.Assign when keys.Count == 0: throw Fault("no object keys found!");
-            case HclTokenKind.Assign when keys.Count > 1: throw Fault("nested object expected: LBRACE got: ASSIGN");
+            case HclTokenKind.LeftBrace: throw CreateError("expected: IDENT | STRING got: LBRACE");
+            case HclTokenKind.Assign when keys.Count == 0: throw CreateError("no object keys found!");
+            case HclTokenKind.Assign when keys.Count > 1: throw CreateError("nested object expected: LBRACE got: ASSIGN");
             case HclTokenKind.Assign:
                 Advance();
                 return ReadValue();
             case HclTokenKind.End or HclTokenKind.RightBrace when keys.Count > 0:
-                throw Fault($"key '{string.Join(' ', keys)}' expected start of object ('{{') or assignment ('=')");
-            default: throw Fault($"expected: IDENT | STRING | ASSIGN | LBRACE got: {_token.KindName}");
+                throw CreateError($"key '{string.Join(' ', keys)}' expected start of object ('{{') or assignment ('=')");
+            default: throw CreateError($"expected: IDENT | STRING | ASSIGN | LBRACE got: {_token.KindName}");
         }
     }
 
     private RuleValue ReadValue()
     {
         HclToken token = _token;
-        string place = Place(token);
+        string position = FormatPosition(token);
         switch (token.Kind)
         {
             case HclTokenKind.Text:
                 Advance();
-                return new RuleText(place, token.Text);
+                return new RuleText(position, token.Text);
             case HclTokenKind.Integer or HclTokenKind.Fraction:
                 Advance();
-                return new RuleText(place, Convert.ToString(token.Value, CultureInfo.InvariantCulture)!);
+                return new RuleText(position, Convert.ToString(token.Value, CultureInfo.InvariantCulture)!);
             case HclTokenKind.Bool:
                 Advance();
-                return new RuleFlag(place);
+                return new RuleFlag(position);
             case HclTokenKind.LeftBrace: return ReadBlock();
             case HclTokenKind.LeftBracket: return ReadList();
-            default: throw Fault($"Unknown token: {place} {token.KindName} {token.Text}".TrimEnd());
+            default: throw CreateError($"Unknown token: {position} {token.KindName} {token.Text}".TrimEnd());
         }
     }
 
     private RuleBlock ReadBlock()
     {
         Enter();
-        string place = Place(_token);
+        string position = FormatPosition(_token);
         var items = new List<RuleItem>();
         Advance();
         while (_token.Kind != HclTokenKind.RightBrace)
         {
             // Consul's parser reads EOF twice, and each read advances the column.
             if (_token.Kind == HclTokenKind.End)
-                throw RulesException.At(Place(_token, looks: 2), "object expected closing RBRACE got: EOF");
+                throw RulesException.At(FormatPosition(_token, lookahead: 2), "object expected closing RBRACE got: EOF");
             items.Add(ReadItem());
         }
 
         Advance();
         _depth--;
-        return new RuleBlock(place, items);
+        return new RuleBlock(position, items);
     }
 
     private RuleList ReadList()
     {
         Enter();
-        string place = Place(_token);
+        string position = FormatPosition(_token);
         var values = new List<RuleValue>();
         Advance();
         while (_token.Kind != HclTokenKind.RightBracket)
@@ -111,12 +111,12 @@ internal sealed class RulesHcl(string text)
             values.Add(ReadValue());
             if (_token.Kind == HclTokenKind.Comma) Advance();
             else if (_token.Kind != HclTokenKind.RightBracket)
-                throw Fault($"error parsing list, expected comma or list end, got: {_token.KindName}");
+                throw CreateError($"error parsing list, expected comma or list end, got: {_token.KindName}");
         }
 
         Advance();
         _depth--;
-        return new RuleList(place, values);
+        return new RuleList(position, values);
     }
 
     private void Enter()
@@ -124,7 +124,7 @@ internal sealed class RulesHcl(string text)
         if (++_depth > RulesText.MaxDepth) throw TooDeep();
     }
 
-    private RulesException TooDeep() => Fault($"nested more than {RulesText.MaxDepth} levels deep");
+    private RulesException TooDeep() => CreateError($"nested more than {RulesText.MaxDepth} levels deep");
 
     private void Advance()
     {
@@ -134,19 +134,19 @@ internal sealed class RulesHcl(string text)
         }
         catch (HclException e)
         {
-            throw RulesException.At(e.Place, e is HclCharacterException ? "illegal char" : e.Reason);
+            throw RulesException.At(e.Position, e is HclCharacterException ? "illegal char" : e.Reason);
         }
     }
 
-    private RulesException Fault(string reason) => RulesException.At(Place(_token), reason);
+    private RulesException CreateError(string reason) => RulesException.At(FormatPosition(_token), reason);
 
     /// <summary>
     /// Formats a token's position. EOF after an identifier is one column further, because scanning the identifier already read past its
     /// end.
     /// </summary>
-    private string Place(HclToken token, int looks = 1)
+    private string FormatPosition(HclToken token, int lookahead = 1)
     {
-        int column = token.Column + looks - 1;
+        int column = token.Column + lookahead - 1;
         bool endsInWord = text.Length > 0 && (char.IsLetterOrDigit(text[^1]) || text[^1] is '_' or '-' or '.');
         if (token.Kind == HclTokenKind.End && endsInWord) column++;
         return string.Create(CultureInfo.InvariantCulture, $"{token.Line}:{column}");

@@ -15,8 +15,8 @@ internal static class RulesJson
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(text);
         var scanner = new JsonScanner(utf8, finalCommas: true, RulesText.MaxDepth);
-        if (scanner.Scan() is { } fault) throw RulesException.Of(JsonFault.Describe(utf8, scanner, fault));
-        if (scanner.NeedsRepair) throw RulesException.Of("a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs");
+        if (scanner.Scan() is { } error) throw RulesException.Create(JsonSyntaxError.Describe(utf8, scanner, error));
+        if (scanner.NeedsRepair) throw RulesException.Create("a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs");
         hasTrailingText = utf8.AsSpan(scanner.Position).ContainsAnyExcept(" \t\r\n"u8);
         var options = new JsonReaderOptions { MaxDepth = RulesText.MaxDepth + 2, AllowTrailingCommas = true };
         var reader = new Utf8JsonReader(utf8.AsSpan(0, scanner.Position), options);
@@ -31,7 +31,7 @@ internal static class RulesJson
         {
             string key = reader.GetString()!;
             reader.Read();
-            items.Add(new RuleItem([key], ReadValue(ref reader), RuleValue.NoPlace));
+            items.Add(new RuleItem([key], ReadValue(ref reader), RuleValue.NoPosition));
         }
 
         return items;
@@ -41,15 +41,15 @@ internal static class RulesJson
     {
         switch (reader.TokenType)
         {
-            case JsonTokenType.StartObject: return new RuleBlock(RuleValue.NoPlace, ReadItems(ref reader));
+            case JsonTokenType.StartObject: return new RuleBlock(RuleValue.NoPosition, ReadItems(ref reader));
             case JsonTokenType.StartArray:
                 var values = new List<RuleValue>();
                 while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) values.Add(ReadValue(ref reader));
-                return new RuleList(RuleValue.NoPlace, values);
-            case JsonTokenType.String: return new RuleText(RuleValue.NoPlace, reader.GetString()!);
-            case JsonTokenType.Number: return new RuleText(RuleValue.NoPlace, Encoding.UTF8.GetString(reader.ValueSpan));
-            case JsonTokenType.Null: return new RuleText(RuleValue.NoPlace, "");
-            default: return new RuleFlag(RuleValue.NoPlace);
+                return new RuleList(RuleValue.NoPosition, values);
+            case JsonTokenType.String: return new RuleText(RuleValue.NoPosition, reader.GetString()!);
+            case JsonTokenType.Number: return new RuleText(RuleValue.NoPosition, Encoding.UTF8.GetString(reader.ValueSpan));
+            case JsonTokenType.Null: return new RuleText(RuleValue.NoPosition, "");
+            default: return new RuleFlag(RuleValue.NoPosition);
         }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class CentralSettings(
     private readonly Dictionary<string, Followed> _followed = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Results fetched for services that are being registered.</summary>
-    private readonly Dictionary<string, Followed> _asked = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, Followed> _prefetched = new(StringComparer.OrdinalIgnoreCase);
     private bool _isStarted;
 
     /// <summary>Called with the ID of a service whose central configuration has changed. Set once, before starting.</summary>
@@ -35,7 +35,7 @@ internal sealed class CentralSettings(
 
     /// <summary>Fetches the central configuration of a service that is about to be registered, unless it is already known.</summary>
     /// <returns>The error message, or null on success.</returns>
-    public async ValueTask<string?> AskAsync(NodeService service, string token)
+    public async ValueTask<string?> QueryAsync(NodeService service, string token)
     {
         if (SettingsMerge.QueryFor(service) is not { } query) return null;
         lock (_gate)
@@ -43,17 +43,17 @@ internal sealed class CentralSettings(
             if (_followed.GetValueOrDefault(service.Id) is { Settings: not null } known && known.IsFor(query, token)) return null;
         }
 
-        var asked = new Followed(service.Id, query, token);
-        RpcResult<ServiceConfigResponse> answer = await CallAsync(asked, index: 0);
-        if (answer.Error is { } error)
+        var prefetched = new Followed(service.Id, query, token);
+        RpcResult<ServiceConfigResponse> result = await CallAsync(prefetched, index: 0);
+        if (result.Error is { } error)
         {
             // As in Consul 1.10, a proxy without a destination ID can be registered during an outage. The watch retries the request.
             return service is { Kind: ServiceKinds.ConnectProxy, Proxy.DestinationServiceId: "" }
                 ? null : $"could not retrieve initial service_defaults config for service \"{service.Id}\": {error}";
         }
 
-        (asked.Settings, asked.StartIndex) = (answer.Value, answer.Meta.Index);
-        lock (_gate) _asked[service.Id] = asked;
+        (prefetched.Settings, prefetched.StartIndex) = (result.Value, result.Meta.Index);
+        lock (_gate) _prefetched[service.Id] = prefetched;
         return null;
     }
 
@@ -66,19 +66,23 @@ internal sealed class CentralSettings(
             return service;
         }
 
-        Followed? asked, followed;
+        Followed? prefetched, followed;
         lock (_gate)
         {
-            _asked.Remove(service.Id, out asked);
+            _prefetched.Remove(service.Id, out prefetched);
             followed = _followed.GetValueOrDefault(service.Id);
         }
 
         if (followed is null || !followed.IsFor(query, token))
         {
-            ServiceConfigResponse? kept = followed is null && asked is null ? store?.LoadSettings(service.Id) : followed?.Settings;
+            ServiceConfigResponse? persisted = followed is null && prefetched is null
+                ? store?.LoadSettings(service.Id)
+                : followed?.Settings;
             followed?.Stop.Cancel();
-            followed = asked is not null && asked.IsFor(query, token) ? asked : new Followed(service.Id, query, token) { Settings = kept };
-            if (asked == followed) Keep(followed);
+            followed = prefetched is not null && prefetched.IsFor(query, token)
+                ? prefetched
+                : new Followed(service.Id, query, token) { Settings = persisted };
+            if (prefetched == followed) Keep(followed);
         }
 
         lock (_gate)
@@ -101,9 +105,9 @@ internal sealed class CentralSettings(
     {
         lock (_gate)
         {
-            _asked.Remove(serviceId);
-            if (!_followed.Remove(serviceId, out Followed? gone)) return;
-            gone.Stop.Cancel();
+            _prefetched.Remove(serviceId);
+            if (!_followed.Remove(serviceId, out Followed? removed)) return;
+            removed.Stop.Cancel();
         }
 
         Try(() => store?.DeleteSettings(serviceId), serviceId);
@@ -197,9 +201,9 @@ internal sealed class CentralSettings(
         {
             change();
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            logger.SettingsNotKept(serviceId, fault.Message);
+            logger.SettingsNotPersisted(serviceId, ex.Message);
         }
     }
 

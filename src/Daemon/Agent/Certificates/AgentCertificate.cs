@@ -26,7 +26,7 @@ internal sealed class AgentCertificate(
     private static readonly TimeSpan s_maxReplaceBackoff = TimeSpan.FromSeconds(15);
 
     private readonly BackgroundTask _task = new("agent certificate renewal", time, logger);
-    private IReadOnlyList<string> _authorities = [];
+    private IReadOnlyList<string> _caCertificates = [];
     private bool _verifiesNames;
     private bool _isRestored;
     private ulong _index;
@@ -63,7 +63,7 @@ internal sealed class AgentCertificate(
 
     private async Task TakeAsync(SignedResponse signed)
     {
-        _authorities = signed.ManualCaRoots ?? [];
+        _caCertificates = signed.ManualCaRoots ?? [];
         _verifiesNames = signed.VerifyServerHostname;
         await UseAsync(signed.IssuedCert, signed.ConnectCaRoots.Roots);
         leaves.Keep(enrollment.Names with { Token = token() }, signed.IssuedCert);
@@ -74,9 +74,9 @@ internal sealed class AgentCertificate(
     private async Task UseAsync(IssuedCert certificate, IReadOnlyList<CARoot> roots)
     {
         _index = certificate.ModifyIndex;
-        var given = new AutoConfigCertificates(
-            certificate.CertPem, certificate.PrivateKeyPem, _authorities, [.. roots.Select(static root => root.RootCert)]);
-        if (await tls.TakeAsync(given, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
+        var certificates = new AutoConfigCertificates(
+            certificate.CertPem, certificate.PrivateKeyPem, _caCertificates, [.. roots.Select(static root => root.RootCert)]);
+        if (await tls.TakeAsync(certificates, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
     }
 
     /// <summary>

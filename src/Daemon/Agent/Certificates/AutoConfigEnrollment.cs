@@ -34,20 +34,20 @@ internal sealed class AutoConfigEnrollment(
     /// <summary>The <c>server_addresses</c> that the settings came from. A separate file, because Consul also reads the settings.</summary>
     private readonly LineFile _origin = OpenOrigin(config, logger);
 
-    private volatile AutoConfigResponse _given = new();
+    private volatile AutoConfigResponse _received = new();
     private IReadOnlyList<string> _moreJoinAddresses = [];
 
     /// <summary>Called with the old and the new agent token after the agent has enrolled again.</summary>
     public Func<string, string, Task>? TokenReplaced { get; set; }
 
     /// <summary>The latest settings from the servers, as a configuration source.</summary>
-    public ConfigObject Source => AutoConfigSource.Of(_given.Config, _moreJoinAddresses);
+    public ConfigObject Source => AutoConfigSource.ToConfigObject(_received.Config, _moreJoinAddresses);
 
     protected override string HostsKey => "auto_config.server_addresses";
 
     protected override IReadOnlyList<string> HostEntries => Config.AutoConfig.ServerAddresses;
 
-    private string Token => _given.Config?.Acl?.Tokens?.Agent ?? "";
+    private string Token => _received.Config?.Acl?.Tokens?.Agent ?? "";
 
     /// <summary>
     /// Returns the agent's effective configuration, using the persisted settings if available and otherwise fetching them from the servers.
@@ -55,43 +55,44 @@ internal sealed class AutoConfigEnrollment(
     /// <inheritdoc cref="Enrollment.FirstAsync" path="/exception"/>
     public async Task<LoadedConfig> ConfigureAsync(CancellationToken cancellation)
     {
-        if (_file?.Read() is { } kept && IsOfThisNode(kept.Config!))
+        if (_file?.Read() is { } persisted && IsOfThisNode(persisted.Config!))
         {
             CertificateLog.SettingsRead(Logger, _file.Path);
-            _given = kept;
-            if (!await RefreshIfServersChangedAsync(_file.Path, cancellation)) _moreJoinAddresses = FindJoinAddresses(kept.Config!);
+            _received = persisted;
+            if (!await RefreshIfServersChangedAsync(_file.Path, cancellation)) _moreJoinAddresses = FindJoinAddresses(persisted.Config!);
         }
         else
         {
-            CertificateLog.AskingForSettings(Logger);
+            CertificateLog.RequestingSettings(Logger);
             await base.FirstAsync(LoadConfiguredTls(), cancellation);
         }
 
-        if (_given.Config?.Gossip?.RetryJoinLan.All(AutoConfigSource.IsPlainAddress) == false) CertificateLog.JoinEntryIgnored(Logger);
+        if (_received.Config?.Gossip?.RetryJoinLan.All(AutoConfigSource.IsPlainAddress) == false) CertificateLog.JoinEntryIgnored(Logger);
         LoadedConfig loaded = load(Source);
         Config = loaded.Config;
         return loaded;
     }
 
     /// <summary>Returns the certificate that was issued together with the settings.</summary>
-    public override Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) => Task.FromResult(SignedOf(_given));
+    public override Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) =>
+        Task.FromResult(ToSignedResponse(_received));
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
-        KeepAsync(_given with { Certificate = certificate, CaRoots = AutoConfigRoots.Of(roots.Value, roots.Meta.Index) });
+        KeepAsync(_received with { Certificate = certificate, CaRoots = AutoConfigRoots.From(roots.Value, roots.Meta.Index) });
 
-    protected override async Task<SignedResponse?> AskAsync(
+    protected override async Task<SignedResponse?> RequestAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation)
     {
         if (await IntroTokenAsync(cancellation) is not { } intro) return null;
         var request = new AutoConfigRequest { Datacenter = Config.Node.Datacenter, Node = Config.Node.Name, Jwt = intro, Csr = csr };
-        if (await CallAsync(pool, server, InsecureMethods.Configure, request, cancellation) is not { } given) return null;
-        if (given is not { Config: not null, CaRoots: not null, Certificate: { } certificate })
+        if (await CallAsync(pool, server, InsecureMethods.Configure, request, cancellation) is not { } received) return null;
+        if (received is not { Config: not null, CaRoots: not null, Certificate: { } certificate })
             throw new ConfigException($"auto_config: the server {server} issued no certificate; set connect.enabled on the servers");
         string old = Token;
-        await KeepAsync(given with { Certificate = certificate with { PrivateKeyPem = key } });
+        await KeepAsync(received with { Certificate = certificate with { PrivateKeyPem = key } });
         await SaveOriginAsync();
         if (TokenReplaced is { } replace) await replace(old, Token);
-        return SignedOf(_given);
+        return ToSignedResponse(_received);
     }
 
     /// <summary>
@@ -146,7 +147,7 @@ internal sealed class AutoConfigEnrollment(
 
     private static LineFile OpenOrigin(AgentConfig config, ILogger logger) => new(
         config.Node.DevMode ? null : Path.Combine(config.Node.DataDir, "auto-config-servers"),
-        (path, ex) => CertificateLog.SettingsNotKept(logger, GoErrors.File("open", path, ex)));
+        (path, ex) => CertificateLog.SettingsNotPersisted(logger, GoErrors.File("open", path, ex)));
 
     /// <summary>The addresses without cloud auto-join strings, whose credentials must not be written to disk.</summary>
     private string[] PlainAddresses() => [.. Config.AutoConfig.ServerAddresses.Where(static text => !Secrets.HasJoinSettings(text))];
@@ -162,10 +163,10 @@ internal sealed class AutoConfigEnrollment(
     /// <summary>
     /// Returns whether the persisted data belongs to this node. The token and certificate are useless if the agent has been renamed.
     /// </summary>
-    private bool IsOfThisNode(AutoConfigValues kept)
+    private bool IsOfThisNode(AutoConfigValues persisted)
     {
-        AgentConfig with = load(AutoConfigSource.Of(kept)).Config;
-        return with.Node.Name == kept.NodeName && with.Node.Datacenter == kept.Datacenter;
+        AgentConfig with = load(AutoConfigSource.ToConfigObject(persisted)).Config;
+        return with.Node.Name == persisted.NodeName && with.Node.Datacenter == persisted.Datacenter;
     }
 
     /// <summary>Returns the intro token, or logs the error and returns null. The token file may not have been provisioned yet.</summary>
@@ -179,18 +180,18 @@ internal sealed class AutoConfigEnrollment(
         return null;
     }
 
-    private async Task KeepAsync(AutoConfigResponse given)
+    private async Task KeepAsync(AutoConfigResponse received)
     {
-        _given = given;
+        _received = received;
         // Replies arrive on connection threads, which must not block on disk I/O.
-        if (await _files.RunAsync(() => _file?.Write(given)) is { } fault) CertificateLog.SettingsNotKept(Logger, fault);
+        if (await _files.RunAsync(() => _file?.Write(received)) is { } error) CertificateLog.SettingsNotPersisted(Logger, error);
     }
 
-    private static SignedResponse SignedOf(AutoConfigResponse given) => new()
+    private static SignedResponse ToSignedResponse(AutoConfigResponse received) => new()
     {
-        IssuedCert = given.Certificate!,
-        ConnectCaRoots = new IndexedCARoots(given.CaRoots!.ActiveRootId, given.CaRoots.TrustDomain, given.CaRoots.Roots),
-        ManualCaRoots = given.ExtraCaCertificates,
-        VerifyServerHostname = given.Config?.Tls?.VerifyServerHostname ?? false,
+        IssuedCert = received.Certificate!,
+        ConnectCaRoots = new IndexedCARoots(received.CaRoots!.ActiveRootId, received.CaRoots.TrustDomain, received.CaRoots.Roots),
+        ManualCaRoots = received.ExtraCaCertificates,
+        VerifyServerHostname = received.Config?.Tls?.VerifyServerHostname ?? false,
     };
 }

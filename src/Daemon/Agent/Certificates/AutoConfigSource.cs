@@ -14,15 +14,16 @@ internal static class AutoConfigSource
     public static bool IsPlainAddress(string entry) => !Secrets.HasJoinSettings(entry) && !entry.Contains("{{", StringComparison.Ordinal);
 
     /// <param name="moreJoinAddresses">Addresses to join in addition to those that the servers sent.</param>
-    public static ConfigObject Of(AutoConfigValues? given, IReadOnlyList<string>? moreJoinAddresses = null)
+    public static ConfigObject ToConfigObject(AutoConfigValues? received, IReadOnlyList<string>? moreJoinAddresses = null)
     {
         var source = new ConfigObject();
-        if (given is null) return source;
-        source["datacenter"] = given.Datacenter;
-        source["primary_datacenter"] = given.PrimaryDatacenter;
-        source["node_name"] = given.NodeName;
-        source["retry_join"] = new List<object?>((given.Gossip?.RetryJoinLan ?? []).Where(IsPlainAddress).Union(moreJoinAddresses ?? []));
-        if (given.Acl is { } acl)
+        if (received is null) return source;
+        source["datacenter"] = received.Datacenter;
+        source["primary_datacenter"] = received.PrimaryDatacenter;
+        source["node_name"] = received.NodeName;
+        source["retry_join"] = new List<object?>(
+            (received.Gossip?.RetryJoinLan ?? []).Where(IsPlainAddress).Union(moreJoinAddresses ?? []));
+        if (received.Acl is { } acl)
         {
             source["acl"] = new ConfigObject
             {
@@ -37,14 +38,14 @@ internal static class AutoConfigSource
             };
         }
 
-        if (given.Gossip?.Encryption is { } encryption)
+        if (received.Gossip?.Encryption is { } encryption)
         {
             source["encrypt"] = encryption.Key;
             source["encrypt_verify_incoming"] = encryption.VerifyIncoming;
             source["encrypt_verify_outgoing"] = encryption.VerifyOutgoing;
         }
 
-        if (given.Tls is { } tls)
+        if (received.Tls is { } tls)
         {
             source["verify_outgoing"] = tls.VerifyOutgoing;
             source["verify_server_hostname"] = tls.VerifyServerHostname;

@@ -67,7 +67,7 @@ internal sealed class AutoEncryptEnrollment(
         return hosts;
     }
 
-    protected override async Task<SignedResponse?> AskAsync(
+    protected override async Task<SignedResponse?> RequestAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation)
     {
         var request = new CASignRequest { Datacenter = Config.Node.Datacenter, Csr = csr, Token = token() };
@@ -82,7 +82,7 @@ internal sealed class AutoEncryptEnrollment(
                 Tls = new AutoConfigTls { VerifyServerHostname = signed.VerifyServerHostname },
             },
             Certificate = signed.IssuedCert,
-            CaRoots = AutoConfigRoots.Of(IndexedCARoots.None, 0),
+            CaRoots = AutoConfigRoots.From(IndexedCARoots.None, 0),
             ExtraCaCertificates = signed.ManualCaRoots ?? [],
         });
         return signed;

@@ -7,10 +7,10 @@ internal sealed class CachedLeaf
 {
     private (Task<RpcResult<IssuedCert>> Task, string Token)? _fetch;
 
-    /// <summary>Guards <c>Life</c>, <c>Waiting</c> and the in-flight fetch.</summary>
+    /// <summary>Guards <c>Renewal</c>, <c>Waiting</c> and the in-flight fetch.</summary>
     public Lock Gate { get; } = new();
 
-    public LeafLife Life { get; } = new();
+    public LeafRenewal Renewal { get; } = new();
 
     /// <summary>Number of requests blocking for a newer certificate. These requests drive its timely renewal.</summary>
     public int Waiting { get; set; }

@@ -21,7 +21,7 @@ internal abstract class Enrollment(
     string kind, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, AgentConfig config, IServerDiscovery discovery,
     TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(10);
 
     /// <summary>The names and addresses that the certificate is requested for.</summary>
     public LeafRequest Names => new()
@@ -43,7 +43,7 @@ internal abstract class Enrollment(
     /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
     /// <exception cref="ConfigException">A server's reply is unusable, and retrying would not help.</exception>
     public virtual Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) =>
-        RetryAsync(tls, static () => null, s_pauseMax, cancellation);
+        RetryAsync(tls, static () => null, s_backoffMax, cancellation);
 
     /// <summary>Returns a certificate from the previous run to use until the servers issue a new one, or null if there is none.</summary>
     public virtual Task<SignedResponse?> RestoreAsync() => Task.FromResult<SignedResponse?>(null);
@@ -55,13 +55,13 @@ internal abstract class Enrollment(
         TlsContext tls, Func<IPEndPoint?> known, TimeSpan maxBackoff, CancellationToken cancellation)
     {
         var backoff = new Backoff(TimeSpan.FromSeconds(1), maxBackoff);
-        TimeSpan pause = TimeSpan.Zero;
+        TimeSpan delay = TimeSpan.Zero;
         while (true)
         {
             if (await TryAsync(tls, known(), cancellation) is { } signed) return signed;
-            CertificateLog.WillRetry(logger, kind, pause);
-            await Task.Delay(pause * (1 + (Random.Shared.NextDouble() / 4)), time, cancellation);
-            pause = backoff.Next();
+            CertificateLog.WillRetry(logger, kind, delay);
+            await Task.Delay(delay * (1 + (Random.Shared.NextDouble() / 4)), time, cancellation);
+            delay = backoff.Next();
         }
     }
 
@@ -78,17 +78,17 @@ internal abstract class Enrollment(
         IReadOnlyList<string> hosts = ToRpcAddresses(await discovery.ExpandAsync(kind, HostEntries, logger, cancellation));
         foreach (ResolvedJoin found in await new JoinAddresses(() => Config.Ports.Server).ResolveAsync(hosts, cancellation))
         {
-            if (found.Fault is { } fault) CertificateLog.NotResolved(logger, fault);
+            if (found.Error is { } error) CertificateLog.NotResolved(logger, error);
             servers.AddRange(found.Addresses.Select(static one => one.Address));
         }
 
         if (servers.Count == 0) CertificateLog.NoServers(logger, kind, HostsKey);
         using var timers = new TimerWheel(time);
-        var dialer = new RpcDialer(OwnDialer.Create(Config, tls, Network));
+        var dialer = new RpcDialer(ServerDialers.Create(Config, tls, Network));
         await using var pool = new RpcPool(dialer, new RpcPoolSettings { Datacenter = datacenter }, timers, logger);
         foreach (IPEndPoint server in servers.Distinct())
         {
-            if (await AskAsync(pool, server, csr, key.Export(), cancellation) is { } signed) return signed;
+            if (await RequestAsync(pool, server, csr, key.Export(), cancellation) is { } signed) return signed;
         }
 
         return null;
@@ -108,7 +108,7 @@ internal abstract class Enrollment(
 
     /// <summary>Requests a certificate from one server. On failure, logs the error and returns null.</summary>
     /// <param name="key">The private key, which is attached to the result and never sent to the server.</param>
-    protected abstract Task<SignedResponse?> AskAsync(
+    protected abstract Task<SignedResponse?> RequestAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation);
 
     /// <summary>Sends an RPC to one server. On failure, logs the error and returns null.</summary>

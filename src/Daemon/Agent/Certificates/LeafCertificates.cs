@@ -19,9 +19,9 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
 
     /// <summary>How long a certificate stays cached after its last request.</summary>
-    private static readonly TimeSpan s_kept = TimeSpan.FromHours(72);
+    private static readonly TimeSpan s_retention = TimeSpan.FromHours(72);
 
-    private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_errorBackoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _leaves = new(StringComparer.Ordinal);
@@ -31,17 +31,17 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     public async ValueTask<CacheResult<IssuedCert>> GetAsync(LeafRequest request)
     {
         CachedLeaf leaf = await OpenAuthorizedAsync(request);
-        CacheResult<IssuedCert> answer = await ReadAsync(leaf, request);
-        if (request.MinIndex == 0 || answer.Result.Error is not null) return answer;
+        CacheResult<IssuedCert> result = await ReadAsync(leaf, request);
+        if (request.MinIndex == 0 || result.Result.Error is not null) return result;
         CachedLeaf current = await OpenAuthorizedAsync(request);
-        return current == leaf ? answer : await ReadAsync(current, request with { MinIndex = 0 });
+        return current == leaf ? result : await ReadAsync(current, request with { MinIndex = 0 });
     }
 
     /// <summary>Adds a certificate that was obtained elsewhere, so that it is renewed like the others.</summary>
     public void Keep(LeafRequest request, IssuedCert certificate)
     {
         CachedLeaf leaf = Open(request.Key).Leaf;
-        lock (leaf.Gate) leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
+        lock (leaf.Gate) leaf.Renewal.Accept(certificate, GetCaId(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
     }
 
     /// <summary>
@@ -70,8 +70,8 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         lock (leaf.Gate)
         {
             // A blocking request keeps the certificate up to date, so it need not be checked again.
-            if (!waits && leaf is { Waiting: > 0, Life.Certificate: { } present })
-                return new CacheResult<IssuedCert>(present, IsHit: true, time.GetUtcNow() - leaf.Life.FetchedAt);
+            if (!waits && leaf is { Waiting: > 0, Renewal.Certificate: { } present })
+                return new CacheResult<IssuedCert>(present, IsHit: true, time.GetUtcNow() - leaf.Renewal.FetchedAt);
             if (waits) leaf.Waiting++;
         }
 
@@ -93,18 +93,18 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         long start = time.GetTimestamp();
         TimeSpan limit = request.Wait > TimeSpan.Zero && request.Wait < s_longestWait ? request.Wait : s_longestWait;
         ulong seen = 0;
-        TimeSpan pause = TimeSpan.Zero;
+        TimeSpan delay = TimeSpan.Zero;
         while (true)
         {
-            RpcResult<IndexedCARoots> roots = await RootsAsync(request, seen, pause);
+            RpcResult<IndexedCARoots> roots = await RootsAsync(request, seen, delay);
             IssuedCert? present;
             DateTimeOffset due;
             DateTimeOffset now = time.GetUtcNow();
             lock (leaf.Gate)
             {
-                present = leaf.Life.Certificate;
+                present = leaf.Renewal.Certificate;
                 string authority = roots.Error is null ? roots.Value.FindActive()?.SigningKeyId ?? "" : "";
-                due = leaf.Life.DueAt(authority, now, Random.Shared.NextDouble(), atOnce: request.MinIndex == 0);
+                due = leaf.Renewal.DueAt(authority, now, Random.Shared.NextDouble(), atOnce: request.MinIndex == 0);
             }
 
             if (roots.Error is { } unknown && present is null) return RpcResult<IssuedCert>.Fail(unknown);
@@ -113,16 +113,16 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
                 RpcResult<IssuedCert> signed =
                     await leaf.FetchAsync(request.Token, () => SignAsync(leaf, request, roots.Value.TrustDomain));
                 if (signed.Error is null || present is null || !MayStay(signed.Error, present)) return signed;
-                due = now + s_pauseAfterError;
+                due = now + s_errorBackoff;
             }
 
             TimeSpan left = limit - time.GetElapsedTime(start);
-            bool isNews = present!.ModifyIndex > request.MinIndex;
-            if (isNews || left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return present;
-            if (roots.Error is not null) await time.SleepAsync(s_pauseAfterError, request.Cancellation);
+            bool isNew = present!.ModifyIndex > request.MinIndex;
+            if (isNew || left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return present;
+            if (roots.Error is not null) await time.SleepAsync(s_errorBackoff, request.Cancellation);
             seen = roots.Error is null ? roots.Meta.Index : 0;
-            pause = due - now < left ? due - now : left;
-            if (pause < TimeSpan.FromMilliseconds(1)) pause = TimeSpan.FromMilliseconds(1);
+            delay = due - now < left ? due - now : left;
+            if (delay < TimeSpan.FromMilliseconds(1)) delay = TimeSpan.FromMilliseconds(1);
         }
     }
 
@@ -145,15 +145,15 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     private async Task<RpcResult<IssuedCert>> SignAsync(CachedLeaf leaf, LeafRequest request, string trustDomain)
     {
-        string asked = request.Datacenter.Length > 0 ? request.Datacenter : datacenter;
+        string requested = request.Datacenter.Length > 0 ? request.Datacenter : datacenter;
         SpiffeId id = request.Node.Length > 0
-            ? new SpiffeAgent(trustDomain, asked, request.Node) : new SpiffeService(trustDomain, asked, request.Service);
+            ? new SpiffeAgent(trustDomain, requested, request.Node) : new SpiffeService(trustDomain, requested, request.Service);
         try
         {
             using SigningKey key = SigningKey.Create();
             var call = new CASignRequest
             {
-                Datacenter = asked,
+                Datacenter = requested,
                 Csr = SigningRequest.Create(id, key, request.DnsNames, request.Addresses),
                 Token = request.Token,
             };
@@ -163,22 +163,22 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
                 if (signed.Error is null)
                 {
                     IssuedCert certificate = signed.Value with { PrivateKeyPem = key.Export() };
-                    leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
+                    leaf.Renewal.Accept(certificate, GetCaId(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
                     return certificate;
                 }
 
                 if (ConnectCaMethods.IsRateLimited(signed.Error))
-                    leaf.Life.PutOff(time.GetUtcNow(), Random.Shared.NextDouble());
+                    leaf.Renewal.PutOff(time.GetUtcNow(), Random.Shared.NextDouble());
                 return signed;
             }
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return RpcResult<IssuedCert>.Fail(fault.Message);
+            return RpcResult<IssuedCert>.Fail(ex.Message);
         }
     }
 
-    private static string AuthorityOf(IssuedCert issued)
+    private static string GetCaId(IssuedCert issued)
     {
         using X509Certificate2 certificate = CertificateText.Read(issued.CertPem);
         return CertificateText.AuthorityKeyId(certificate);
@@ -192,7 +192,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         {
             if (now - _cleanedAt > TimeSpan.FromHours(1))
             {
-                foreach ((string old, _) in _leaves.Where(one => now - one.Value.RequestedAt > s_kept).ToArray()) _leaves.Remove(old);
+                foreach ((string old, _) in _leaves.Where(one => now - one.Value.RequestedAt > s_retention).ToArray()) _leaves.Remove(old);
                 _cleanedAt = now;
             }
 

@@ -15,8 +15,8 @@ internal static partial class CertificateLog
     [LoggerMessage(6422, LogLevel.Error, "no {Kind} server addresses available for use; set {Key}")]
     public static partial void NoServers(ILogger logger, string kind, string key);
 
-    [LoggerMessage(6423, LogLevel.Error, "No servers successfully responded to the {Kind} request: retry_in={Pause}")]
-    public static partial void WillRetry(ILogger logger, string kind, TimeSpan pause);
+    [LoggerMessage(6423, LogLevel.Error, "No servers successfully responded to the {Kind} request: retry_in={Delay}")]
+    public static partial void WillRetry(ILogger logger, string kind, TimeSpan delay);
 
     [LoggerMessage(6424, LogLevel.Error, "cannot use the certificate issued by the servers: error=\"{Error}\"")]
     public static partial void NotUsable(ILogger logger, string error);
@@ -31,7 +31,7 @@ internal static partial class CertificateLog
     public static partial void NotRenewed(ILogger logger, string error);
 
     [LoggerMessage(6428, LogLevel.Information, "retrieving initial agent auto configuration remotely")]
-    public static partial void AskingForSettings(ILogger logger);
+    public static partial void RequestingSettings(ILogger logger);
 
     [LoggerMessage(6429, LogLevel.Information, "read persisted configuration: path={Path}")]
     public static partial void SettingsRead(ILogger logger, string path);
@@ -40,7 +40,7 @@ internal static partial class CertificateLog
     public static partial void NoIntroToken(ILogger logger, string error);
 
     [LoggerMessage(6431, LogLevel.Error, "failed to write auto-config data; the next start may need an intro token: error=\"{Error}\"")]
-    public static partial void SettingsNotKept(ILogger logger, string error);
+    public static partial void SettingsNotPersisted(ILogger logger, string error);
 
     [LoggerMessage(6432, LogLevel.Information, "using the persisted certificate until a server issues a new one: path={Path}")]
     public static partial void Restored(ILogger logger, string path);

@@ -8,6 +8,6 @@ internal static class MeshRoots
 {
     /// <summary>Returns the cached roots if they satisfy the request, otherwise waits for the next result.</summary>
     public static async ValueTask<RpcResult<IndexedCARoots>> RootsAsync(this AgentCache cache, DcSpecificRequest request) =>
-        cache.TryGet(CacheTypes.ConnectCaRoots, request, out CacheResult<IndexedCARoots> kept)
-            ? kept.Result : (await cache.WaitAsync(CacheTypes.ConnectCaRoots, request)).Result;
+        cache.TryGet(CacheTypes.ConnectCaRoots, request, out CacheResult<IndexedCARoots> cached)
+            ? cached.Result : (await cache.WaitAsync(CacheTypes.ConnectCaRoots, request)).Result;
 }

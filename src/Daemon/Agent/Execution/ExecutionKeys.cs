@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Agent.Execution;
 
 /// <summary>The keys through which the sender and the agents of one remote execution communicate.</summary>
 /// <param name="token">The agent token.</param>
-internal sealed class ExecutionKeys(RpcServices services, string datacenter, string node, string token, ExecutionOrder order)
+internal sealed class ExecutionKeys(RpcServices services, string datacenter, string node, string token, ExecutionEvent order)
 {
     /// <summary>The key of the job spec, under the session prefix.</summary>
     public const string Job = "job";

@@ -32,7 +32,7 @@ internal sealed class ExecutionOutput(TimeSpan wait, Func<byte[], Task<bool>> wr
         {
             Task<int> reading = source.ReadAsync(_piece.AsMemory(_end), stop).AsTask();
             long readAt = Stopwatch.GetTimestamp();
-            while (!reading.IsCompleted) await AttendAsync(reading, readAt).ConfigureAwait(false);
+            while (!reading.IsCompleted) await WaitAndFlushAsync(reading, readAt).ConfigureAwait(false);
             int count = await reading.ConfigureAwait(false);
             _end += count;
             if (count == 0 || _end == PieceMax)
@@ -46,7 +46,7 @@ internal sealed class ExecutionOutput(TimeSpan wait, Func<byte[], Task<bool>> wr
     }
 
     /// <summary>Waits for more output until a partial chunk or a keep-alive is due, and then sends it.</summary>
-    private async Task AttendAsync(Task reading, long readAt)
+    private async Task WaitAndFlushAsync(Task reading, long readAt)
     {
         TimeSpan untilSign = _wait - Stopwatch.GetElapsedTime(_sentAt);
         TimeSpan untilPiece = _end > _start ? IdleMax - Stopwatch.GetElapsedTime(readAt) : TimeSpan.MaxValue;

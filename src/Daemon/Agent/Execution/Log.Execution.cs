@@ -12,7 +12,7 @@ internal static partial class ExecutionLog
     public static partial void UndecodableOrder(ILogger logger, string error);
 
     [LoggerMessage(5662, LogLevel.Debug, "trying consistent fetch of remote exec job spec")]
-    public static partial void AskingLeader(ILogger logger);
+    public static partial void QueryingLeader(ILogger logger);
 
     [LoggerMessage(5663, LogLevel.Error, "failed to get remote exec job: error={Error}")]
     public static partial void JobUnreadable(ILogger logger, string error);
@@ -45,5 +45,5 @@ internal static partial class ExecutionLog
     public static partial void NotEnded(ILogger logger, string error);
 
     [LoggerMessage(5673, LogLevel.Error, "remote exec failed unexpectedly: id={Id}")]
-    public static partial void Broken(ILogger logger, Exception fault, string id);
+    public static partial void Broken(ILogger logger, Exception ex, string id);
 }

@@ -19,7 +19,7 @@ internal sealed class RemoteExecution(
     string datacenter, string node, RpcServices services, TokenStore tokens, ScriptLauncher scripts, ILogger logger) : IAsyncDisposable
 {
     /// <summary>The exit code that reports an agent-side error to the sender.</summary>
-    private const int AgentFault = 255;
+    private const int AgentErrorCode = 255;
 
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _running = [];
@@ -62,7 +62,7 @@ internal sealed class RemoteExecution(
         try
         {
             ExecutionLog.Received(logger, fired.Id);
-            if (ExecutionOrder.Decode(fired.Payload, out string error) is not { } order)
+            if (ExecutionEvent.Decode(fired.Payload, out string error) is not { } order)
             {
                 ExecutionLog.UndecodableOrder(logger, error);
                 return;
@@ -70,9 +70,9 @@ internal sealed class RemoteExecution(
 
             var own = new ExecutionKeys(services, datacenter, node, tokens.Agent, order);
             if (await ReadJobAsync(own).ConfigureAwait(false) is not { } job) return;
-            if (await own.WriteAsync(ExecutionKeys.Acknowledgement, [], _stop.Token).ConfigureAwait(false) is { } refused)
+            if (await own.WriteAsync(ExecutionKeys.Acknowledgement, [], _stop.Token).ConfigureAwait(false) is { } rejection)
             {
-                ExecutionLog.NotAcknowledged(logger, refused);
+                ExecutionLog.NotAcknowledged(logger, rejection);
                 return;
             }
 
@@ -82,9 +82,9 @@ internal sealed class RemoteExecution(
         {
             // The agent is shutting down, which stops the command; the sender receives no more keep-alives.
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
-            ExecutionLog.Broken(logger, fault, fired.Id);
+            ExecutionLog.Broken(logger, ex, fired.Id);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class RemoteExecution(
         RpcResult<DirEntry?> read = await own.ReadJobAsync(stale: true, _stop.Token).ConfigureAwait(false);
         if (read is { Error: null, Value: null })
         {
-            ExecutionLog.AskingLeader(logger);
+            ExecutionLog.QueryingLeader(logger);
             read = await own.ReadJobAsync(stale: false, _stop.Token).ConfigureAwait(false);
         }
 
@@ -128,10 +128,10 @@ internal sealed class RemoteExecution(
                 job.Args.Count > 0 ? job.Args : PlatformShell.Command(script, Environment.GetEnvironmentVariable("SHELL")),
                 GoDuration.ToTimeSpan(job.WaitNs), own).ConfigureAwait(false);
         }
-        catch (Exception fault) when (file is null && fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (file is null && ex is IOException or UnauthorizedAccessException)
         {
-            ExecutionLog.NoScriptFile(logger, fault.Message);
-            return AgentFault;
+            ExecutionLog.NoScriptFile(logger, ex.Message);
+            return AgentErrorCode;
         }
         finally
         {
@@ -141,13 +141,13 @@ internal sealed class RemoteExecution(
 
     private async Task<int?> ExecuteAsync(IReadOnlyList<string> args, TimeSpan wait, ExecutionKeys own)
     {
-        using IDisposable place = await scripts.TakePlaceAsync(_stop.Token).ConfigureAwait(false);
+        using IDisposable slot = await scripts.AcquireSlotAsync(_stop.Token).ConfigureAwait(false);
         (ChildProcess? started, string error) = await scripts.StartAsync(
-            new ScriptCommand(args), fault => ExecutionLog.NotEnded(logger, fault), _stop.Token).ConfigureAwait(false);
+            new ScriptCommand(args), problem => ExecutionLog.NotEnded(logger, problem), _stop.Token).ConfigureAwait(false);
         if (started is null)
         {
             ExecutionLog.NotStarted(logger, error);
-            return AgentFault;
+            return AgentErrorCode;
         }
 
         using ChildProcess child = started;
@@ -155,9 +155,9 @@ internal sealed class RemoteExecution(
         var output = new ExecutionOutput(wait, async piece =>
         {
             string name = $"{ExecutionKeys.Output}/{(pieces++).ToString("x5", CultureInfo.InvariantCulture)}";
-            if (await own.WriteAsync(name, piece, _stop.Token).ConfigureAwait(false) is not { } refused) return true;
-            ExecutionLog.OutputNotWritten(logger, refused);
-            await WriteExitAsync(own, AgentFault).ConfigureAwait(false);
+            if (await own.WriteAsync(name, piece, _stop.Token).ConfigureAwait(false) is not { } rejection) return true;
+            ExecutionLog.OutputNotWritten(logger, rejection);
+            await WriteExitAsync(own, AgentErrorCode).ConfigureAwait(false);
             return false;
         });
         bool sent = await output.SendAsync(child.Output, _stop.Token).ConfigureAwait(false);
@@ -168,7 +168,7 @@ internal sealed class RemoteExecution(
     private async Task WriteExitAsync(ExecutionKeys own, int code)
     {
         byte[] text = Encoding.ASCII.GetBytes(code.ToString(CultureInfo.InvariantCulture));
-        if (await own.WriteAsync(ExecutionKeys.Exit, text, _stop.Token).ConfigureAwait(false) is { } refused)
-            ExecutionLog.ExitNotWritten(logger, refused);
+        if (await own.WriteAsync(ExecutionKeys.Exit, text, _stop.Token).ConfigureAwait(false) is { } rejection)
+            ExecutionLog.ExitNotWritten(logger, rejection);
     }
 }

@@ -15,7 +15,7 @@ internal abstract class LocalEntry
     public bool InSync { get; private set; }
 
     /// <summary>The error with which the servers rejected this entry, or null.</summary>
-    public string? Refusal { get; private set; }
+    public string? Rejection { get; private set; }
 
     /// <summary>
     /// True if the entry was removed locally. It is retained with its token until the servers confirm the deregistration.
@@ -26,20 +26,20 @@ internal abstract class LocalEntry
     /// True if the entry was removed while in sync and the removal has not been synced yet. Re-adding the same content, as a reload does,
     /// then needs no sync.
     /// </summary>
-    public bool Untold { get; set; }
+    public bool IsRemovalPending { get; set; }
 
     /// <summary>Incremented on each change, so that syncing an older version does not mark a newer version as in sync.</summary>
     public long Revision { get; set; }
 
     /// <summary>Whether the catalog still has this entry's content.</summary>
-    public bool Mirrored => Deleted ? Untold : InSync && Refusal is null;
+    public bool Mirrored => Deleted ? IsRemovalPending : InSync && Rejection is null;
 
     /// <summary>Marks the entry for removal.</summary>
     public void Delete()
     {
-        Untold = Mirrored;
+        IsRemovalPending = Mirrored;
         InSync = false;
-        Refusal = null;
+        Rejection = null;
         Deleted = true;
         Revision++;
     }
@@ -48,7 +48,7 @@ internal abstract class LocalEntry
     public virtual void Settle()
     {
         InSync = true;
-        Refusal = null;
+        Rejection = null;
     }
 
     /// <summary>Marks the entry for sync. The last rejection is retained, so that the same error is not logged again.</summary>
@@ -62,11 +62,11 @@ internal abstract class LocalEntry
 
     /// <summary>Records a rejection by the servers. The entry is not sent again until it changes or the next full sync runs.</summary>
     /// <returns>False when the error is the same as before.</returns>
-    public bool Refuse(string error)
+    public bool Reject(string error)
     {
-        bool isNew = Refusal != error;
+        bool isNew = Rejection != error;
         InSync = true;
-        Refusal = error;
+        Rejection = error;
         return isNew;
     }
 
@@ -76,7 +76,7 @@ internal abstract class LocalEntry
     public void Continue(LocalEntry old)
     {
         if (old.Mirrored) Settle();
-        else if (!old.Deleted) Refusal = old.Refusal;
+        else if (!old.Deleted) Rejection = old.Rejection;
     }
 }
 

@@ -81,19 +81,19 @@ internal sealed partial class LocalState
     }
 
     /// <summary>Returns the pending sync work for a service. Checks that use the same token are sent in the same request.</summary>
-    /// <param name="tokenOf">Selects an operation's token, given the token that the item was registered with.</param>
-    public SyncWork? ServiceWork(string id, Func<SyncAction, string, string> tokenOf)
+    /// <param name="getToken">Selects an operation's token, given the token that the item was registered with.</param>
+    public SyncWork? ServiceWork(string id, Func<SyncAction, string, string> getToken)
     {
         lock (_gate)
         {
             if (_held || !_services.TryGetValue(id, out ServiceEntry? entry)) return null;
-            if (Settled(id, entry, tokenOf, isCheck: false) is { } work) return work;
-            string token = tokenOf(SyncAction.Register, entry.Token);
+            if (Settled(id, entry, getToken, isCheck: false) is { } work) return work;
+            string token = getToken(SyncAction.Register, entry.Token);
             var checks = new List<PendingCheck>();
             foreach (CheckEntry check in _checks.Values)
             {
                 if (check is not { Deleted: false, InSync: false, Check: { } record } || !IsOf(record, id)) continue;
-                if (tokenOf(SyncAction.Register, check.Token) == token) checks.Add(new(record, check.Revision));
+                if (getToken(SyncAction.Register, check.Token) == token) checks.Add(new(record, check.Revision));
             }
 
             return new(SyncAction.Register, IsCheck: false, id, token, entry.Revision, entry.Service, checks);
@@ -104,15 +104,15 @@ internal sealed partial class LocalState
     /// Returns the pending sync work for a check. The service is not included: the catalog may have different tags for it, or may reject it
     /// while keeping an earlier version, which must not stay healthy while its check fails.
     /// </summary>
-    public SyncWork? CheckWork(string id, Func<SyncAction, string, string> tokenOf)
+    public SyncWork? CheckWork(string id, Func<SyncAction, string, string> getToken)
     {
         lock (_gate)
         {
             if (_held || !_checks.TryGetValue(id, out CheckEntry? entry)) return null;
-            if (Settled(id, entry, tokenOf, isCheck: true) is { } work) return work;
+            if (Settled(id, entry, getToken, isCheck: true) is { } work) return work;
             CancelDeferral(entry);
             return new(
-                SyncAction.Register, IsCheck: true, id, tokenOf(SyncAction.Register, entry.Token), entry.Revision, null,
+                SyncAction.Register, IsCheck: true, id, getToken(SyncAction.Register, entry.Token), entry.Revision, null,
                 [new(entry.Check!, entry.Revision)]);
         }
     }
@@ -123,7 +123,7 @@ internal sealed partial class LocalState
     {
         lock (_gate)
         {
-            if (Live(check.Checks[0].Check.ServiceId) is not { Refusal: null } entry) return null;
+            if (Live(check.Checks[0].Check.ServiceId) is not { Rejection: null } entry) return null;
             entry.Unsettle();
             return entry.Service!.Id;
         }
@@ -151,37 +151,37 @@ internal sealed partial class LocalState
     }
 
     /// <summary>Records that the servers accepted a registration with this node metadata.</summary>
-    public void NodeSynced(in LocalNode told)
+    public void NodeSynced(in LocalNode node)
     {
         lock (_gate)
         {
-            if (!told.InSync && _node.Revision == told.Revision) _node.Settle();
+            if (!node.InSync && _node.Revision == node.Revision) _node.Settle();
         }
     }
 
     /// <summary>Records that the servers rejected this node metadata. Returns false if the error is the same as before.</summary>
-    public bool NodeRefused(in LocalNode told, string error)
+    public bool RecordNodeRejection(in LocalNode node, string error)
     {
-        lock (_gate) return _node.Revision == told.Revision && _node.Refuse(error);
+        lock (_gate) return _node.Revision == node.Revision && _node.Reject(error);
     }
 
     /// <summary>
     /// Returns the items that the servers rejected, keyed as <c>node</c>, <c>service ID</c> or <c>check ID</c>, with their errors.
     /// </summary>
-    public List<KeyValuePair<string, string>> Refusals()
+    public List<KeyValuePair<string, string>> Rejections()
     {
         List<KeyValuePair<string, string>> found = [];
         lock (_gate)
         {
-            if (_node.Refusal is not null) found.Add(new("node", _node.Refusal));
+            if (_node.Rejection is not null) found.Add(new("node", _node.Rejection));
             foreach ((string id, ServiceEntry entry) in _services)
             {
-                if (entry.Refusal is not null) found.Add(new($"service {id}", entry.Refusal));
+                if (entry.Rejection is not null) found.Add(new($"service {id}", entry.Rejection));
             }
 
             foreach ((string id, CheckEntry entry) in _checks)
             {
-                if (entry.Refusal is not null) found.Add(new($"check {id}", entry.Refusal));
+                if (entry.Rejection is not null) found.Add(new($"check {id}", entry.Rejection));
             }
         }
 
@@ -205,17 +205,17 @@ internal sealed partial class LocalState
     /// Whether to mark the checks sent with a service as rejected too, so that they are not retried individually.
     /// </param>
     /// <returns>False when the error is the same as before.</returns>
-    public bool Refused(SyncWork work, string error, bool withChecks)
+    public bool RecordRejection(SyncWork work, string error, bool withChecks)
     {
         lock (_gate)
         {
-            if (work.IsCheck) return Unchanged(_checks, work.Id, work.Revision)?.Refuse(error) ?? false;
+            if (work.IsCheck) return Unchanged(_checks, work.Id, work.Revision)?.Reject(error) ?? false;
             if (withChecks)
             {
-                foreach ((HealthCheck check, long revision) in work.Checks) Unchanged(_checks, check.CheckId, revision)?.Refuse(error);
+                foreach ((HealthCheck check, long revision) in work.Checks) Unchanged(_checks, check.CheckId, revision)?.Reject(error);
             }
 
-            return Unchanged(_services, work.Id, work.Revision)?.Refuse(error) ?? false;
+            return Unchanged(_services, work.Id, work.Revision)?.Reject(error) ?? false;
         }
     }
 
@@ -240,12 +240,12 @@ internal sealed partial class LocalState
     }
 
     /// <summary>Returns the work for an entry that is in sync or must be deregistered, or null if it must be registered.</summary>
-    private static SyncWork? Settled(string id, LocalEntry entry, Func<SyncAction, string, string> tokenOf, bool isCheck)
+    private static SyncWork? Settled(string id, LocalEntry entry, Func<SyncAction, string, string> getToken, bool isCheck)
     {
         if (entry.InSync) return new SyncWork(SyncAction.None, isCheck, id, "", entry.Revision, null, []);
         if (!entry.Deleted) return null;
-        entry.Untold = false;
-        return new SyncWork(SyncAction.Deregister, isCheck, id, tokenOf(SyncAction.Deregister, entry.Token), entry.Revision, null, []);
+        entry.IsRemovalPending = false;
+        return new SyncWork(SyncAction.Deregister, isCheck, id, getToken(SyncAction.Deregister, entry.Token), entry.Revision, null, []);
     }
 
     private static T? Unchanged<T>(Dictionary<string, T> entries, string id, long revision)

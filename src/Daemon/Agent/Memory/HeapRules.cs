@@ -76,7 +76,7 @@ internal sealed class HeapRules
     private bool _hasCollected;
 
     /// <param name="elapsed">Time since the previous check.</param>
-    public HeapAction Look(HeapState heap, TimeSpan elapsed)
+    public HeapAction Evaluate(HeapState heap, TimeSpan elapsed)
     {
         _baseline = Math.Min(_baseline, heap.Committed);
         HeapAction action = Decide(heap, elapsed);
@@ -97,15 +97,15 @@ internal sealed class HeapRules
         _fullCollections = heap.FullCollections;
         if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return TrimWhenIdle(heap.Allocated);
         long waste = heap.Committed - heap.Live;
-        bool isWorthAPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
+        bool justifiesPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
         // Don't trim under load, because the free memory will be needed again soon.
-        if (isWorthAPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
+        if (justifiesPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
         if (isSettled && _hasCollected && heap.Live <= SmallLiveMax && waste > SmallWasteMin) return HeapAction.Trim;
         if (isSettled && HasPeaked(heap, allocated)) return HeapAction.Collect;
         // Deleted data shows up as free memory only after a GC.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
         if (!isDue || heap.Committed <= WasteMin) return HeapAction.Nothing;
-        return isWorthAPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
+        return justifiesPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
     }
 
     /// <summary>Returns whether the heap has grown by half, and a GC can now measure how much of that growth is still live.</summary>

@@ -10,8 +10,8 @@ namespace Consul.Fast.Daemon.Agent.Persistence;
 /// </summary>
 internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogger logger)
 {
-    private readonly CopiedFiles _services = new(dataDirectory, "services", logger);
-    private readonly CopiedFiles _checks = new(dataDirectory, "checks", logger);
+    private readonly BackedUpFiles _services = new(dataDirectory, "services", logger);
+    private readonly BackedUpFiles _checks = new(dataDirectory, "checks", logger);
     private readonly StateFiles _settings = new(Path.Combine(dataDirectory, "services", "configs"), durable: false, logger);
     private readonly StateFiles _ttls = new(Path.Combine(dataDirectory, "checks", "state"), durable: false, logger);
 
@@ -30,7 +30,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
             foreach (PersistedCheck check in checks) _checks.Prepare(check.Check.CheckId, PersistedJson.Write(check), prepared);
             // Write the service last: the next start discards a check without its service, but would load a service without its checks.
             if (service is not null) _services.Prepare(service.Service.Id, PersistedJson.Write(service), prepared);
-            foreach (AtomicFile file in prepared) file.Place();
+            foreach (AtomicFile file in prepared) file.Replace();
         }
         finally
         {
@@ -46,7 +46,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     public IEnumerable<PersistedService> LoadServices()
     {
         HasLostServices = false;
-        foreach ((string path, PersistedService? service, string error, bool isMended) in
+        foreach ((string path, PersistedService? service, string error, bool isRepaired) in
                  _services.Load<PersistedService>(PersistedJson.ReadService))
         {
             if (error == PersistedJson.InvalidSource)
@@ -59,7 +59,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
             if (error.Length > 0) logger.ServiceFileUnreadable(path, error);
             HasLostServices |= service is null;
             if (service is null) continue;
-            if (isMended) logger.ServiceFileMended(service.Service.Id);
+            if (isRepaired) logger.ServiceFileRepaired(service.Service.Id);
             _services.UseCurrentName(path, service.Service.Id);
             yield return service;
         }
@@ -70,7 +70,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     {
         var lost = new List<string>();
         LostChecks = lost;
-        foreach ((string path, PersistedCheck? check, string error, bool isMended) in
+        foreach ((string path, PersistedCheck? check, string error, bool isRepaired) in
                  _checks.Load<PersistedCheck>(PersistedJson.ReadCheck))
         {
             if (error == PersistedJson.InvalidSource)
@@ -87,9 +87,9 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
                 continue;
             }
 
-            if (isMended)
+            if (isRepaired)
             {
-                logger.CheckFileMended(check.Check.CheckId);
+                logger.CheckFileRepaired(check.Check.CheckId);
                 DeleteTtl(check.Check.CheckId);
             }
 

@@ -20,34 +20,34 @@ internal sealed class AutoConfigFile(string dataDirectory, string kind = "auto-c
         if (!System.IO.Path.Exists(Path)) return null;
         try
         {
-            AutoConfigResponse kept = AutoConfigJson.Decode(File.ReadAllBytes(Path), out string error) ?? throw Damaged(error);
-            if (kept is not { Config: not null, CaRoots: not null, Certificate: { } issued })
+            AutoConfigResponse persisted = AutoConfigJson.Decode(File.ReadAllBytes(Path), out string error) ?? throw Damaged(error);
+            if (persisted is not { Config: not null, CaRoots: not null, Certificate: { } issued })
                 throw Damaged("Config, CARoots or Certificate is missing");
             using X509Certificate2 certificate = CertificateText.Read(issued.CertPem);
             using SigningKey key = SigningKey.Read(issued.PrivateKeyPem);
-            return key.BelongsTo(certificate) ? kept : throw Damaged("the private key does not match the certificate");
+            return key.BelongsTo(certificate) ? persisted : throw Damaged("the private key does not match the certificate");
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            throw Damaged(fault.Message);
+            throw Damaged(ex.Message);
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            throw new ConfigException($"failed to load persisted {kind} data: {GoErrors.File("open", Path, fault)}", fault);
+            throw new ConfigException($"failed to load persisted {kind} data: {GoErrors.File("open", Path, ex)}", ex);
         }
     }
 
     /// <summary>Writes the file. On failure, leaves the old file in place and returns the error; otherwise returns null.</summary>
-    public string? Write(AutoConfigResponse given)
+    public string? Write(AutoConfigResponse received)
     {
         try
         {
-            AtomicFile.Write(Path, AutoConfigJson.Encode(given), durable: true);
+            AtomicFile.Write(Path, AutoConfigJson.Encode(received), durable: true);
             return null;
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return GoErrors.File("open", Path, fault);
+            return GoErrors.File("open", Path, ex);
         }
     }
 

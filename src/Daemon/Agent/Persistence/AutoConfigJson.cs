@@ -16,9 +16,9 @@ internal static class AutoConfigJson
     /// <summary>Exceeds the nesting depth of any valid message.</summary>
     private const int DepthMax = 16;
 
-    public static byte[] Encode(AutoConfigResponse given)
+    public static byte[] Encode(AutoConfigResponse received)
     {
-        using JsonDocument plain = JsonDocument.Parse(Written(writer => RecordJson.Write(writer, given)));
+        using JsonDocument plain = JsonDocument.Parse(Written(writer => RecordJson.Write(writer, received)));
         return Written(writer => Copy(writer, plain.RootElement, "", ToProtobuf));
     }
 
@@ -27,17 +27,17 @@ internal static class AutoConfigJson
     {
         try
         {
-            using JsonDocument kept = JsonDocument.Parse(content, new JsonDocumentOptions { MaxDepth = DepthMax });
-            using JsonDocument plain = JsonDocument.Parse(Written(writer => Copy(writer, kept.RootElement, "", FromProtobuf)));
+            using JsonDocument persisted = JsonDocument.Parse(content, new JsonDocumentOptions { MaxDepth = DepthMax });
+            using JsonDocument plain = JsonDocument.Parse(Written(writer => Copy(writer, persisted.RootElement, "", FromProtobuf)));
             var fields = new JsonFields(plain.RootElement, "pbautoconf.AutoConfigResponse");
-            AutoConfigResponse given = RecordInput.AutoConfigResponse(fields);
+            AutoConfigResponse received = RecordInput.AutoConfigResponse(fields);
             error = fields.Finish() ?? "";
-            return error.Length == 0 ? given : null;
+            return error.Length == 0 ? received : null;
         }
-        catch (JsonException fault)
+        catch (JsonException ex)
         {
             // Don't use the exception's message, which may quote secrets near the error.
-            error = $"invalid JSON on line {fault.LineNumber + 1}";
+            error = $"invalid JSON on line {ex.LineNumber + 1}";
             return null;
         }
         catch (InvalidOperationException)

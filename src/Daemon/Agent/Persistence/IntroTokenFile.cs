@@ -14,9 +14,9 @@ internal static class IntroTokenFile
             string token = TextFile.Read(path).Trim();
             return token.Length > 0 ? RpcResult<string>.Ok(token) : RpcResult<string>.Fail($"{path} is empty");
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return RpcResult<string>.Fail(GoErrors.File("open", path, fault));
+            return RpcResult<string>.Fail(GoErrors.File("open", path, ex));
         }
     }
 }

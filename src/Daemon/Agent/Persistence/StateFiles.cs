@@ -21,7 +21,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     public void Write(string id, ReadOnlySpan<byte> content)
     {
         using AtomicFile? file = Prepare(id, content);
-        file?.Place();
+        file?.Replace();
     }
 
     /// <summary>
@@ -34,7 +34,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
         if (content.Length > SectorBytes) return false;
         try
         {
-            using SafeFileHandle file = File.OpenHandle(PathOf(id), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            using SafeFileHandle file = File.OpenHandle(GetPath(id), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             if (RandomAccess.GetLength(file) != content.Length) return false;
             RandomAccess.Write(file, content, fileOffset: 0);
             return true;
@@ -51,7 +51,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     /// </summary>
     public AtomicFile? Prepare(string id, ReadOnlySpan<byte> content)
     {
-        string path = PathOf(id);
+        string path = GetPath(id);
         if (durable && TryRead(path) is { } old && content.SequenceEqual(old)) return null;
         CreateDirectory();
         return AtomicFile.Prepare(path, content, durable);
@@ -68,15 +68,15 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     public string Beside(string path) => Path.Combine(directory, Path.GetFileName(path));
 
     /// <summary>Returns whether a path is the file for an ID.</summary>
-    public static bool IsOf(string path, string id) => Path.GetFileName(path) == NameOf(id);
+    public static bool IsOf(string path, string id) => Path.GetFileName(path) == GetName(id);
 
     /// <summary>Returns the content of an ID's file, or null.</summary>
-    public byte[]? Read(string id) => TryRead(PathOf(id));
+    public byte[]? Read(string id) => TryRead(GetPath(id));
 
     /// <summary>Deletes an ID's file, if it exists.</summary>
     public void Delete(string id)
     {
-        string path = PathOf(id);
+        string path = GetPath(id);
         if (File.Exists(path)) File.Delete(path);
     }
 
@@ -94,15 +94,15 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     /// <summary>Renames a file from its legacy MD5 name to its current name.</summary>
     public void UseCurrentName(string path, string id)
     {
-        string current = PathOf(id);
+        string current = GetPath(id);
         if (path != current && Path.GetFileName(path).Length < Path.GetFileName(current).Length) File.Move(path, current, overwrite: true);
     }
 
     private void CreateDirectory() => PlatformFiles.CreateDirectory(directory, PlatformFiles.PrivateDirectory);
 
-    private string PathOf(string id) => Path.Combine(directory, NameOf(id));
+    private string GetPath(string id) => Path.Combine(directory, GetName(id));
 
-    private static string NameOf(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
+    private static string GetName(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
     /// <summary>Returns a file's content, or null if it does not exist.</summary>
     public static byte[]? TryRead(string path)
@@ -111,7 +111,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
         {
             return File.ReadAllBytes(path);
         }
-        catch (Exception fault) when (fault is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
         {
             return null;
         }

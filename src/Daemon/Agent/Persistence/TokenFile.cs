@@ -12,10 +12,10 @@ internal sealed class TokenFile(string dataDirectory)
 {
     public string Path { get; } = System.IO.Path.Combine(dataDirectory, "acl-tokens.json");
 
-    /// <param name="fault">The read error; null if the file is valid or does not exist.</param>
-    public AclTokens Read(out string? fault)
+    /// <param name="problem">The read error; null if the file is valid or does not exist.</param>
+    public AclTokens Read(out string? problem)
     {
-        fault = null;
+        problem = null;
         if (!File.Exists(Path)) return new AclTokens();
         try
         {
@@ -29,11 +29,11 @@ internal sealed class TokenFile(string dataDirectory)
                 if (error.Length == 0) return tokens;
             }
 
-            fault = $"failed to decode tokens file \"{Path}\": {error}";
+            problem = $"failed to decode tokens file \"{Path}\": {error}";
         }
-        catch (Exception exception) when (GoErrors.IsFileFault(exception))
+        catch (Exception exception) when (GoErrors.IsFileError(exception))
         {
-            fault = $"failed reading tokens file \"{Path}\": {GoErrors.File("open", Path, exception)}";
+            problem = $"failed reading tokens file \"{Path}\": {GoErrors.File("open", Path, exception)}";
         }
 
         return new AclTokens();

@@ -112,13 +112,13 @@ internal sealed class CatalogSync(
         foreach (string id in state.ServiceIdsToSync(all))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (state.ServiceWork(id, TokenOf) is { } work && await SyncAsync(work).ConfigureAwait(false) is { } error) return error;
+            if (state.ServiceWork(id, GetToken) is { } work && await SyncAsync(work).ConfigureAwait(false) is { } error) return error;
         }
 
         foreach (string id in state.CheckIdsToSync(all))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (state.CheckWork(id, TokenOf) is { } work && await SyncAsync(work).ConfigureAwait(false) is { } error) return error;
+            if (state.CheckWork(id, GetToken) is { } work && await SyncAsync(work).ConfigureAwait(false) is { } error) return error;
         }
 
         return null;
@@ -127,31 +127,31 @@ internal sealed class CatalogSync(
     /// <returns>An error that ends the whole pass, or null.</returns>
     private async Task<string?> SyncNodeInfoAsync()
     {
-        LocalNode told = state.Node;
-        if (told.InSync)
+        LocalNode sent = state.Node;
+        if (sent.InSync)
         {
             logger.NodeInfoInSync();
             return null;
         }
 
-        string? error = (await services.CallAsync(CatalogMethods.Register, Registration(told, tokens.Agent)).ConfigureAwait(false)).Error;
+        string? error = (await services.CallAsync(CatalogMethods.Register, Registration(sent, tokens.Agent)).ConfigureAwait(false)).Error;
         if (error is null)
         {
-            state.NodeSynced(told);
+            state.NodeSynced(sent);
             _ownsName = true;
             logger.SyncedNodeInfo();
             return null;
         }
 
         // The catalog node with this name may belong to another agent, in which case it must not be modified.
-        bool mayGoOn = RpcErrors.IsAclDenied(error) ? _ownsName is not false : _ownsName is true;
-        if (!mayGoOn || CatalogRefusal.IsOutage(error)) return error;
-        bool isNew = state.NodeRefused(told, error);
+        bool mayContinue = RpcErrors.IsAclDenied(error) ? _ownsName is not false : _ownsName is true;
+        if (!mayContinue || CatalogRejection.IsOutage(error)) return error;
+        bool isNew = state.RecordNodeRejection(sent, error);
         if (RpcErrors.IsAclDenied(error)) metrics.IncrCounter("acl.blocked.node.registration");
         if (!isNew) return null;
         if (RpcErrors.IsAclDenied(error))
-            logger.NodeInfoBlocked(node.Id, await Callers.AccessorOfAsync(tokens.Agent).ConfigureAwait(false));
-        else logger.NodeInfoRefused(node.Name, error);
+            logger.NodeInfoBlocked(node.Id, await Callers.GetAccessorAsync(tokens.Agent).ConfigureAwait(false));
+        else logger.NodeInfoRejected(node.Name, error);
         return null;
     }
 
@@ -165,7 +165,7 @@ internal sealed class CatalogSync(
             return null;
         }
 
-        SyncReport report = SyncReport.Of(work);
+        SyncReport report = SyncReport.Create(work);
         string? error = await SendAsync(work).ConfigureAwait(false);
         if (error is null)
         {
@@ -173,22 +173,22 @@ internal sealed class CatalogSync(
             return null;
         }
 
-        if (CatalogRefusal.IsOutage(error))
+        if (CatalogRejection.IsOutage(error))
         {
             report.Failed(logger, work.Id, error);
             return error;
         }
 
-        if (work is { IsCheck: true, Action: SyncAction.Register } && CatalogRefusal.IsForLackOfService(error)
+        if (work is { IsCheck: true, Action: SyncAction.Register } && CatalogRejection.IsForLackOfService(error)
             && state.ServiceLost(work) is { } serviceId)
             return await SyncWithServiceAsync(work, serviceId).ConfigureAwait(false);
 
         bool byAcl = RpcErrors.IsAclDenied(error);
-        bool isNew = state.Refused(work, error, withChecks: byAcl);
+        bool isNew = state.RecordRejection(work, error, withChecks: byAcl);
         if (byAcl) metrics.IncrCounter(report.BlockedMetric);
         // If a check's service was rejected, that error has already been logged.
-        if (!isNew || (work.IsCheck && CatalogRefusal.IsForLackOfService(error))) return null;
-        if (byAcl) report.Blocked(logger, work.Id, await Callers.AccessorOfAsync(work.Token).ConfigureAwait(false));
+        if (!isNew || (work.IsCheck && CatalogRejection.IsForLackOfService(error))) return null;
+        if (byAcl) report.Blocked(logger, work.Id, await Callers.GetAccessorAsync(work.Token).ConfigureAwait(false));
         else report.Failed(logger, work.Id, error);
         return null;
     }
@@ -206,7 +206,7 @@ internal sealed class CatalogSync(
         if (!isRemoval && !RpcErrors.IsTokenNotFound(error)) return error;
         string? retried = await WriteAsync(work with { Token = tokens.Agent }).ConfigureAwait(false);
         // Report the first denial, because that token is the one to fix.
-        return retried is null || CatalogRefusal.IsOutage(retried) ? retried : error;
+        return retried is null || CatalogRejection.IsOutage(retried) ? retried : error;
 
         Task<string?> WriteAsync(SyncWork attempt) => isRemoval ? DeregisterAsync(attempt) : RegisterAsync(attempt);
     }
@@ -214,23 +214,23 @@ internal sealed class CatalogSync(
     /// <summary>Registers a check's service again, and then the check if it was not included in that request.</summary>
     private async Task<string?> SyncWithServiceAsync(SyncWork check, string serviceId)
     {
-        if (state.ServiceWork(serviceId, TokenOf) is { } service && await SyncAsync(service).ConfigureAwait(false) is { } error)
+        if (state.ServiceWork(serviceId, GetToken) is { } service && await SyncAsync(service).ConfigureAwait(false) is { } error)
             return error;
-        if (state.CheckWork(check.Id, TokenOf) is not { Action: SyncAction.Register } again) return null;
-        return await RegisterAsync(again).ConfigureAwait(false) is { } refusal && CatalogRefusal.IsOutage(refusal) ? refusal : null;
+        if (state.CheckWork(check.Id, GetToken) is not { Action: SyncAction.Register } again) return null;
+        return await RegisterAsync(again).ConfigureAwait(false) is { } rejection && CatalogRejection.IsOutage(rejection) ? rejection : null;
     }
 
     private async Task<string?> RegisterAsync(SyncWork work)
     {
-        LocalNode told = state.Node;
-        RegisterRequest request = Registration(told, work.Token) with { Service = work.Service };
+        LocalNode sent = state.Node;
+        RegisterRequest request = Registration(sent, work.Token) with { Service = work.Service };
         // Send a single check in the <c>Check</c> field, which the oldest servers support.
         request = work.Checks.Count == 1
             ? request with { Check = work.Checks[0].Check }
             : request with { Checks = [.. work.Checks.Select(static pending => pending.Check)] };
         if ((await services.CallAsync(CatalogMethods.Register, request).ConfigureAwait(false)).Error is { } error) return error;
         state.Synced(work);
-        state.NodeSynced(told);
+        state.NodeSynced(sent);
         return null;
     }
 
@@ -239,7 +239,7 @@ internal sealed class CatalogSync(
         var request = new DeregisterRequest { Datacenter = node.Datacenter, Node = node.Name, Token = work.Token };
         request = work.IsCheck ? request with { CheckId = work.Id } : request with { ServiceId = work.Id };
         string? error = (await services.CallAsync(CatalogMethods.Deregister, request).ConfigureAwait(false)).Error;
-        if (error is not null && !CatalogRefusal.IsUnknown(error)) return error;
+        if (error is not null && !CatalogRejection.IsUnknown(error)) return error;
         state.Deregistered(work);
         return null;
     }
@@ -248,19 +248,19 @@ internal sealed class CatalogSync(
         new() { Node = node.Name, Token = tokens.Agent, AllowStale = allowStale, Cancellation = cancellation };
 
     /// <summary>Builds a register request. Every request names the node, but skips the node update if the node is in sync.</summary>
-    private RegisterRequest Registration(in LocalNode told, string token) => new()
+    private RegisterRequest Registration(in LocalNode sent, string token) => new()
     {
         Datacenter = node.Datacenter,
         Id = node.Id,
         Node = node.Name,
         Address = node.Address,
         TaggedAddresses = node.TaggedAddresses,
-        NodeMeta = told.Metadata,
+        NodeMeta = sent.Metadata,
         Locality = node.Locality,
-        SkipNodeUpdate = told.InSync,
+        SkipNodeUpdate = sent.InSync,
         Token = token,
     };
 
-    private string TokenOf(SyncAction action, string own) =>
+    private string GetToken(SyncAction action, string own) =>
         own.Length > 0 ? own : action == SyncAction.Deregister ? tokens.Agent : tokens.User;
 }

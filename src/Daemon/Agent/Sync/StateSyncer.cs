@@ -34,7 +34,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     private int _changesWanted;
     private int _fullWanted;
     private int _pauses;
-    private volatile string? _refusal;
+    private volatile string? _rejection;
 
     private enum Event
     {
@@ -49,7 +49,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     /// <summary>
     /// The error with which the servers rejected the last full sync as a whole; null if they accepted it or were unreachable.
     /// </summary>
-    public string? Refusal => _refusal;
+    public string? Rejection => _rejection;
 
     /// <summary>Requests a partial sync after a local change.</summary>
     public void TriggerChanges() => Trigger(ref _changesWanted);
@@ -106,7 +106,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         // This full sync covers all changes up to this point.
         Volatile.Write(ref _fullWanted, 0);
         string? error = await sync.SyncFullAsync(stop).ConfigureAwait(false);
-        _refusal = error is null || CatalogRefusal.IsOutage(error) ? null : error;
+        _rejection = error is null || CatalogRejection.IsOutage(error) ? null : error;
         if (error is null) return true;
         logger.FullSyncFailed(error);
         return false;

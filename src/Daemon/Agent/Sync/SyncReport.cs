@@ -24,7 +24,7 @@ internal sealed record SyncReport(
         LogAgent.DeregisteredCheck, LogAgent.CheckDeregistrationFailed, LogAgent.CheckDeregistrationBlocked,
         "acl.blocked.check.deregistration");
 
-    public static SyncReport Of(SyncWork work) => (work.IsCheck, work.Action) switch
+    public static SyncReport Create(SyncWork work) => (work.IsCheck, work.Action) switch
     {
         (false, SyncAction.Deregister) => ServiceRemoval,
         (false, _) => Service,

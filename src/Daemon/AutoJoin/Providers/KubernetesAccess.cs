@@ -75,9 +75,9 @@ internal sealed class KubernetesAccess : IDisposable
         Server = CloudLookup.ToBaseUrl("KUBERNETES_SERVICE_HOST with KUBERNETES_SERVICE_PORT", $"https://{host}:{port}");
         string folder = GetServiceAccountFolder(_lookup);
         Token = await _lookup.ReadTokenAsync("the service account's token", Path.Combine(folder, "token")).ConfigureAwait(false);
-        const string Authority = "the service account's ca.crt";
-        string pem = await _lookup.ReadFileAsync(Authority, Path.Combine(folder, "ca.crt")).ConfigureAwait(false);
-        Tls = Tls with { Authorities = Import(Authority, pem) };
+        const string Ca = "the service account's ca.crt";
+        string pem = await _lookup.ReadFileAsync(Ca, Path.Combine(folder, "ca.crt")).ConfigureAwait(false);
+        Tls = Tls with { CaCertificates = Import(Ca, pem) };
     }
 
     private async Task UseKubeconfigAsync(Section cluster, Section user)
@@ -92,7 +92,7 @@ internal sealed class KubernetesAccess : IDisposable
         string? key = await ReadPemAsync(user, "client-key").ConfigureAwait(false);
         Tls = new ProbeTls(cluster.Node["tls-server-name"].Text, SkipVerify: cluster.Node["insecure-skip-tls-verify"].Text == "true")
         {
-            Authorities = authority is null ? null : Import("certificate-authority", authority),
+            CaCertificates = authority is null ? null : Import("certificate-authority", authority),
             ClientCertificate = certificate is null && key is null ? null : CreateIdentity(certificate ?? "", key ?? ""),
         };
     }

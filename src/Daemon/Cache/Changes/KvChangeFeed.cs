@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cache.Changes;
 /// <param name="Key">The key or prefix, with one character per byte.</param>
 internal readonly record struct KvFeedKey(string Datacenter, string Token, string Key, bool Recurse, bool AllowStale)
 {
-    public static KvFeedKey Of(KvChangesRequest request, string localDatacenter) => new(
+    public static KvFeedKey Create(KvChangesRequest request, string localDatacenter) => new(
         request.Datacenter.Length == 0 ? localDatacenter : request.Datacenter, request.Token, Encoding.Latin1.GetString(request.Key.Span),
         request.Recurse, request.AllowStale);
 

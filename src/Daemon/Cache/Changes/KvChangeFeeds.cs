@@ -54,8 +54,8 @@ internal sealed class KvChangeFeeds(
 
     private async ValueTask<RpcResult<KvChangeSet>> WaitAsync(KvChangesRequest request)
     {
-        KvFeedKey key = KvFeedKey.Of(request, datacenter);
-        TimeSpan limit = LocalWait.Of(request);
+        KvFeedKey key = KvFeedKey.Create(request, datacenter);
+        TimeSpan limit = LocalWait.Get(request);
         long start = timers.Time.GetTimestamp();
         (ulong after, string view) = (request.MinQueryIndex, request.View);
         for (bool isProbed = false; ;)

@@ -68,7 +68,7 @@ internal sealed class KvChangeRing(RpcResult<KvChangeSet> start)
         return Result(_shared!, after);
     }
 
-    private static long MeasureSize(KvCommit commit) => commit.Changes.Sum(static one => (long)KvLogEntry.SizeOf(one.Key, one.Entry));
+    private static long MeasureSize(KvCommit commit) => commit.Changes.Sum(static one => (long)KvLogEntry.GetSize(one.Key, one.Entry));
 
     private RpcResult<KvChangeSet> Result(KvChangeSet set, ulong after) =>
         RpcResult<KvChangeSet>.Ok(set, _meta with { Index = set.Index, FilteredByAcls = _hiddenAt > after, Origin = ResultOrigin.Local });

@@ -41,12 +41,12 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
         if (Find(key, caller) is not { } entry)
         {
             entry = Add(create(key, state), caller);
-            entry.Place = _order.AddFirst(entry);
+            entry.ListNode = _order.AddFirst(entry);
         }
-        else if (!ReferenceEquals(_order.First, entry.Place))
+        else if (!ReferenceEquals(_order.First, entry.ListNode))
         {
-            _order.Remove(entry.Place!);
-            _order.AddFirst(entry.Place!);
+            _order.Remove(entry.ListNode!);
+            _order.AddFirst(entry.ListNode!);
         }
 
         entry.UsedAt = now;
@@ -97,9 +97,9 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
         entry.FetchedAt = now;
         entry.LostAt = null;
         entry.Failures = index == 0 ? entry.Failures + 1 : 0;
-        bool goesOn = Next(entry, now, chance);
+        bool continues = Next(entry, now, chance);
         DropExcess();
-        return goesOn && !entry.IsEnded;
+        return continues && !entry.IsEnded;
     }
 
     /// <summary>Records a failed fetch. The last successful result is retained.</summary>
@@ -116,17 +116,17 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
 
     protected override void OnRemoved(CacheEntry query)
     {
-        _order.Remove(query.Place!);
+        _order.Remove(query.ListNode!);
         Bytes -= query.Bytes;
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)
     {
         // Types without background refresh are fetched again only when a request needs them.
-        bool goesOn = entry.Rules.Refreshes && !entry.IsEnded && now - entry.UsedAt < Lifetime;
-        entry.Phase = goesOn ? FetchPhase.Pausing : FetchPhase.Idle;
+        bool continues = entry.Rules.Refreshes && !entry.IsEnded && now - entry.UsedAt < Lifetime;
+        entry.Phase = continues ? FetchPhase.Pausing : FetchPhase.Idle;
         entry.FetchAt = now + Retries.GetDelay(entry.Failures, chance);
-        return goesOn;
+        return continues;
     }
 
     private void SetBytes(CacheEntry entry, long bytes)

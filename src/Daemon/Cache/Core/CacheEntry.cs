@@ -29,7 +29,7 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules) : SharedQuery
 
     public FetchPhase Phase { get; internal set; }
 
-    internal LinkedListNode<CacheEntry>? Place;
+    internal LinkedListNode<CacheEntry>? ListNode;
     internal FetchBucket Bucket;
 
     internal long Bytes;

@@ -28,7 +28,7 @@ internal enum FeedEndKind
     Reset,
 
     /// <summary>The token no longer exists.</summary>
-    Refused,
+    Rejected,
 }
 
 /// <param name="Error">The error for waiting requests; empty if there is none.</param>
@@ -39,6 +39,6 @@ internal readonly record struct FeedEnd(FeedEndKind Kind, string Error)
     public static FeedEnd Lost(string error) => new(FeedEndKind.Lost, error);
 
     /// <summary>Classifies a server's error message.</summary>
-    public static FeedEnd Of(string error) =>
-        new(RpcErrors.IsTokenNotFound(error) ? FeedEndKind.Refused : FeedEndKind.Lost, error);
+    public static FeedEnd Create(string error) =>
+        new(RpcErrors.IsTokenNotFound(error) ? FeedEndKind.Rejected : FeedEndKind.Lost, error);
 }

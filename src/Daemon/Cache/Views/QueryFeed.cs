@@ -25,7 +25,7 @@ internal sealed class QueryFeed(RpcServices services) : IViewFeed
         {
             RpcResult<IReadOnlyList<CheckServiceNode>> found = await services.CallAsync(
                 HealthMethods.ServiceNodes, RequestFor(view.Key, index, cancellation));
-            if (found.Error is { } error) return FeedEnd.Of(error);
+            if (found.Error is { } error) return FeedEnd.Create(error);
             // A cancelled blocking query returns immediately and without an error.
             if (cancellation.IsCancellationRequested) break;
             // A snapshot restore can change the instances without changing the index.

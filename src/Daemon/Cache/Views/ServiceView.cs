@@ -25,7 +25,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     private readonly ServiceEvents _events = new();
     private readonly ServiceViews _views;
     private readonly QueryLoop _loop;
-    private TaskCompletionSource<string?> _news = NewNews();
+    private TaskCompletionSource<string?> _updated = CreateUpdateSignal();
     private volatile ServiceState? _state;
     private TimeSpan? _lostAt;
     private TimeSpan? _followingSince;
@@ -86,20 +86,20 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
         {
             while (true)
             {
-                Task<string?> news;
+                Task<string?> updated;
                 TimeSpan left;
                 lock (Gate)
                 {
                     // An index that moved backwards is also a change: the servers were restored from a snapshot.
                     if (_state is { } state && (state.Index > index || state.Index < known)) return state;
                     left = start + IndexRollback.LimitWait(limit, index, _shownIndex, _state is null ? 0 : _rolledBackFrom) - _views.Now;
-                    news = _news.Task;
+                    updated = _updated.Task;
                     _loop.SkipDelay();
                 }
 
-                if (left > TimeSpan.Zero) await news.WaitAtMostAsync(left, _views.Time, cancellation);
-                if (!news.IsCompleted) return _state ?? RpcResult<ServiceState>.Fail(LocalWait.FormatTimeout(limit));
-                if (await news is { } error) return RpcResult<ServiceState>.Fail(error);
+                if (left > TimeSpan.Zero) await updated.WaitAtMostAsync(left, _views.Time, cancellation);
+                if (!updated.IsCompleted) return _state ?? RpcResult<ServiceState>.Fail(LocalWait.FormatTimeout(limit));
+                if (await updated is { } error) return RpcResult<ServiceState>.Fail(error);
             }
         }
         finally
@@ -148,7 +148,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
         }
     }
 
-    private static TaskCompletionSource<string?> NewNews() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource<string?> CreateUpdateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private Task SuperviseAsync(Func<Task> loop) =>
         BackgroundTask.SuperviseAsync($"view of service {Key.Service}", _ => loop(), _views.Time, _views.Logger, Stopping);
@@ -157,7 +157,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     {
         await SuperviseAsync(FollowAsync);
         // Wake requests that arrived during shutdown, so that they retry on a new view.
-        lock (Gate) _news.TrySetResult(RpcErrors.Canceled);
+        lock (Gate) _updated.TrySetResult(RpcErrors.Canceled);
     }
 
     private async Task FollowAsync()
@@ -169,7 +169,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
                 lock (Gate) _followingSince = _views.Now;
                 FeedEnd end = await _views.Feed.FollowAsync(this, Stopping);
                 if (Stopping.IsCancellationRequested) break;
-                if (end.Kind == FeedEndKind.Refused) End();
+                if (end.Kind == FeedEndKind.Rejected) End();
                 if (end.Kind != FeedEndKind.Moved) RecordFailure(end);
             }
         }
@@ -186,7 +186,7 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     /// <summary>Records that the feed has ended and the view is not receiving updates.</summary>
     private void RecordFailure(in FeedEnd end)
     {
-        string? told = null;
+        string? reportedError = null;
         int failures;
         lock (Gate)
         {
@@ -197,17 +197,17 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
             _followingSince = null;
             _lostAt ??= now;
             bool isHidden = end.Kind == FeedEndKind.Reset ? failures == 1 : _state is not null && failures <= HiddenFailures;
-            if (end.Kind is FeedEndKind.Reset or FeedEndKind.Refused)
+            if (end.Kind is FeedEndKind.Reset or FeedEndKind.Rejected)
             {
                 _events.Reset();
                 _state = _received = _withheld = null;
             }
 
-            if (end.Kind == FeedEndKind.Refused || !isHidden) told = end.Error;
-            if (told is not null) Tell(told);
+            if (end.Kind == FeedEndKind.Rejected || !isHidden) reportedError = end.Error;
+            if (reportedError is not null) WakeWaiters(reportedError);
         }
 
-        if (told is not null) ViewLog.Failed(_views.Logger, end.Error, Key.Topic, Key.Service, failures);
+        if (reportedError is not null) ViewLog.Failed(_views.Logger, end.Error, Key.Topic, Key.Service, failures);
     }
 
     /// <summary>Publishes the feed's state, or withholds it if its index moved backwards. The caller holds the lock.</summary>
@@ -282,13 +282,13 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
         if (state.Index < _shownIndex) _rolledBackFrom = Math.Max(_rolledBackFrom, _shownIndex);
         (_state, _withheld) = (state, null);
         Volatile.Write(ref _shownIndex, state.Index);
-        Tell(null);
+        WakeWaiters(null);
     }
 
     /// <summary>Wakes all waiting requests. The caller holds the lock.</summary>
-    private void Tell(string? error)
+    private void WakeWaiters(string? error)
     {
         // A stopped view retains its cancellation result.
-        if (_news.TrySetResult(error)) _news = NewNews();
+        if (_updated.TrySetResult(error)) _updated = CreateUpdateSignal();
     }
 }

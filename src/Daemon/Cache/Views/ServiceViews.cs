@@ -60,7 +60,7 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
     /// <param name="isNew">The view did not exist before, however quickly it gets its first state.</param>
     public ServiceView Open(ServiceSpecificRequest request, ResolvedToken? caller, out bool isNew)
     {
-        ViewKey key = ViewKey.Of(request, _datacenter);
+        ViewKey key = ViewKey.Create(request, _datacenter);
         isNew = false;
         ServiceView view = Find(key, caller) ?? Create(key, caller, out isNew);
         view.UsedAt = Now;
@@ -80,7 +80,7 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
     /// <summary>Waits for a state newer than the request's index. Returns the latest state when the wait time expires.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ServiceView view, ServiceSpecificRequest request)
     {
-        TimeSpan limit = LocalWait.Of(request);
+        TimeSpan limit = LocalWait.Get(request);
         while (true)
         {
             if (view.State is null) _contacts.Check(Feed.Server, request);
@@ -139,7 +139,7 @@ internal sealed class ServiceViews : SharedQueries<ViewKey, ServiceView>, IDispo
         ServiceView view, ServiceState state, ServiceSpecificRequest request, bool isHit)
     {
         LeaderContact contact = await _contacts.GetAsync(Feed.Server, request);
-        TimeSpan age = request.UseCache || request.LimitsStaleness() ? contact.AgeOf(view.Age) : default;
+        TimeSpan age = request.UseCache || request.LimitsStaleness() ? contact.GetAge(view.Age) : default;
         if (!request.IsTooStale(contact.LastContact + age))
             return RpcResult<ServiceState>.Ok(state, contact.Apply(default).FromCache(isHit, age));
         request.RequireLeader();

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Cache.Views;
 internal readonly record struct ViewKey(SubscriptionTopic Topic, string Datacenter, string Service, string Token)
 {
     /// <param name="ownDatacenter">The default for requests that specify no datacenter.</param>
-    public static ViewKey Of(ServiceSpecificRequest request, string ownDatacenter) => new(
+    public static ViewKey Create(ServiceSpecificRequest request, string ownDatacenter) => new(
         request.Connect ? SubscriptionTopic.ServiceHealthConnect : SubscriptionTopic.ServiceHealth,
         request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter,
         request.ServiceName.ToLowerInvariant(),

@@ -27,7 +27,7 @@ internal sealed class AclBootstrapCommand : AclCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } problem) return context.Fail(problem);
         ByteArrayContent? body = null;
         if (arguments is [var source])
         {

@@ -50,8 +50,8 @@ internal sealed class AclExplainCommand : ClientCommand
     {
         if (_format.Value is not ("pretty" or "json")) return context.Fail($"Unknown format: {_format.Value}");
         if (_id.Value.Length > 0 && _secret.Value.Length > 0) return context.Fail("Cannot specify both -id and -secret");
-        if (TryRead(arguments, out AclQuestion question, out AccessResource resource, out AccessLevel level) is { } fault)
-            return context.Fail(fault);
+        if (TryRead(arguments, out AccessCheck check, out AccessResource resource, out AccessLevel level) is { } problem)
+            return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         (Reply? reply, string? unknown) = await ReadTokenAsync(client, context);
@@ -64,32 +64,32 @@ internal sealed class AclExplainCommand : ClientCommand
             resource is AccessResource.Mesh or AccessResource.Peering && (await FindApiVersionAsync(client)).RestrictsByMeshRead;
         var sources = new TokenRuleSources(client, datacenter, readRestricts);
         if (await sources.AddAsync(token) is { } unread) return context.Fail(unread);
-        Authorizer fallback = Authorizer.OfDefaultPolicy(reply.DefaultPolicy);
+        Authorizer fallback = Authorizer.FromDefaultPolicy(reply.DefaultPolicy);
         AccessExplanation explained =
-            new AccessExplainer(sources.Found, fallback, readRestricts).Explain(resource, level, question.Segment);
-        var report = new ExplanationReport(token, question, datacenter, reply.DefaultPolicy, explained, sources.Ignored);
+            new AccessExplainer(sources.Found, fallback, readRestricts).Explain(resource, level, check.Segment);
+        var report = new ExplanationReport(token, check, datacenter, reply.DefaultPolicy, explained, sources.Ignored);
         context.Out.WriteLine(_format.Value == "json" ? report.ToJson() : report.ToText());
         return ExitCode.Success;
     }
 
     /// <returns>An error message if the arguments are invalid, otherwise null.</returns>
-    private static string? TryRead(string[] arguments, out AclQuestion question, out AccessResource resource, out AccessLevel level)
+    private static string? TryRead(string[] arguments, out AccessCheck check, out AccessResource resource, out AccessLevel level)
     {
-        question = new AclQuestion("", "", "");
+        check = new AccessCheck("", "", "");
         resource = default;
         level = default;
         if (arguments.Length == 0) return $"Missing RESOURCE:LEVEL argument, {Example}";
         if (TooMany(arguments, 2) is { } tooMany) return tooMany;
         string[] words = arguments[0].Split(':');
         if (words.Length != 2) return $"Invalid argument {GoText.Quote(arguments[0])}: specify a resource and an access level, {Example}";
-        if (AclQuestions.ResourceOf(words[0]) is not { } found) return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
+        if (AccessChecks.GetResource(words[0]) is not { } found) return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
         (resource, level) = (found, AccessLevels.Parse(words[1]));
         if (level is AccessLevel.None or AccessLevel.Deny || (level == AccessLevel.List && found != AccessResource.Key))
             return $"Invalid access level for {words[0]} resource: {words[1]}";
         bool hasName = !AccessExplainer.IsPlain(found);
         if (hasName && arguments.Length == 1) return $"Missing NAME argument: {words[0]} rules require a name";
         if (!hasName && arguments.Length == 2) return $"Too many arguments: {words[0]} rules do not take a name";
-        question = new AclQuestion(words[0], arguments.ElementAtOrDefault(1) ?? "", words[1]);
+        check = new AccessCheck(words[0], arguments.ElementAtOrDefault(1) ?? "", words[1]);
         return null;
     }
 

@@ -9,16 +9,17 @@ internal sealed class AclFinder(ConsulClient client)
     private const int IdLength = 36;
 
     /// <summary>Resolves an ID or ID prefix. Returns the full ID or an error.</summary>
-    public async Task<(string Id, string? Error)> FindAsync(AclKind kind, string given)
+    public async Task<(string Id, string? Error)> FindAsync(AclKind kind, string specified)
     {
-        if (given.Length > 0 && given == kind.BuiltIn.Name) return (kind.BuiltIn.Id, null);
-        if (given.Length == IdLength) return (given, null);
-        (string[]? ids, string? error) = await ListAsync(kind, item => item.Text(kind.IdField).StartsWith(given, StringComparison.Ordinal));
+        if (specified.Length > 0 && specified == kind.BuiltIn.Name) return (kind.BuiltIn.Id, null);
+        if (specified.Length == IdLength) return (specified, null);
+        (string[]? ids, string? error) = await ListAsync(
+            kind, item => item.Text(kind.IdField).StartsWith(specified, StringComparison.Ordinal));
         string noun = kind == AclKind.BindingRule ? "rule" : kind.Noun;
         return ids switch
         {
             null => ("", error),
-            [] => ("", $"No such {noun} ID with prefix: {given}"),
+            [] => ("", $"No such {noun} ID with prefix: {specified}"),
             [var only] => (only, null),
             _ => ("", $"Partial {noun} ID is not unique"),
         };

@@ -46,27 +46,27 @@ internal sealed class AclLinkFlags
     public bool HasAny => HasPolicies || HasRoles || HasServices || HasNodes;
 
     /// <summary>Returns the retained links followed by the links given in the flags.</summary>
-    public Task<(IReadOnlyList<AclLink> Links, string? Error)> PoliciesAsync(AclFinder finder, IReadOnlyList<AclLink>? kept) =>
-        LinksAsync(finder, AclKind.Policy, _policyNames.Value, _policyIds.Value, kept);
+    public Task<(IReadOnlyList<AclLink> Links, string? Error)> PoliciesAsync(AclFinder finder, IReadOnlyList<AclLink>? existing) =>
+        LinksAsync(finder, AclKind.Policy, _policyNames.Value, _policyIds.Value, existing);
 
     /// <inheritdoc cref="PoliciesAsync"/>
-    public Task<(IReadOnlyList<AclLink> Links, string? Error)> RolesAsync(AclFinder finder, IReadOnlyList<AclLink>? kept) =>
-        LinksAsync(finder, AclKind.Role, _roleNames?.Value ?? [], _roleIds?.Value ?? [], kept);
+    public Task<(IReadOnlyList<AclLink> Links, string? Error)> RolesAsync(AclFinder finder, IReadOnlyList<AclLink>? existing) =>
+        LinksAsync(finder, AclKind.Role, _roleNames?.Value ?? [], _roleIds?.Value ?? [], existing);
 
     /// <summary>
     /// Appends the identities given in the flags to the retained ones. A new identity replaces a retained one for the same service.
     /// </summary>
     /// <returns>An error message if a flag value is malformed, otherwise null.</returns>
-    public string? Services(IReadOnlyList<AclServiceIdentity>? kept, out IReadOnlyList<AclServiceIdentity> services)
+    public string? Services(IReadOnlyList<AclServiceIdentity>? existing, out IReadOnlyList<AclServiceIdentity> services)
     {
-        List<AclServiceIdentity> all = [.. kept ?? []];
+        List<AclServiceIdentity> all = [.. existing ?? []];
         services = all;
         foreach (string text in _services.Value)
         {
             string[] parts = text.Split(':');
             if (parts.Length > 2) return $"Malformed -service-identity argument: {GoText.Quote(text)}";
             var identity = new AclServiceIdentity(parts[0], parts.Length == 2 ? parts[1].Split(',') : null);
-            int at = kept is null ? -1 : all.FindIndex(known => known.ServiceName == identity.ServiceName);
+            int at = existing is null ? -1 : all.FindIndex(known => known.ServiceName == identity.ServiceName);
             if (at < 0) all.Add(identity);
             else all[at] = identity;
         }
@@ -75,9 +75,9 @@ internal sealed class AclLinkFlags
     }
 
     /// <inheritdoc cref="Services"/>
-    public string? Nodes(IReadOnlyList<AclNodeIdentity>? kept, out IReadOnlyList<AclNodeIdentity> nodes)
+    public string? Nodes(IReadOnlyList<AclNodeIdentity>? existing, out IReadOnlyList<AclNodeIdentity> nodes)
     {
-        List<AclNodeIdentity> all = [.. kept ?? []];
+        List<AclNodeIdentity> all = [.. existing ?? []];
         nodes = all;
         foreach (string text in _nodes.Value)
         {
@@ -92,18 +92,18 @@ internal sealed class AclLinkFlags
 
     /// <summary>Builds the links. The agent resolves names, but ID prefixes must be resolved here.</summary>
     private static async Task<(IReadOnlyList<AclLink> Links, string? Error)> LinksAsync(
-        AclFinder finder, AclKind kind, List<string> names, List<string> ids, IReadOnlyList<AclLink>? kept)
+        AclFinder finder, AclKind kind, List<string> names, List<string> ids, IReadOnlyList<AclLink>? existing)
     {
-        List<AclLink> links = [.. kept ?? []];
+        List<AclLink> links = [.. existing ?? []];
         foreach (string name in names)
         {
             if (!links.Exists(link => link.Name == name)) links.Add(new AclLink("", name));
         }
 
-        foreach (string given in ids)
+        foreach (string specified in ids)
         {
-            (string id, string? error) = await finder.FindAsync(kind, given);
-            if (error is not null) return (links, $"Error resolving {kind.Word} ID {given}: {error}");
+            (string id, string? error) = await finder.FindAsync(kind, specified);
+            if (error is not null) return (links, $"Error resolving {kind.Word} ID {specified}: {error}");
             if (!links.Exists(link => link.Id == id)) links.Add(new AclLink(id));
         }
 

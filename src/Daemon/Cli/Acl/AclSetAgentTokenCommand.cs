@@ -51,7 +51,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         switch (arguments)
         {
             case []: return context.Fail("Error! Missing TYPE and TOKEN arguments");
-            case [var only]: return context.Fail(PathOf(only) is null ? "Error! MISSING TYPE argument" : "Error! Missing TOKEN argument");
+            case [var only]: return context.Fail(GetPath(only) is null ? "Error! MISSING TYPE argument" : "Error! Missing TOKEN argument");
             case [_, _]: break;
             default: return context.Fail($"Error! Too many arguments: expected 2 got {arguments.Length}");
         }
@@ -61,7 +61,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         if (unread is not null) return context.Fail($"Error! {unread}");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        if (PathOf(type) is not { } path) return context.Fail($"Unknown token type: use one of {Types}");
+        if (GetPath(type) is not { } path) return context.Fail($"Unknown token type: use one of {Types}");
         using var body = new ByteArrayContent(Encode(token.Trim()));
         Reply reply = await client.PutAsync("/v1/agent/token/" + path, body: body);
         if (reply.Error is not null) return context.Fail($"Failed to set ACL token \"{type}\": {reply.Error}");
@@ -69,7 +69,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static string? PathOf(string type) => type switch
+    private static string? GetPath(string type) => type switch
     {
         "default" or "agent" or "replication" or "dns" or "config_file_service_registration" => type,
         "master" or "recovery" => "agent_master",

@@ -20,7 +20,7 @@ internal sealed partial class AclText(bool meta)
     {
         JsonFields fields = new JsonFields(element, typeName ?? typeof(T).Name).Lenient();
         T value = decode(fields);
-        return fields.Finish() is { } fault ? throw new UnexpectedShapeException(fault) : value;
+        return fields.Finish() is { } error ? throw new UnexpectedShapeException(error) : value;
     }
 
     public string Token(JsonElement element) => Token(element, isListed: false);

@@ -49,8 +49,8 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
             if (error is not null) return context.Fail(error);
         }
 
-        if (!RuleTranslator.TryTranslate(rules, out string translated, out string fault))
-            return context.Fail($"Error translating rules: {fault}");
+        if (!RuleTranslator.TryTranslate(rules, out string translated, out string problem))
+            return context.Fail($"Error translating rules: {problem}");
         context.Out.WriteLine(translated);
         return ExitCode.Success;
     }

@@ -72,10 +72,10 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
         foreach ((string name, string? missing) in fields)
         {
             JsonElement field = value.Field(name);
-            bool isGiven = field.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
-            if (!isGiven && missing is null) continue;
+            bool isSpecified = field.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null);
+            if (!isSpecified && missing is null) continue;
             writer.WritePropertyName(name);
-            if (isGiven) field.WriteTo(writer);
+            if (isSpecified) field.WriteTo(writer);
             else writer.WriteRawValue(missing!);
         }
 

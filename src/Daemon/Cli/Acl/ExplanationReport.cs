@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 /// <summary>Formats the result of <c>acl explain</c> as text or JSON.</summary>
 /// <param name="Ignored">The token's policies and identities that do not apply in this datacenter.</param>
 internal sealed record ExplanationReport(
-    AclToken Token, AclQuestion Question, string Datacenter, string DefaultPolicy, AccessExplanation Explained,
+    AclToken Token, AccessCheck Question, string Datacenter, string DefaultPolicy, AccessExplanation Explained,
     IReadOnlyList<string> Ignored)
 {
     public string ToText()

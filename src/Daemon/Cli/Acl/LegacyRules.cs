@@ -13,8 +13,8 @@ internal sealed class LegacyRules(ConsulClient client, ClientSettings settings)
     {
         (Reply? reply, string? error) = isSecret ? await ReadSelfAsync(settings, token) : await ReadAccessorAsync(token);
         if (reply is null) return ("", error);
-        if (!reply.TryRead(static root => AclText.Read(root, RecordInput.AclToken), out AclToken? found, out string fault))
-            return ("", $"Error reading token: {fault}");
+        if (!reply.TryRead(static root => AclText.Read(root, RecordInput.AclToken), out AclToken? found, out string problem))
+            return ("", $"Error reading token: {problem}");
         return found.Rules.Length == 0 ? ("", "Token is not a legacy token with rules") : (found.Rules, null);
     }
 

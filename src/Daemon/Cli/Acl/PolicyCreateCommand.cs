@@ -62,6 +62,6 @@ internal sealed class PolicyCreateCommand : AclCommand
         if (error is not null) return ("", $"Invalid -from-token value: {error}");
         (string rules, error) = await new LegacyRules(client, Shared.Resolve(context)).ReadAsync(token.Trim(), _tokenSecret.Value);
         if (error is not null) return ("", error);
-        return RuleTranslator.TryTranslate(rules, out string translated, out string fault) ? (translated, null) : ("", fault);
+        return RuleTranslator.TryTranslate(rules, out string translated, out string problem) ? (translated, null) : ("", problem);
     }
 }

@@ -51,14 +51,14 @@ internal sealed class PolicyUpdateCommand : AclCommand
             var policy = new AclPolicy
             {
                 Id = id,
-                Name = Given(_policy.Name) ? _policy.Name.Value : present.Name,
-                Description = Given(_policy.Description) ? _policy.Description.Value : present.Description,
-                Rules = Given(_policy.Rules) ? rules : present.Rules,
-                Datacenters = Given(_policy.Datacenters) ? _policy.Datacenters.Value : present.Datacenters,
+                Name = IsSpecified(_policy.Name) ? _policy.Name.Value : present.Name,
+                Description = IsSpecified(_policy.Description) ? _policy.Description.Value : present.Description,
+                Rules = IsSpecified(_policy.Rules) ? rules : present.Rules,
+                Datacenters = IsSpecified(_policy.Datacenters) ? _policy.Datacenters.Value : present.Datacenters,
             };
             return await UpdateAsync(context, client, id, Body(policy, RecordJson.Write));
         });
     }
 
-    private bool Given(Flag flag) => flag.IsSet || _noMerge.Value;
+    private bool IsSpecified(Flag flag) => flag.IsSet || _noMerge.Value;
 }

@@ -32,11 +32,11 @@ internal sealed class TemplatedPolicyFlags
     public string? Apply(IReadOnlyList<AclTemplatedPolicy>? existing, out IReadOnlyList<AclTemplatedPolicy>? result)
     {
         result = existing;
-        Source[] given = [.. _sources.Where(static source => source.Flag.IsSet)];
-        if (given.Length > 1) return $"Cannot combine -{given[0].Name} and -{given[1].Name}";
-        if (_variables.Value.Count > 0 && given is not [{ IsFile: false, Flag.Value.Length: > 0 }])
+        Source[] specified = [.. _sources.Where(static source => source.Flag.IsSet)];
+        if (specified.Length > 1) return $"Cannot combine -{specified[0].Name} and -{specified[1].Name}";
+        if (_variables.Value.Count > 0 && specified is not [{ IsFile: false, Flag.Value.Length: > 0 }])
             return "Cannot use -var without the name of a templated policy";
-        if (given is not [var source]) return null;
+        if (specified is not [var source]) return null;
         List<AclTemplatedPolicy> policies = source.Replaces ? [] : [.. existing ?? []];
         result = policies;
         if (source.Flag.Value.Length == 0) return null;
@@ -76,7 +76,7 @@ internal sealed class TemplatedPolicyFlags
         {
             return $"Error reading {path}: {ex.Message}";
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             return GoErrors.File("open", path, ex);
         }

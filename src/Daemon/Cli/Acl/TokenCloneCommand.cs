@@ -33,9 +33,9 @@ internal sealed class TokenCloneCommand : AclCommand
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
-        if (given.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
-        return WithIdAsync(context, given, name: "", async (client, id) =>
+        string specified = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
+        if (specified.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
+        return WithIdAsync(context, specified, name: "", async (client, id) =>
         {
             ByteArrayContent body = Body(new AclToken { Description = _description.Value }, RecordJson.Write);
             return Print(context, await client.PutAsync($"{Kind.GetPath(id)}/clone", body: body), "Error cloning token: ");

@@ -35,12 +35,12 @@ internal sealed class TokenReadCommand : AclCommand
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
-        if (given.Length == 0 && !_self.Value) return Task.FromResult(context.Fail("Must specify the -id parameter"));
+        string specified = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
+        if (specified.Length == 0 && !_self.Value) return Task.FromResult(context.Fail("Must specify the -id parameter"));
         if (_self.Value && _expanded.Value) return Task.FromResult(context.Fail("Cannot combine -self and -expanded; use -id"));
         if (_self.Value)
             return WithClientAsync(context, async client => Print(context, await client.GetAsync(SelfPath), "Error reading token: "));
-        return WithIdAsync(context, given, name: "", async (client, id) =>
+        return WithIdAsync(context, specified, name: "", async (client, id) =>
         {
             Reply reply = await client.GetAsync(Kind.GetPath(id), new QueryText().AddIf(_expanded.Value, "expanded", "true"));
             if (_expanded.Value && reply.TryRead(static root => root.Text("ResolvedByAgent"), out string? server, out _) && server == "")

@@ -64,7 +64,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter, b
             string origin = $"service identity {service.ServiceName}{by}";
             if (!_seen.Add(origin)) continue;
             if (IdentityRules.IsGoodIn(service.Datacenters, datacenter))
-                _found.Add(new RuleSource(origin, IdentityRules.OfService(service.ServiceName)));
+                _found.Add(new RuleSource(origin, IdentityRules.ForService(service.ServiceName)));
             else Ignored.Add($"{origin}: valid in {string.Join(", ", service.Datacenters!)} only");
         }
 
@@ -72,7 +72,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter, b
         {
             string origin = $"node identity {node.NodeName}{by}";
             if (!_seen.Add(origin)) continue;
-            if (node.Datacenter == datacenter) _found.Add(new RuleSource(origin, IdentityRules.OfNode(node.NodeName)));
+            if (node.Datacenter == datacenter) _found.Add(new RuleSource(origin, IdentityRules.ForNode(node.NodeName)));
             else Ignored.Add($"{origin}: valid in {node.Datacenter} only");
         }
     }
@@ -83,7 +83,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter, b
         {
             string origin = $"templated policy {policy.TemplateName} {policy.Variable}".TrimEnd() + by;
             if (!_seen.Add(origin)) continue;
-            if (TemplatedRules.Of(policy) is not { } rules) Ignored.Add($"{origin}: the template is unknown");
+            if (TemplatedRules.Expand(policy) is not { } rules) Ignored.Add($"{origin}: the template is unknown");
             else if (IdentityRules.IsGoodIn(policy.Datacenters, datacenter)) _found.Add(new RuleSource(origin, rules));
             else Ignored.Add($"{origin}: valid in {string.Join(", ", policy.Datacenters!)} only");
         }

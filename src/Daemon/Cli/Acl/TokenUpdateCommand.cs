@@ -57,9 +57,9 @@ internal sealed class TokenUpdateCommand : AclCommand
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        string given = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
-        if (given.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
-        return WithIdAsync(context, given, name: "", async (client, id) =>
+        string specified = _id.Value.Length > 0 ? _id.Value : _accessor.Value;
+        if (specified.Length == 0) return Task.FromResult(context.Fail("Cannot update a token without specifying the -id parameter"));
+        return WithIdAsync(context, specified, name: "", async (client, id) =>
         {
             Reply present = await client.GetAsync(Kind.GetPath(id));
             if (!present.TryRead(static root => AclText.Read(root, RecordInput.AclToken), out AclToken? token, out string error))
@@ -71,8 +71,8 @@ internal sealed class TokenUpdateCommand : AclCommand
                 return context.Fail(invalid);
             token = token with { TemplatedPolicies = templated };
             bool keepsLinks = (_description.Value.Length > 0 || _templated.HasAny) && !_links.HasAny && !_appended.HasAny;
-            (token, string? fault) = keepsLinks ? (token, null) : await LinkAsync(new AclFinder(client), token);
-            if (fault is not null) return context.Fail(fault);
+            (token, string? problem) = keepsLinks ? (token, null) : await LinkAsync(new AclFinder(client), token);
+            if (problem is not null) return context.Fail(problem);
             Reply changed = await client.PutAsync(Kind.GetPath(id), body: Body(token, RecordJson.Write));
             return Print(context, changed, $"Failed to update token {id}: ");
         });

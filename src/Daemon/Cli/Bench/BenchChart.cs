@@ -35,7 +35,7 @@ internal static class BenchChart
         for (double power = low; power <= high; power++)
         {
             Add($"<path d=\"M{Left} {Y(power):F1}H{Width - Right}\" stroke=\"#ddd\"/>\n");
-            Add($"<text x=\"{Left - 8}\" y=\"{Y(power) + 4:F1}\" text-anchor=\"end\">{TimeOf(power)}</text>\n");
+            Add($"<text x=\"{Left - 8}\" y=\"{Y(power) + 4:F1}\" text-anchor=\"end\">{GetTime(power)}</text>\n");
         }
 
         foreach (double share in (double[])[0, 0.5, 0.9, 0.99, 0.999, 0.9999])
@@ -64,7 +64,7 @@ internal static class BenchChart
     }
 
     /// <param name="power">The base-10 logarithm of a duration in nanoseconds.</param>
-    private static string TimeOf(double power) => power switch
+    private static string GetTime(double power) => power switch
     {
         < 6 => string.Create(CultureInfo.InvariantCulture, $"{Math.Pow(10, power - 3):0.###} us"),
         < 9 => string.Create(CultureInfo.InvariantCulture, $"{Math.Pow(10, power - 6):0} ms"),

@@ -63,14 +63,14 @@ internal sealed class BenchCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (Fault(arguments) is { } fault) return context.Fail(fault);
+        if (Validate(arguments) is { } error) return context.Fail(error);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         await using var interrupts = new Interrupts(context.Cancellation);
         client.Interrupted = interrupts.Token;
         string folder = "bench-" + Guid.NewGuid().ToString("N")[..8];
-        BenchPlan plan = PlanOf(client, folder);
-        if (_work.Value != "path" && await WriteFirstAsync(client, folder) is { } refusal) return context.Fail(refusal);
+        BenchPlan plan = CreatePlan(client, folder);
+        if (_work.Value != "path" && await WriteFirstAsync(client, folder) is { } rejection) return context.Fail(rejection);
         try
         {
             (BenchResult result, string? lost) = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
@@ -104,7 +104,7 @@ internal sealed class BenchCommand : ClientCommand
     private static string? OutOfRange(string name, long value, long min, long max) => value >= min && value <= max ? null
         : string.Create(CultureInfo.InvariantCulture, $"-{name} must be from {min} to {max}, not {value}");
 
-    private string? Fault(string[] arguments)
+    private string? Validate(string[] arguments)
     {
         if (TooMany(arguments, 0) is { } many) return many;
         if (_work.Value is not ("get" or "put" or "path")) return $"Unknown workload: {_work.Value} (get, put or path)";
@@ -123,7 +123,7 @@ internal sealed class BenchCommand : ClientCommand
     private long[] ProcessIds() => [.. Processes.Split(',', StringSplitOptions.RemoveEmptyEntries)
         .Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : -1).Distinct()];
 
-    private BenchPlan PlanOf(ConsulClient client, string folder)
+    private BenchPlan CreatePlan(ConsulClient client, string folder)
     {
         QueryText Query() => new QueryText().AddIf(Shared.Stale, "stale");
         byte[] value = new byte[_valueSize.Value];
@@ -176,18 +176,19 @@ internal sealed class BenchCommand : ClientCommand
     private async Task<(BenchResult, string?)> MeasureAsync(BenchRun run, CommandContext context, CancellationToken cancellation)
     {
         long[] processes = ProcessIds();
-        ServerUse before = ServerUse.Of(processes);
+        ProcessUsage before = ProcessUsage.Measure(processes);
         BenchResult result = await context.ShowAsync(
-            run.ExecuteAsync(() => before = ServerUse.Of(processes), cancellation), () => $"Measuring: {run.Answered} answers");
+            run.ExecuteAsync(() => before = ProcessUsage.Measure(processes), cancellation),
+            () => $"Measuring: {run.ResponseCount} answers");
         if (processes.Length == 0) return (result, null);
         try
         {
-            ServerUse after = ServerUse.Of(processes);
+            ProcessUsage after = ProcessUsage.Measure(processes);
             return (result with { ServerCpu = after.Cpu - before.Cpu, ServerMemory = after.Memory }, null);
         }
-        catch (IOException gone)
+        catch (IOException ex)
         {
-            return (result, gone.Message);
+            return (result, ex.Message);
         }
     }
 }

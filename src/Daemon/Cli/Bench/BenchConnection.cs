@@ -17,21 +17,21 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
 
     /// <summary>Reads one complete response.</summary>
     /// <exception cref="IOException">The server closed the connection or sent invalid HTTP.</exception>
-    public async ValueTask<BenchAnswer> ReceiveAsync(CancellationToken cancellation)
+    public async ValueTask<BenchResponse> ReceiveAsync(CancellationToken cancellation)
     {
         int headEnd;
         while ((headEnd = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n\r\n"u8)) < 0) await FillAsync(cancellation);
-        BenchAnswer answer = ReadHead(_buffer.AsSpan(_start, headEnd + 2), out long? length);
+        BenchResponse response = ReadHead(_buffer.AsSpan(_start, headEnd + 2), out long? length);
         _start += headEnd + 4;
         if (length is { } whole) await SkipAsync(whole, cancellation);
         else await SkipPiecesAsync(cancellation);
-        return answer;
+        return response;
     }
 
     public void Dispose() => stream.Dispose();
 
     /// <param name="length">The body length, or null for a chunked body.</param>
-    private static BenchAnswer ReadHead(ReadOnlySpan<byte> head, out long? length)
+    private static BenchResponse ReadHead(ReadOnlySpan<byte> head, out long? length)
     {
         if (!head.StartsWith("HTTP/1.1 "u8)) throw new IOException("the server does not speak HTTP/1.1");
         int status = (int)Number(head[9..]);
@@ -41,7 +41,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
         while (true)
         {
             head = head[(head.IndexOf("\r\n"u8) + 2)..];
-            if (head.IsEmpty) return new BenchAnswer(status, index, closes);
+            if (head.IsEmpty) return new BenchResponse(status, index, closes);
             if (Is(head, "content-length: "u8)) length = (long)Number(head["content-length: ".Length..]);
             else if (Is(head, "x-consul-index: "u8)) index = Number(head["x-consul-index: ".Length..]);
             else if (Is(head, "transfer-encoding: "u8)) length = null;
@@ -99,7 +99,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
 
 /// <param name="Index">The value of the <c>X-Consul-Index</c> header, or 0 if it is absent.</param>
 /// <param name="Closes">Whether the server closes the connection after this response.</param>
-internal readonly record struct BenchAnswer(int Status, ulong Index, bool Closes)
+internal readonly record struct BenchResponse(int Status, ulong Index, bool Closes)
 {
     public bool IsGood => Status == 200;
 }

@@ -9,10 +9,10 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// </summary>
 internal sealed class BenchRun
 {
-    private const string Unanswered = "no response by the end of the run";
+    private const string NoResponse = "no response by the end of the run";
 
     /// <summary>The delay before reconnecting after a connection fails.</summary>
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly BenchPlan _plan;
     private readonly Lane[] _lanes;
@@ -25,7 +25,7 @@ internal sealed class BenchRun
     }
 
     /// <summary>The number of responses so far, including errors.</summary>
-    public long Answered => _lanes.Sum(static lane => Volatile.Read(ref lane.Answered));
+    public long ResponseCount => _lanes.Sum(static lane => Volatile.Read(ref lane.ResponseCount));
 
     /// <summary>
     /// Opens all connections first, so that a wrong address fails before measurement starts, then sends requests for the plan's duration.
@@ -61,22 +61,22 @@ internal sealed class BenchRun
         // Always send at least one request: on a busy machine, a short run may end before this task starts.
         for (long turn = 0; turn == 0 || !end.IsCancellationRequested; turn++)
         {
-            bool isAsking = false;
+            bool isRequesting = false;
             try
             {
                 long start = await WaitForTurnAsync(turn, number, end);
-                isAsking = true;
+                isRequesting = true;
                 await connections[number].SendAsync(requests[turn % requests.Length], giveUp);
-                BenchAnswer answer = await connections[number].ReceiveAsync(giveUp);
-                isAsking = false;
+                BenchResponse response = await connections[number].ReceiveAsync(giveUp);
+                isRequesting = false;
                 lane.Latencies.Add((long)Stopwatch.GetElapsedTime(start).TotalNanoseconds);
-                if (!answer.IsGood) lane.Fail($"status {answer.Status}");
-                Volatile.Write(ref lane.Answered, lane.Answered + 1);
-                if (answer.Closes) connections[number] = await RenewAsync(connections[number], end);
+                if (!response.IsGood) lane.Fail($"status {response.Status}");
+                Volatile.Write(ref lane.ResponseCount, lane.ResponseCount + 1);
+                if (response.Closes) connections[number] = await RenewAsync(connections[number], end);
             }
             catch (OperationCanceledException)
             {
-                if (isAsking) lane.Fail(Unanswered);
+                if (isRequesting) lane.Fail(NoResponse);
                 return;
             }
             catch (Exception broken) when (broken is IOException or SocketException)
@@ -111,7 +111,7 @@ internal sealed class BenchRun
         connections[number].Dispose();
         while (!end.IsCancellationRequested)
         {
-            await Task.Delay(RetryPause, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RetryInterval, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
                 connections[number] = new BenchConnection(await _plan.Connect(end));
@@ -140,7 +140,7 @@ internal sealed class BenchRun
     /// <summary>Per-connection statistics. Only the owning connection modifies them.</summary>
     private sealed class Lane
     {
-        public long Answered;
+        public long ResponseCount;
 
         public LatencyHistogram Latencies { get; } = new();
 

@@ -23,7 +23,7 @@ internal sealed class LatencyHistogram
         Count++;
         _sum += nanoseconds;
         Max = Math.Max(Max, nanoseconds);
-        _counts[StepOf((ulong)nanoseconds)]++;
+        _counts[GetStep((ulong)nanoseconds)]++;
     }
 
     /// <summary>Merges another histogram into this one.</summary>
@@ -42,7 +42,7 @@ internal sealed class LatencyHistogram
         for (int step = 0; step < _counts.Length; step++)
         {
             left -= _counts[step];
-            if (left <= 0) return Math.Min(Max, EndOf(step));
+            if (left <= 0) return Math.Min(Max, GetEnd(step));
         }
 
         return Max;
@@ -51,14 +51,14 @@ internal sealed class LatencyHistogram
     /// <summary>
     /// Returns the bucket index. Values below 64 each have their own bucket; above that, each power of two has 64 buckets.
     /// </summary>
-    private static int StepOf(ulong value)
+    private static int GetStep(ulong value)
     {
         if (value < Steps) return (int)value;
         int doubling = BitOperations.Log2(value) - StepBits;
         return ((doubling + 1) << StepBits) + ((int)(value >> doubling) & (Steps - 1));
     }
 
-    private static long EndOf(int step)
+    private static long GetEnd(int step)
     {
         if (step < Steps) return step;
         int doubling = (step >> StepBits) - 1;

@@ -20,7 +20,7 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagSets
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 0) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 0) is { } problem) return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/catalog/datacenters");

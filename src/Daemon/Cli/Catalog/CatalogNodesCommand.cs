@@ -36,7 +36,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 0) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 0) is { } problem) return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         bool ofService = _service.Value.Length > 0;

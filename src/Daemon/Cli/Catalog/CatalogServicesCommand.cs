@@ -35,7 +35,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 0) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 0) is { } problem) return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         var query = new QueryText().AddIf(Shared.Stale, "stale");
@@ -43,7 +43,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
         bool ofNode = _node.Value.Length > 0;
         string path = ofNode ? "/v1/catalog/node/" + QueryText.EscapePath(_node.Value) : "/v1/catalog/services";
         Reply reply = await client.GetAsync(path, query);
-        Func<JsonElement, SortedDictionary<string, SortedSet<string>>> read = ofNode ? OfNode : OfDatacenter;
+        Func<JsonElement, SortedDictionary<string, SortedSet<string>>> read = ofNode ? ForNode : ForDatacenter;
         if (!reply.TryRead(read, out SortedDictionary<string, SortedSet<string>>? services, out string error))
         {
             return context.Fail($"Error listing services{(ofNode ? " for node" : "")}: {error}");
@@ -55,14 +55,14 @@ internal sealed class CatalogServicesCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static SortedDictionary<string, SortedSet<string>> OfDatacenter(JsonElement root)
+    private static SortedDictionary<string, SortedSet<string>> ForDatacenter(JsonElement root)
     {
         var services = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
         foreach (JsonProperty service in root.Members()) AddTags(services, service.Name, service.Value.Items());
         return services;
     }
 
-    private static SortedDictionary<string, SortedSet<string>> OfNode(JsonElement root)
+    private static SortedDictionary<string, SortedSet<string>> ForNode(JsonElement root)
     {
         var services = new SortedDictionary<string, SortedSet<string>>(StringComparer.Ordinal);
         foreach (JsonProperty service in root.Members("Services"))

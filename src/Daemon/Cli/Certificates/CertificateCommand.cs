@@ -18,24 +18,24 @@ internal abstract class CertificateCommand : FlagCommand
             Make(arguments, context);
             return Task.FromResult(ExitCode.Success);
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return Task.FromResult(context.Fail(fault.Message));
+            return Task.FromResult(context.Fail(ex.Message));
         }
     }
 
     /// <exception cref="CertificateException">The command failed. The message is shown to the user.</exception>
     protected abstract void Make(string[] arguments, CommandContext context);
 
-    protected Flag<string> AuthorityFlag() => Flags.String(
+    protected Flag<string> CaFlag() => Flags.String(
         "ca", $"Path to the CA certificate. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca.pem");
 
-    protected Flag<string> AuthorityKeyFlag() => Flags.String(
+    protected Flag<string> CaKeyFlag() => Flags.String(
         "key", $"Path to the CA private key. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca-key.pem");
 
     /// <summary>Loads the CA and prints the names of its files.</summary>
     /// <param name="warning">A warning to print first, or null.</param>
-    protected static SigningAuthority Open(
+    protected static SigningCa Open(
         string certificate, string key, string domain, CommandContext context, string? warning = null)
     {
         if (certificate.Length == 0) throw new CertificateException("Please provide the ca");
@@ -45,15 +45,15 @@ internal abstract class CertificateCommand : FlagCommand
         string certificatePem = CertificatePair.Read(certificate, "CA", "-ca, or create a CA with \"tls ca create\"");
         string keyPem = CertificatePair.Read(key, "CA key", "-key");
         if (warning is not null) context.Out.WriteLine(warning);
-        SigningAuthority authority = SigningAuthority.Read(certificatePem, keyPem);
+        SigningCa ca = SigningCa.Read(certificatePem, keyPem);
         context.Out.WriteLine($"==> Using {certificate} and {key}");
-        return authority;
+        return ca;
     }
 
     /// <summary>Warns if the CA expires before the new certificate, which becomes unusable at that point.</summary>
-    protected static void WarnOfEnd(SigningAuthority authority, long days, CommandContext context)
+    protected static void WarnOfEnd(SigningCa ca, long days, CommandContext context)
     {
-        if (authority.NotAfter >= DateTime.UtcNow.AddDays(days)) return;
-        context.Error.WriteLine($"==> WARNING: the CA expires before the certificate, at {authority.NotAfter:u}");
+        if (ca.NotAfter >= DateTime.UtcNow.AddDays(days)) return;
+        context.Error.WriteLine($"==> WARNING: the CA expires before the certificate, at {ca.NotAfter:u}");
     }
 }

@@ -15,10 +15,11 @@ internal sealed record CertificateNaming(
     public const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>The extensions that a renewed certificate inherits. The others are specific to the key or the CA.</summary>
-    private static readonly HashSet<string> s_kept = new(StringComparer.Ordinal) { "2.5.29.15", "2.5.29.17", "2.5.29.19", "2.5.29.37" };
+    private static readonly HashSet<string> s_inheritedExtensions =
+        new(StringComparer.Ordinal) { "2.5.29.15", "2.5.29.17", "2.5.29.19", "2.5.29.37" };
 
     /// <param name="uses">The extended key usage OIDs. Empty allows any usage.</param>
-    public static CertificateNaming Of(
+    public static CertificateNaming Create(
         string commonName, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, IReadOnlyList<string> uses)
     {
         var extensions = new List<X509Extension>
@@ -41,9 +42,9 @@ internal sealed record CertificateNaming(
     }
 
     /// <summary>Extracts the names and key usages of an existing certificate.</summary>
-    public static CertificateNaming Of(X509Certificate2 certificate) => new(
+    public static CertificateNaming Create(X509Certificate2 certificate) => new(
         certificate.SubjectName,
-        [.. certificate.Extensions.Where(static one => s_kept.Contains(one.Oid?.Value ?? ""))],
+        [.. certificate.Extensions.Where(static one => s_inheritedExtensions.Contains(one.Oid?.Value ?? ""))],
         [.. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(static names => names.EnumerateDnsNames())]);
 
     public static X500DistinguishedName Common(string name)

@@ -35,8 +35,8 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
     public void Save(IssuedCertificate issued, CommandContext context)
     {
         const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        const UnixFileMode Everybody = Owner | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-        Write(CertificatePath, issued.Certificate, Everybody);
+        const UnixFileMode AllUsers = Owner | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+        Write(CertificatePath, issued.Certificate, AllUsers);
         try
         {
             Write(KeyPath, issued.Key, Owner);
@@ -59,10 +59,10 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
         {
             return TextFile.ReadPem(path);
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
+        catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {
             throw new CertificateException(
-                $"Error reading {what}: {GoErrors.File("open", path, fault)}{FileRemedy.Describe(fault, path, setting)}");
+                $"Error reading {what}: {GoErrors.File("open", path, ex)}{FileRemedy.Describe(ex, path, setting)}");
         }
     }
 
@@ -83,9 +83,9 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
             File.Delete(path);
             throw new CertificateException(GoErrors.File("write", path, error));
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
+        catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {
-            throw new CertificateException(Path.Exists(path) ? $"{path} already exists." : GoErrors.File("open", path, fault));
+            throw new CertificateException(Path.Exists(path) ? $"{path} already exists." : GoErrors.File("open", path, ex));
         }
     }
 }

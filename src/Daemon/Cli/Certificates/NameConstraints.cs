@@ -31,9 +31,9 @@ internal static class NameConstraints
     }
 
     /// <summary>Returns the first name that the CA is not permitted to sign, or null if all are permitted.</summary>
-    public static string? Refused(X509Certificate2 authority, IEnumerable<string> names)
+    public static string? FindForbiddenName(X509Certificate2 ca, IEnumerable<string> names)
     {
-        X509Extension? extension = authority.Extensions.FirstOrDefault(static one => one.Oid?.Value == Id);
+        X509Extension? extension = ca.Extensions.FirstOrDefault(static one => one.Oid?.Value == Id);
         if (extension is null) return null;
         List<string> domains = Read(extension.RawData);
         return domains.Count == 0 ? null : names.FirstOrDefault(name => !domains.Exists(domain => IsBelow(name, domain)));
@@ -59,9 +59,9 @@ internal static class NameConstraints
 
             return domains;
         }
-        catch (AsnContentException fault)
+        catch (AsnContentException ex)
         {
-            throw new CertificateException($"failed to read the CA's name constraints: {fault.Message}");
+            throw new CertificateException($"failed to read the CA's name constraints: {ex.Message}");
         }
     }
 }

@@ -57,6 +57,6 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
             throw new CertificateException($"-cluster-id: {identity} is not valid in a SPIFFE ID");
         }
 
-        files.Save(SigningAuthority.Create(_commonName.Value, _days.Value == 0 ? DefaultDays : _days.Value, permitted, identity), context);
+        files.Save(SigningCa.Create(_commonName.Value, _days.Value == 0 ? DefaultDays : _days.Value, permitted, identity), context);
     }
 }

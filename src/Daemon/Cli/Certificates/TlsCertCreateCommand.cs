@@ -28,8 +28,8 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
 
     public TlsCertCreateCommand()
     {
-        _ca = AuthorityFlag();
-        _key = AuthorityKeyFlag();
+        _ca = CaFlag();
+        _key = CaKeyFlag();
         _server = Flags.Bool("server", "Generate a server certificate.");
         _client = Flags.Bool("client", "Generate a client agent certificate.");
         _cli = Flags.Bool("cli", "Generate a CLI certificate.");
@@ -67,11 +67,11 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
         if (_node.Value.Length > 0 && !_server.Value) throw new CertificateException("-node requires -server");
         CertificateNaming naming = Naming(kinds[0]);
         CertificatePair files = CertificatePair.Free($"{_datacenter.Value}-{kinds[0]}-{_domain.Value}");
-        using SigningAuthority authority = Open(
+        using SigningCa ca = Open(
             _ca.Value, _key.Value, _domain.Value, context, _server.Value ? ServerWarning : null);
         using SigningKey key = SigningKey.Create();
-        IssuedCertificate issued = authority.Issue(naming, key, _days.Value);
-        WarnOfEnd(authority, _days.Value, context);
+        IssuedCertificate issued = ca.Issue(naming, key, _days.Value);
+        WarnOfEnd(ca, _days.Value, context);
         files.Save(issued, context);
     }
 
@@ -90,6 +90,6 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
             "client" => [CertificateNaming.ClientUse, CertificateNaming.ServerUse],
             _ => [],
         };
-        return CertificateNaming.Of(name, [.. more, .. node, name, "localhost"], [.. addresses, .. own], uses);
+        return CertificateNaming.Create(name, [.. more, .. node, name, "localhost"], [.. addresses, .. own], uses);
     }
 }

@@ -18,8 +18,8 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
 
     public TlsCertRenewCommand()
     {
-        _ca = AuthorityFlag();
-        _key = AuthorityKeyFlag();
+        _ca = CaFlag();
+        _key = CaKeyFlag();
         _domain = Flags.String("domain", "The cluster's domain, used in the default CA file names.", "consul");
         _days = Flags.Int("days", "The number of days that the new certificate is valid for.", 365);
         _sameKey = Flags.Bool("same-key", "Reuse the existing private key instead of generating a new one.");
@@ -52,7 +52,7 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
     {
         if (arguments.Length != 1) throw new CertificateException("Please provide exactly one certificate file to renew");
         string path = arguments[0];
-        using X509Certificate2 old = SigningAuthority.ReadCertificate(
+        using X509Certificate2 old = SigningCa.ReadCertificate(
             CertificatePair.Read(path, "certificate", "the CERTIFICATE argument"), $"failed to parse {path}: ");
         if (old.Extensions.OfType<X509BasicConstraintsExtension>().Any(static one => one.CertificateAuthority))
         {
@@ -61,9 +61,9 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
 
         string name = path.EndsWith(Extension, StringComparison.Ordinal) ? path[..^Extension.Length] : path;
         using SigningKey key = _sameKey.Value ? ReadKey(old, name) : SigningKey.Create();
-        using SigningAuthority authority = Open(_ca.Value, _key.Value, _domain.Value, context);
-        IssuedCertificate issued = authority.Issue(CertificateNaming.Of(old), key, _days.Value);
-        WarnOfEnd(authority, _days.Value, context);
+        using SigningCa ca = Open(_ca.Value, _key.Value, _domain.Value, context);
+        IssuedCertificate issued = ca.Issue(CertificateNaming.Create(old), key, _days.Value);
+        WarnOfEnd(ca, _days.Value, context);
         CertificatePair.Free(WithoutNumber(name)).Save(issued, context);
     }
 

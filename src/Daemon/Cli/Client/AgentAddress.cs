@@ -46,7 +46,7 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
     public string Show(string target) => $"{Scheme}://{Escaped()}{target}";
 
     /// <summary>Builds the request URI. The path is not normalized, so dot segments and double slashes are preserved.</summary>
-    public Uri UriOf(string target)
+    public Uri GetUri(string target)
     {
         target = Prefix + target;
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };

@@ -29,7 +29,7 @@ internal sealed class ClientTls
     public SslClientAuthenticationOptions Options { get; }
 
     /// <summary>The reason the agent's certificate was rejected, worded as in Go's TLS library, or null if it was accepted.</summary>
-    public string? Refusal { get; private set; }
+    public string? Rejection { get; private set; }
 
     /// <summary>
     /// Whether a server name is configured. The HTTP client verifies only the dialed host, so this class must then perform the handshake.
@@ -64,13 +64,15 @@ internal sealed class ClientTls
 
     private bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        Refusal = _verify && errors != SslPolicyErrors.None ? Judge(certificate as X509Certificate2, chain, errors, NameOf(sender)) : null;
-        return Refusal is null;
+        Rejection = _verify && errors != SslPolicyErrors.None
+            ? VerifyCertificate(certificate as X509Certificate2, chain, errors, GetName(sender))
+            : null;
+        return Rejection is null;
     }
 
-    private string NameOf(object sender) => sender is SslStream { TargetHostName: { Length: > 0 } name } ? name : _serverName;
+    private string GetName(object sender) => sender is SslStream { TargetHostName: { Length: > 0 } name } ? name : _serverName;
 
-    private static string Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, string name)
+    private static string VerifyCertificate(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors, string name)
     {
         if (certificate is null) return "tls: received empty certificates message";
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
@@ -97,7 +99,7 @@ internal sealed class ClientTls
     private static bool TryLoadRoots(ClientSettings settings, SslClientAuthenticationOptions options, out string error)
     {
         error = "";
-        options.CertificateChainPolicy = ChainPolicies.OfSystem();
+        options.CertificateChainPolicy = ChainPolicies.ForSystem();
         if (settings.CaFile.Length == 0 && settings.CaPath.Length == 0) return true;
         var roots = new X509Certificate2Collection();
         bool single = settings.CaFile.Length > 0;
@@ -113,9 +115,9 @@ internal sealed class ClientTls
                 roots.ImportFromPem(TextFile.ReadPem(file));
             }
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            error = prefix + GoErrors.File("open", path, fault) + FileRemedy.Describe(fault, path, setting);
+            error = prefix + GoErrors.File("open", path, ex) + FileRemedy.Describe(ex, path, setting);
             return false;
         }
         catch (CryptographicException)
@@ -130,7 +132,7 @@ internal sealed class ClientTls
             return false;
         }
 
-        options.CertificateChainPolicy = ChainPolicies.Of(roots);
+        options.CertificateChainPolicy = ChainPolicies.Create(roots);
         return true;
     }
 
@@ -155,12 +157,12 @@ internal sealed class ClientTls
             else if (!PemEncoding.TryFind(key, out _)) error = $"tls: failed to find any PEM data in {path}";
             else Show(WithIssuers(certificate, key), options);
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             string setting = path == settings.ClientCert ? CertificateSetting : KeySetting;
-            error = GoErrors.File("open", path, fault) + FileRemedy.Describe(fault, path, setting);
+            error = GoErrors.File("open", path, ex) + FileRemedy.Describe(ex, path, setting);
         }
-        catch (Exception fault) when (fault is CryptographicException or ArgumentException)
+        catch (Exception ex) when (ex is CryptographicException or ArgumentException)
         {
             error = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? $"tls: the private key in {path} is encrypted; write it without a passphrase"

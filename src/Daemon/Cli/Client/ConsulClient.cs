@@ -21,7 +21,7 @@ internal sealed class ConsulClient : IDisposable
     private const string HandshakeTimeout = "net/http: TLS handshake timeout";
 
     /// <summary>Longer than an agent waits for a leader election before it fails an RPC.</summary>
-    private static readonly TimeSpan PatienceWhenInterrupted = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeoutWhenInterrupted = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
     private readonly AgentAddress _address;
@@ -80,7 +80,7 @@ internal sealed class ConsulClient : IDisposable
             ConnectTimeout = address.Scheme == "https" ? settings.SecureConnectTimeout : Timeout.InfiniteTimeSpan,
             // Bypass the proxy for a custom TLS handshake, which would terminate at the proxy, and for Unix sockets.
             UseProxy = settings.UseProxy && !ownHandshake && address.SocketPath is null,
-            Proxy = new ProxyForOthers(),
+            Proxy = new EnvironmentProxy(),
             ConnectCallback = async (call, cancellation) =>
             {
                 Stream stream = address.SocketPath is { } path
@@ -107,24 +107,24 @@ internal sealed class ConsulClient : IDisposable
         HttpMethod method, string path, QueryText? query, HttpContent? body = null, CancellationToken cancellation = default)
     {
         using HttpRequestMessage request = Request(method, path, query ?? new QueryText(), body);
-        using var patience = new CancellationTokenSource();
-        using CancellationTokenRegistration interrupt = Interrupted.Register(() => patience.CancelAfter(PatienceWhenInterrupted));
-        CancellationToken end = cancellation.CanBeCanceled ? cancellation : patience.Token;
+        using var timeout = new CancellationTokenSource();
+        using CancellationTokenRegistration interrupt = Interrupted.Register(() => timeout.CancelAfter(TimeoutWhenInterrupted));
+        CancellationToken end = cancellation.CanBeCanceled ? cancellation : timeout.Token;
         try
         {
             using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseContentRead, end);
-            byte[] answer = await BodyOfAsync(response, end);
-            _ = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index);
+            byte[] reply = await ReadBodyAsync(response, end);
+            _ = ulong.TryParse(GetHeader(response, "X-Consul-Index"), out ulong index);
             ReportWarnings(response);
             response.Headers.TryGetValues(RulesReview.Header, out IEnumerable<string>? rulesWarnings);
-            return Reply.Answer(
-                (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
-                HeaderOf(response, "X-Consul-Default-Acl-Policy"), rulesWarnings,
-                isFilteredByAcls: HeaderOf(response, "X-Consul-Results-Filtered-By-ACLs") == "true", isAnonymous: _token.Length == 0);
+            return Reply.CreateResponse(
+                (int)response.StatusCode, reply, index, GetHeader(response, "X-Consul-ContentHash"),
+                GetHeader(response, "X-Consul-Default-Acl-Policy"), rulesWarnings,
+                isFilteredByAcls: GetHeader(response, "X-Consul-Results-Filtered-By-ACLs") == "true", isAnonymous: _token.Length == 0);
         }
-        catch (HttpRequestException fault)
+        catch (HttpRequestException ex)
         {
-            return Reply.Unreachable(Describe(request, Reason(fault)));
+            return Reply.Unreachable(Describe(request, Reason(ex)));
         }
         catch (OperationCanceledException) when (!cancellation.CanBeCanceled)
         {
@@ -144,13 +144,13 @@ internal sealed class ConsulClient : IDisposable
         {
             using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             int status = (int)response.StatusCode;
-            if (status != 200) return Reply.Answer(status, await BodyOfAsync(response, cancellation));
+            if (status != 200) return Reply.CreateResponse(status, await ReadBodyAsync(response, cancellation));
             await consume(response);
-            return Reply.Answer(200, []);
+            return Reply.CreateResponse(200, []);
         }
-        catch (HttpRequestException fault)
+        catch (HttpRequestException ex)
         {
-            return Reply.Unreachable(Describe(request, Reason(fault)));
+            return Reply.Unreachable(Describe(request, Reason(ex)));
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class ConsulClient : IDisposable
     /// <exception cref="IOException">The connection failed. The message is suitable for the user.</exception>
     public async Task<Stream> OpenAsync(CancellationToken cancellation)
     {
-        Uri uri = _address.UriOf("/");
+        Uri uri = _address.GetUri("/");
         (string host, string port) = _address.Dialled(uri.Host, uri.Port);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(Settings.SecureConnectTimeout);
@@ -175,9 +175,9 @@ internal sealed class ConsulClient : IDisposable
         {
             throw new IOException(HandshakeTimeout, late);
         }
-        catch (Exception fault) when (fault is SocketException or DialException or AuthenticationException)
+        catch (Exception ex) when (ex is SocketException or DialException or AuthenticationException)
         {
-            throw new IOException(Reason(new HttpRequestException(fault.Message, fault)), fault);
+            throw new IOException(Reason(new HttpRequestException(ex.Message, ex)), ex);
         }
     }
 
@@ -209,7 +209,7 @@ internal sealed class ConsulClient : IDisposable
     {
         query.AddIf(Settings.Datacenter.Length > 0, "dc", Settings.Datacenter);
         query.AddIf(Settings.Namespace.Length > 0, "ns", Settings.Namespace);
-        var request = new HttpRequestMessage(method, _address.UriOf($"{path}{query}")) { Content = body };
+        var request = new HttpRequestMessage(method, _address.GetUri($"{path}{query}")) { Content = body };
         if (_token.Length > 0) request.Headers.TryAddWithoutValidation("X-Consul-Token", _token);
         if (Settings.BasicAuth.Length > 0)
         {
@@ -226,7 +226,7 @@ internal sealed class ConsulClient : IDisposable
         foreach (string warning in warnings) Warned?.Invoke(warning);
     }
 
-    private static string HeaderOf(HttpResponseMessage response, string name) =>
+    private static string GetHeader(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.First() : "";
 
     private string Describe(HttpRequestMessage request, string reason)
@@ -235,7 +235,7 @@ internal sealed class ConsulClient : IDisposable
         return $"{verb} \"{_address.Show(request.RequestUri!.PathAndQuery)}\": {reason}";
     }
 
-    private string Reason(HttpRequestException fault) => (fault.HttpRequestError, fault.InnerException, fault.GetBaseException()) switch
+    private string Reason(HttpRequestException ex) => (ex.HttpRequestError, ex.InnerException, ex.GetBaseException()) switch
     {
         // With TLS 1.3, a rejected client certificate shows up as a closed connection.
         (HttpRequestError.ResponseEnded, _, _) when _address.Scheme == "https" =>
@@ -244,7 +244,7 @@ internal sealed class ConsulClient : IDisposable
         (HttpRequestError.InvalidResponse, _, _) => "malformed HTTP response; does this port speak HTTP?",
         (_, DialException dial, _) => dial.Message + Settings.AddressHint,
         (_, SocketException socket, _) when _address.SocketPath is { } path => GoErrors.Dial("unix", path, socket) + Settings.AddressHint,
-        _ when _tls.Refusal is { } refusal => refusal,
+        _ when _tls.Rejection is { } rejection => rejection,
         (_, AuthenticationException, _) => "tls: handshake failed; the port does not use TLS, or the client certificate is not accepted",
         (_, _, SocketException socket) => GoErrors.Socket(socket),
         (_, _, { } cause) => cause.Message,
@@ -262,9 +262,9 @@ internal sealed class ConsulClient : IDisposable
                 string content = TextFile.Read(settings.TokenFile).Trim();
                 if (content.Length > 0) (token, source) = (content, $"the token in {settings.TokenFile}");
             }
-            catch (Exception fault) when (GoErrors.IsFileFault(fault))
+            catch (Exception ex) when (GoErrors.IsFileError(ex))
             {
-                error = "Error loading token file: " + GoErrors.File("open", settings.TokenFile, fault);
+                error = "Error loading token file: " + GoErrors.File("open", settings.TokenFile, ex);
                 return false;
             }
         }
@@ -297,9 +297,9 @@ internal sealed class ConsulClient : IDisposable
     }
 
     /// <summary>Reads the response body. For an ACL denial, appends the missing permission if the agent reports it.</summary>
-    private static async Task<byte[]> BodyOfAsync(HttpResponseMessage response, CancellationToken cancellation)
+    private static async Task<byte[]> ReadBodyAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation);
-        return HeaderOf(response, Denial.Header) is { Length: > 0 } why ? [.. body, .. Encoding.UTF8.GetBytes(": " + why)] : body;
+        return GetHeader(response, Denial.Header) is { Length: > 0 } reason ? [.. body, .. Encoding.UTF8.GetBytes(": " + reason)] : body;
     }
 }

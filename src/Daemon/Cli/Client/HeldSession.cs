@@ -13,7 +13,7 @@ internal sealed class HeldSession : IAsyncDisposable
     /// <summary>The session TTL: the minimum time that the session survives without a renewal.</summary>
     public static readonly TimeSpan Ttl = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ConsulClient _client;
@@ -83,12 +83,12 @@ internal sealed class HeldSession : IAsyncDisposable
 
     private async Task RenewAsync(TimeSpan renewal, Action<string> failed)
     {
-        TimeSpan pause = renewal;
+        TimeSpan delay = renewal;
         try
         {
             while (true)
             {
-                await Task.Delay(pause, _stop.Token);
+                await Task.Delay(delay, _stop.Token);
                 long sentAt = Stopwatch.GetTimestamp();
                 Reply reply = await SendRenewalAsync();
                 if (reply.Status == 404)
@@ -99,7 +99,7 @@ internal sealed class HeldSession : IAsyncDisposable
 
                 if (reply.Error is null) Volatile.Write(ref _renewedAt, sentAt);
                 else failed(reply.Error);
-                pause = reply.Error is null ? renewal : RetryPause;
+                delay = reply.Error is null ? renewal : RetryInterval;
             }
         }
         catch (OperationCanceledException)

@@ -34,14 +34,15 @@ internal sealed class QueryText
     /// <summary>Percent-encodes the characters that are not valid in a URL path. Slashes are preserved.</summary>
     public static string EscapePath(string path) => Escape(path, "/$&+,:;=@");
 
-    private static string Escape(string text, string alsoKept)
+    private static string Escape(string text, string alsoRetained)
     {
         var result = new StringBuilder(text.Length);
         foreach (byte unit in Encoding.UTF8.GetBytes(text))
         {
             char c = (char)unit;
-            bool kept = char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '~' || alsoKept.Contains(c, StringComparison.Ordinal);
-            if (kept) result.Append(c);
+            bool isUnreserved = char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or '~'
+                || alsoRetained.Contains(c, StringComparison.Ordinal);
+            if (isUnreserved) result.Append(c);
             else result.Append('%').Append(unit.ToString("X2"));
         }
 

@@ -48,7 +48,7 @@ internal sealed class Reply
     /// <summary>The value of a boolean response.</summary>
     public bool IsTrue => Encoding.UTF8.GetString(Body).Contains("true", StringComparison.Ordinal);
 
-    public static Reply Answer(
+    public static Reply CreateResponse(
         int status, byte[] body, ulong index = 0, string contentHash = "", string defaultPolicy = "",
         IEnumerable<string>? rulesWarnings = null, bool isFilteredByAcls = false, bool isAnonymous = false) =>
         new(status, body, status == 200 ? null : UnexpectedStatus(status, body))
@@ -70,7 +70,7 @@ internal sealed class Reply
     /// Parses the body as JSON. Returns false if the request failed, the body is not JSON, or its structure is not what
     /// <paramref name="read"/> expects. <paramref name="error"/> is then the message to print after the command's prefix.
     /// </summary>
-    /// <param name="read">Extracts everything the command needs from the response, using <see cref="JsonFacts"/>.</param>
+    /// <param name="read">Extracts everything the command needs from the response, using <see cref="JsonAccessors"/>.</param>
     public bool TryRead<T>(Func<JsonElement, T> read, [NotNullWhen(true)] out T? value, out string error)
         where T : class
     {
@@ -83,9 +83,9 @@ internal sealed class Reply
             value = read(root);
             return true;
         }
-        catch (UnexpectedShapeException fault)
+        catch (UnexpectedShapeException ex)
         {
-            error = fault.Message;
+            error = ex.Message;
             return false;
         }
     }

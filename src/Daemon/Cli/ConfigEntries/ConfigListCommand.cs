@@ -32,7 +32,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
     {
         QueryText query = new QueryText().AddIf(_filter.Value.Length > 0, "filter", _filter.Value);
         Reply reply = await client.GetAsync($"{Path}/{QueryText.EscapePath(Kind)}", query);
-        if (!reply.TryRead(static entries => entries.Items().Select(NameOf).ToList(), out List<string>? names, out string error))
+        if (!reply.TryRead(static entries => entries.Items().Select(GetName).ToList(), out List<string>? names, out string error))
             return context.Fail($"Error listing config entries for kind {GoText.Quote(Kind)}: {error}");
         foreach (string name in names) context.Out.WriteLine(TerminalText.Escape(name));
         if (names.Count == 0) AclHint.Write(context, reply, Kind == ConfigEntryKinds.ServiceIntentions ? "intention:read" : "service:read");
@@ -40,6 +40,6 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
     }
 
     /// <summary>Returns the entry's name. The mesh config entry has no Name field, so its kind is used.</summary>
-    private static string NameOf(JsonElement entry) =>
+    private static string GetName(JsonElement entry) =>
         entry.Text("Kind") == ConfigEntryKinds.Mesh ? ConfigEntryKinds.Mesh : entry.Text("Name");
 }

@@ -25,7 +25,7 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
     {
         string? error = ConfigEntryRules.Create(Kind, EntryName) is null ? ConfigEntryRules.InvalidKind(Kind) : null;
         string? text = null;
-        if (error is null && !(await client.GetAsync(EntryPath)).TryRead(Shown, out text, out string fault)) error = fault;
+        if (error is null && !(await client.GetAsync(EntryPath)).TryRead(Shown, out text, out string problem)) error = problem;
         if (error is not null) return context.Fail($"Error reading config entry {Entry}: {error}");
         context.Out.WriteLine(text);
         return ExitCode.Success;

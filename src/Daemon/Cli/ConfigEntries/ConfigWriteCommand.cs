@@ -49,7 +49,7 @@ internal sealed class ConfigWriteCommand : ClientCommand
         var query = new QueryText().AddIf(_cas.Value, "cas", _index.Value.ToString(CultureInfo.InvariantCulture));
         Reply reply = await client.PutAsync("/v1/config", query, new ByteArrayContent(ConfigEntryJson.Encode(entry)));
         string name = $"{entry.EntryKind}/{entry.Name}";
-        if (reply.Error is { } refused) return context.Fail($"Error writing config entry {name}: {refused}");
+        if (reply.Error is { } rejection) return context.Fail($"Error writing config entry {name}: {rejection}");
         if (!reply.IsTrue) return context.Fail("Config entry not updated: " + name);
         context.Out.WriteLine("Config entry written: " + name);
         return ExitCode.Success;

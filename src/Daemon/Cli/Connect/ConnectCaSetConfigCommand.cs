@@ -45,7 +45,7 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
         configuration = configuration with { ForceWithoutCrossSigning = _force.Value };
         byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, configuration), JsonLayout.Compact);
         Reply reply = await client.PutAsync("/v1/connect/ca/configuration", body: new ByteArrayContent(body));
-        if (reply.Error is { } refused) return context.Fail($"Error setting CA configuration: {refused}");
+        if (reply.Error is { } rejection) return context.Fail($"Error setting CA configuration: {rejection}");
         context.Out.WriteLine("Configuration updated!");
         return ExitCode.Success;
     }

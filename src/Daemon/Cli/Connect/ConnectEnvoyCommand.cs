@@ -94,7 +94,7 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
         {
             ValidateFlags(context);
             _gateway.Validate();
-            _lookup.Validate(Given(_proxyId, "CONNECT_PROXY_ID", context));
+            _lookup.Validate(GetFlagOrVariable(_proxyId, "CONNECT_PROXY_ID", context));
             (string id, string cluster) = await SelectProxyAsync(client, context);
             if (_gateway.Registers) await _gateway.RegisterAsync(client, id);
             if (_gateway.Registers && !_bootstrap.Value) context.Out.WriteLine($"Registered service: {_gateway.Service}");
@@ -127,9 +127,9 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
     /// <summary>Returns the proxy's ID, and the node's cluster name for a registration that names no destination service.</summary>
     private async Task<(string Id, string Cluster)> SelectProxyAsync(ConsulClient client, CommandContext context)
     {
-        string id = Given(_proxyId, "CONNECT_PROXY_ID", context);
+        string id = GetFlagOrVariable(_proxyId, "CONNECT_PROXY_ID", context);
         if (id.Length > 0) return (id, _gateway.Kind.Length > 0 ? _gateway.Service : id);
-        if (Given(_sidecarFor, "CONNECT_SIDECAR_FOR", context) is { Length: > 0 } instance)
+        if (GetFlagOrVariable(_sidecarFor, "CONNECT_SIDECAR_FOR", context) is { Length: > 0 } instance)
         {
             (id, string? error) = await ProxyPlans.FindSidecarAsync(client, instance);
             return error is null ? (id, instance) : throw new CommandException(error);
@@ -142,13 +142,14 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
 
     private async Task<BootstrapSettings> ReadSettingsAsync(ConsulClient client, string id, string cluster, CommandContext context)
     {
-        (string, string) ca = (Given(_grpcCaFile, "CONSUL_GRPC_CACERT", context), Given(_grpcCaPath, "CONSUL_GRPC_CAPATH", context));
+        (string, string) ca =
+            (GetFlagOrVariable(_grpcCaFile, "CONSUL_GRPC_CACERT", context), GetFlagOrVariable(_grpcCaPath, "CONSUL_GRPC_CAPATH", context));
         var settings = new BootstrapSettings
         {
             ProxyId = id,
             Cluster = cluster,
             Token = client.Token,
-            Agent = await EnvoyAddresses.FindAgentAsync(client, Given(_grpcAddress, "CONSUL_GRPC_ADDR", context), ca, context),
+            Agent = await EnvoyAddresses.FindAgentAsync(client, GetFlagOrVariable(_grpcAddress, "CONSUL_GRPC_ADDR", context), ca, context),
             Admin = await EnvoyAddresses.ResolveAsync(_adminBind.Value, "admin bind", context.Cancellation),
             AdminAccessLog = _adminAccessLog.Value.Length > 0 ? _adminAccessLog.Value : BootstrapSettings.NoAccessLog,
             Ready = _readyAddress.Value.Length > 0 && _readyPort.Value != 0 ? new ServiceAddress(_readyAddress.Value, _readyPort.Value)

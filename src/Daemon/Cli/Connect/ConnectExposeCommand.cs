@@ -54,9 +54,9 @@ internal sealed class ConnectExposeCommand : ClientCommand
     {
         const string NameForm = "it must be NAME or default/NAME";
         if (_service.Value.Length == 0) return context.Fail("A service name must be given via the -service flag.");
-        if (NameOf(_service.Value) is not { } service) return context.Fail($"Invalid service name: {NameForm}");
+        if (GetName(_service.Value) is not { } service) return context.Fail($"Invalid service name: {NameForm}");
         if (_gateway.Value.Length == 0) return context.Fail("An ingress gateway service must be given via the -ingress-gateway flag.");
-        if (NameOf(_gateway.Value) is not { } gateway) return context.Fail($"Invalid ingress gateway name: {NameForm}");
+        if (GetName(_gateway.Value) is not { } gateway) return context.Fail($"Invalid ingress gateway name: {NameForm}");
         if (_port.Value == 0) return context.Fail("A port must be provided via the -port flag.");
         if (_port.Value is < 0 or > ushort.MaxValue) return context.Fail($"Invalid port {_port.Value}: it must be from 1 to 65535");
         using ConsulClient? client = Connect(context);
@@ -68,7 +68,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
     private async Task<string?> ListenAsync(ConsulClient client, string gateway, string service, TextWriter output)
     {
         Reply stored = await client.GetAsync($"/v1/config/{ConfigEntryKinds.IngressGateway}/{gateway}");
-        if (EntryOf(stored, gateway, out string unread) is not { } entry)
+        if (GetEntry(stored, gateway, out string unread) is not { } entry)
             return $"Error fetching existing ingress gateway configuration: {unread}";
         IngressListener? old = entry.Listeners?.FirstOrDefault(listener => listener.Port == _port.Value);
         if (old is not null && !old.Protocol.Equals(_protocol.Value, StringComparison.OrdinalIgnoreCase))
@@ -81,7 +81,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
         byte[] body = ConfigEntryJson.Encode(entry with { Listeners = Put(entry.Listeners, old, next) });
         QueryText unchanged = new QueryText().Add("cas", entry.ModifyIndex.ToString(CultureInfo.InvariantCulture));
         Reply written = await client.PutAsync("/v1/config", unchanged, new ByteArrayContent(body));
-        if (written.Error is { } refused) return $"Error writing ingress config entry: {refused}";
+        if (written.Error is { } rejection) return $"Error writing ingress config entry: {rejection}";
         if (!written.IsTrue) return "Ingress config entry was changed while attempting to update, please try again.";
         output.WriteLine($"Successfully updated config entry for ingress service {GoText.Quote(gateway)}");
         return null;
@@ -101,7 +101,8 @@ internal sealed class ConnectExposeCommand : ClientCommand
         }
 
         using var body = new ByteArrayContent("""{"SourceType":"consul","Action":"allow"}"""u8.ToArray());
-        if ((await client.PutAsync(IntentionPath, Between(), body)).Error is { } refused) return $"Error upserting intention: {refused}";
+        if ((await client.PutAsync(IntentionPath, Between(), body)).Error is { } rejection)
+            return $"Error upserting intention: {rejection}";
         output.WriteLine($"Successfully set up intention for {pair}");
         return null;
 
@@ -109,7 +110,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
     }
 
     /// <summary>Returns the stored entry, or a new one if none exists. Returns null and an error message on failure.</summary>
-    private static IngressGatewayConfigEntry? EntryOf(Reply stored, string gateway, out string error)
+    private static IngressGatewayConfigEntry? GetEntry(Reply stored, string gateway, out string error)
     {
         error = stored.Error ?? "";
         if (stored.Status == NotFound) return new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
@@ -124,7 +125,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
         where T : class => old is null ? [.. list ?? [], next] : [.. list!.Select(one => ReferenceEquals(one, old) ? next : one)];
 
     /// <summary>Parses <c>[namespace/]name</c>. Returns null if the namespace is not the default namespace.</summary>
-    private static string? NameOf(string target) => target.Split('/') switch
+    private static string? GetName(string target) => target.Split('/') switch
     {
         [var name] => name,
         [Intention.DefaultNamespace, { Length: > 0 } name] => name,

@@ -78,9 +78,9 @@ internal sealed class ConnectProxyCommand : ClientCommand
         {
             logging = AgentLogging.Create(new LoggingConfig { Level = _logLevel.Value, Json = _logJson.Value }, context.RawOut);
         }
-        catch (ConfigException fault)
+        catch (ConfigException ex)
         {
-            return context.Fail("==> " + fault.Message);
+            return context.Fail("==> " + ex.Message);
         }
 
         await using (logging)
@@ -105,8 +105,8 @@ internal sealed class ConnectProxyCommand : ClientCommand
     private async Task<(IAsyncEnumerable<ProxyPlan>? Plans, string Error)> PrepareAsync(
         ConsulClient client, ILogger logger, CommandContext context)
     {
-        string proxyId = Given(_proxyId, "CONNECT_PROXY_ID", context);
-        string instance = Given(_sidecarFor, "CONNECT_SIDECAR_FOR", context);
+        string proxyId = GetFlagOrVariable(_proxyId, "CONNECT_PROXY_ID", context);
+        string instance = GetFlagOrVariable(_sidecarFor, "CONNECT_SIDECAR_FOR", context);
         if (proxyId.Length == 0 && instance.Length == 0) return PrepareByFlags(context);
         bool isSidecar = proxyId.Length == 0;
         if (isSidecar)
@@ -118,7 +118,7 @@ internal sealed class ConnectProxyCommand : ClientCommand
         context.Out.WriteLine("    Configuration mode: Agent API");
         if (isSidecar) context.Out.WriteLine($"        Sidecar for ID: {instance}");
         context.Out.WriteLine($"              Proxy ID: {proxyId}");
-        return (ProxyPlans.OfAgent(client, proxyId, logger), "");
+        return (ProxyPlans.FromAgent(client, proxyId, logger), "");
     }
 
     private (IAsyncEnumerable<ProxyPlan>? Plans, string Error) PrepareByFlags(CommandContext context)
@@ -131,7 +131,7 @@ internal sealed class ConnectProxyCommand : ClientCommand
         if (_listen.Value.Length == 0)
         {
             context.Out.WriteLine("       Public listener: Disabled");
-            return (ProxyPlans.OfFlags(new ProxyPlan(_service.Value, null, [.. _upstreams.Value.Values])), "");
+            return (ProxyPlans.FromFlags(new ProxyPlan(_service.Value, null, [.. _upstreams.Value.Values])), "");
         }
 
         if (!TryReadAddress(_listen.Value, out ProxyAddress bind, out string error)) return (null, error);
@@ -139,7 +139,7 @@ internal sealed class ConnectProxyCommand : ClientCommand
             return (null, "-service-addr must be specified with -listen so the proxy knows the backend service address.");
         if (!TryReadAddress(_serviceAddress.Value, out ProxyAddress target, out error)) return (null, error);
         context.Out.WriteLine($"       Public listener: {bind} => {_serviceAddress.Value}");
-        return (ProxyPlans.OfFlags(new ProxyPlan(_service.Value, new ProxyInbound(bind, target), [.. _upstreams.Value.Values])), "");
+        return (ProxyPlans.FromFlags(new ProxyPlan(_service.Value, new ProxyInbound(bind, target), [.. _upstreams.Value.Values])), "");
     }
 
     private bool TryRegister(ConsulClient client, ILogger logger, out ProxyRegistration? registration, out string error)
@@ -154,10 +154,10 @@ internal sealed class ConnectProxyCommand : ClientCommand
 
     private static bool TryReadAddress(string text, out ProxyAddress address, out string error)
     {
-        string? fault = HostPort.Divide(text, out string host, out string port);
-        if (fault is null && !ushort.TryParse(port, out _)) fault = "invalid port";
-        address = fault is null ? new ProxyAddress(host, int.Parse(port)) : default;
-        error = fault is null ? "" : $"address {text}: {fault}";
-        return fault is null;
+        string? problem = HostPort.Divide(text, out string host, out string port);
+        if (problem is null && !ushort.TryParse(port, out _)) problem = "invalid port";
+        address = problem is null ? new ProxyAddress(host, int.Parse(port)) : default;
+        error = problem is null ? "" : $"address {text}: {problem}";
+        return problem is null;
     }
 }

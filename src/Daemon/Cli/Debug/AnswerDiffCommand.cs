@@ -56,28 +56,28 @@ internal sealed class AnswerDiffCommand : ClientCommand
         using (first)
         {
             if (!ConsulClient.TryCreate(other, out ConsulClient? second, out error)) return context.Fail(ConnectPrefix + error);
-            using (second) return await CompareAsync(new AnswerReader(first!), new AnswerReader(second!), arguments, context);
+            using (second) return await CompareAsync(new ComparedCluster(first!), new ComparedCluster(second!), arguments, context);
         }
     }
 
-    private async Task<int> CompareAsync(AnswerReader first, AnswerReader second, string[] names, CommandContext context)
+    private async Task<int> CompareAsync(ComparedCluster first, ComparedCluster second, string[] names, CommandContext context)
     {
-        var rules = new AnswerRules([.. _without.Value], _indexes.Value, _outputs.Value);
-        int differences = 0, answers = 0;
-        foreach (AnswerReader reader in (AnswerReader[])[first, second])
+        var rules = new ComparisonRules([.. _without.Value], _indexes.Value, _outputs.Value);
+        int differences = 0, responses = 0;
+        foreach (ComparedCluster reader in (ComparedCluster[])[first, second])
         {
-            if (await reader.FindServersAsync(rules) is { } fault)
-                return context.Fail($"Error reading {(reader == first ? names[0] : names[1])}: {fault}");
+            if (await reader.FindServersAsync(rules) is { } error)
+                return context.Fail($"Error reading {(reader == first ? names[0] : names[1])}: {error}");
         }
 
-        foreach (string path in AnswerReader.Paths.Concat(await ServicePathsAsync(first, second)))
+        foreach (string path in ComparedCluster.Paths.Concat(await ServicePathsAsync(first, second)))
         {
-            (AnswerReader.Answer one, AnswerReader.Answer two) = (await first.ReadAsync(path), await second.ReadAsync(path));
+            (ComparedCluster.Response one, ComparedCluster.Response two) = (await first.ReadAsync(path), await second.ReadAsync(path));
             if (one.IsUnknown && two.IsUnknown) continue;
             if ((one.Error ?? two.Error) is { } error)
                 return context.Fail($"Error reading {path} of {(one.Error is null ? names[1] : names[0])}: {error}");
-            answers++;
-            foreach (string difference in AnswerComparison.Find(one.Body, two.Body, rules, names[0], names[1]))
+            responses++;
+            foreach (string difference in ResponseComparison.Find(one.Body, two.Body, rules, names[0], names[1]))
             {
                 if (_limit.Value == 0 || differences < _limit.Value) context.Out.WriteLine(TerminalText.Escape($"{path}: {difference}"));
                 differences++;
@@ -86,7 +86,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
 
         if (_limit.Value > 0 && differences > _limit.Value) context.Out.WriteLine($"{differences - _limit.Value} more");
         if (differences > 0) return ExitCode.Findings;
-        context.Out.WriteLine($"{answers} answers are the same");
+        context.Out.WriteLine($"{responses} answers are the same");
         return ExitCode.Success;
     }
 
@@ -94,7 +94,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
     /// Returns the health endpoint path of each service in both clusters. A service in only one cluster is already reported as a
     /// difference.
     /// </summary>
-    private static async Task<IEnumerable<string>> ServicePathsAsync(AnswerReader first, AnswerReader second) =>
+    private static async Task<IEnumerable<string>> ServicePathsAsync(ComparedCluster first, ComparedCluster second) =>
         (await first.ServicesAsync()).Intersect(await second.ServicesAsync(), StringComparer.Ordinal)
             .Where(static name => name != "consul").Order(StringComparer.Ordinal)
             .Select(static name => $"/v1/health/service/{QueryText.EscapePath(name)}");

@@ -16,16 +16,16 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
     /// <summary>The time allowed for a request in addition to the requested capture duration.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentQueue<string> _faults = new();
+    private readonly ConcurrentQueue<string> _errors = new();
 
     /// <summary>Captures the static sources and returns the errors.</summary>
     public async Task<IReadOnlyCollection<string>> CaptureStaticAsync(List<DebugSource> sources)
     {
         using var limit = Limit(RequestTimeout);
         await CaptureAsync(sources, folder, limit.Token);
-        string[] faults = [.. _faults];
-        _faults.Clear();
-        return faults;
+        string[] errors = [.. _errors];
+        _errors.Clear();
+        return errors;
     }
 
     /// <summary>Captures until the duration elapses or no sources remain, and returns the errors.</summary>
@@ -41,8 +41,8 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         ];
         if (targets.Contains(DebugTargets.Logs)) captures.Add(CaptureLogAsync($"{first}/consul.log", over.Token));
         await Task.WhenAll(captures);
-        if (end.IsCancellationRequested) _faults.Enqueue("stopping collection due to shutdown signal");
-        return _faults;
+        if (end.IsCancellationRequested) _errors.Enqueue("stopping collection due to shutdown signal");
+        return _errors;
     }
 
     private CancellationTokenSource Limit(TimeSpan time)
@@ -86,19 +86,19 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
 
     private async Task<bool> TryCaptureAsync(DebugSource source, string target, CancellationToken limit)
     {
-        string? fault;
+        string? error;
         try
         {
-            fault = await source.CaptureAsync(client, target, limit);
+            error = await source.CaptureAsync(client, target, limit);
         }
         catch (OperationCanceledException)
         {
             if (end.IsCancellationRequested) return false;
-            fault = $"{source.Prefix}the agent did not respond to {source.Path} in time";
+            error = $"{source.Prefix}the agent did not respond to {source.Path} in time";
         }
 
-        if (fault is not null) _faults.Enqueue(fault);
-        return fault is null;
+        if (error is not null) _errors.Enqueue(error);
+        return error is null;
     }
 
     private async Task CaptureLogAsync(string path, CancellationToken over)
@@ -108,7 +108,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
             await using FileStream file = File.Create(path);
             Reply reply = await client.MonitorAsync("DEBUG", json: false, Take, over);
             if (reply.Error is null) return;
-            _faults.Enqueue(reply.Error);
+            _errors.Enqueue(reply.Error);
             File.Delete(path);
 
             bool Take(ReadOnlyMemory<byte> lines)
@@ -121,9 +121,9 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         {
             // The capture duration has elapsed.
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            _faults.Enqueue(GoErrors.File("write", path, fault));
+            _errors.Enqueue(GoErrors.File("write", path, ex));
         }
     }
 

@@ -61,9 +61,9 @@ internal sealed class DebugCommand : ClientCommand
         string folder = Path.TrimEndingDirectorySeparator(
             _output.IsSet ? _output.Value : $"consul-debug-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
         string[] targets = _capture.Value.Count > 0 ? [.. _capture.Value.Distinct()] : DebugTargets.All;
-        (string version, string? fault) = TimeFault() is { } wrong
+        (string version, string? error) = FindTimeError() is { } wrong
             ? ("", wrong) : await PrepareAsync(client, targets, folder, interrupts.Token);
-        if (fault is not null) return context.Fail($"{Mark}Capture validation failed: {fault}");
+        if (error is not null) return context.Fail($"{Mark}Capture validation failed: {error}");
         string result = _archive.Value ? folder + DebugArchive.Extension : folder;
         Announce(context.Out, version, result, targets);
         var collector = new DebugCollector(client, folder, text => context.Out.WriteLine(Mark + text), interrupts.Token);
@@ -74,16 +74,16 @@ internal sealed class DebugCommand : ClientCommand
         {
             if (_archive.Value) await DebugArchive.ReplaceFolderAsync(folder);
         }
-        catch (Exception refused) when (GoErrors.IsFileFault(refused))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return context.Fail($"Archive creation failed: {GoErrors.File("open", result, refused)}");
+            return context.Fail($"Archive creation failed: {GoErrors.File("open", result, ex)}");
         }
 
         context.Out.WriteLine($"    Saved debug archive: {result}");
         return ExitCode.Success;
     }
 
-    private string? TimeFault()
+    private string? FindTimeError()
     {
         TimeSpan duration = GoDuration.ToTimeSpan(_duration.Value);
         TimeSpan interval = GoDuration.ToTimeSpan(_interval.Value);
@@ -94,7 +94,7 @@ internal sealed class DebugCommand : ClientCommand
     }
 
     /// <summary>Validates the targets and creates the output directory. Returns the agent's version or an error.</summary>
-    private static async Task<(string Version, string? Fault)> PrepareAsync(
+    private static async Task<(string Version, string? Error)> PrepareAsync(
         ConsulClient client, string[] targets, string folder, CancellationToken cancellation)
     {
         Reply self;
@@ -118,9 +118,9 @@ internal sealed class DebugCommand : ClientCommand
             Directory.CreateDirectory(folder);
             return (version, null);
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return ("", $"could not create output directory: {GoErrors.File("mkdir", folder, fault)}");
+            return ("", $"could not create output directory: {GoErrors.File("mkdir", folder, ex)}");
         }
     }
 
@@ -136,13 +136,13 @@ internal sealed class DebugCommand : ClientCommand
 
     private async Task CollectAsync(CommandContext context, DebugCollector collector, string[] targets)
     {
-        IReadOnlyCollection<string> faults = await collector.CaptureStaticAsync(DebugTargets.Static(targets));
-        if (faults.Count > 0) context.Error.WriteLine($"Static capture failed: {ErrorList.Format([.. faults])}");
+        IReadOnlyCollection<string> errors = await collector.CaptureStaticAsync(DebugTargets.Static(targets));
+        if (errors.Count > 0) context.Error.WriteLine($"Static capture failed: {ErrorList.Format([.. errors])}");
         if (!targets.Any(static target => target is "metrics" or "logs" or "pprof")) return;
         TimeSpan duration = GoDuration.ToTimeSpan(_duration.Value) + _times.Grace;
-        foreach (string fault in await collector.CaptureDynamicAsync(targets, duration, GoDuration.ToTimeSpan(_interval.Value)))
+        foreach (string error in await collector.CaptureDynamicAsync(targets, duration, GoDuration.ToTimeSpan(_interval.Value)))
         {
-            context.Error.WriteLine($"{Mark}Error encountered during collection: {fault}");
+            context.Error.WriteLine($"{Mark}Error encountered during collection: {error}");
         }
     }
 

@@ -7,7 +7,7 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Cli.Debug;
 
 /// <summary>The format in which a response is written to its file.</summary>
-internal enum DebugForm
+internal enum DebugFormat
 {
     AsSent,
     Json,
@@ -19,7 +19,7 @@ internal enum DebugForm
 /// <summary>One file of a debug capture and the endpoint that provides its content.</summary>
 /// <param name="Parameter">A query parameter. An empty name means none.</param>
 /// <param name="Prefix">The prefix of error messages.</param>
-internal sealed record DebugSource(string File, string Path, DebugForm Form, (string Name, string Value) Parameter, string Prefix = "")
+internal sealed record DebugSource(string File, string Path, DebugFormat Form, (string Name, string Value) Parameter, string Prefix = "")
 {
     /// <summary>Queries the agent and writes the file. Returns an error message, or null on success.</summary>
     /// <exception cref="OperationCanceledException">The request was cancelled.</exception>
@@ -29,9 +29,9 @@ internal sealed record DebugSource(string File, string Path, DebugForm Form, (st
         Reply reply = await client.GetAsync(Path, query, cancellation);
         if (reply.Error is not null) return Prefix + reply.Error.TrimEnd();
         string path = $"{folder}/{File}";
-        if (Form == DebugForm.AsSent) return await WriteAsync(path, reply.Body);
+        if (Form == DebugFormat.AsSent) return await WriteAsync(path, reply.Body);
         if (!JsonInput.TryParse(reply.Body, out JsonElement value, out string error)) return Prefix + error;
-        return await WriteAsync(path, Json(Form == DebugForm.SortedJson ? writer => WriteSorted(writer, value) : value.WriteTo));
+        return await WriteAsync(path, Json(Form == DebugFormat.SortedJson ? writer => WriteSorted(writer, value) : value.WriteTo));
     }
 
     public static async Task<string?> WriteAsync(string path, ReadOnlyMemory<byte> content)
@@ -41,9 +41,9 @@ internal sealed record DebugSource(string File, string Path, DebugForm Form, (st
             await System.IO.File.WriteAllBytesAsync(path, content, CancellationToken.None);
             return null;
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return GoErrors.File("open", path, fault);
+            return GoErrors.File("open", path, ex);
         }
     }
 

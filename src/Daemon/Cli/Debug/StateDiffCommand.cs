@@ -54,14 +54,14 @@ internal sealed class StateDiffCommand : FlagCommand
             {
                 return context.Fail($"Error reading {arguments[i]}: {damage.Message}");
             }
-            catch (Exception broken) when (GoErrors.IsFileFault(broken))
+            catch (Exception broken) when (GoErrors.IsFileError(broken))
             {
                 return context.Fail($"Error opening snapshot: {GoErrors.File("open", arguments[i], broken)}");
             }
         }
 
         int limit = _limit.Value is 0 or > int.MaxValue ? int.MaxValue : (int)_limit.Value;
-        StateComparison comparison = StateComparison.Of(states[0], states[1], _ignoreIndexes.Value, limit);
+        StateComparison comparison = StateComparison.Compare(states[0], states[1], _ignoreIndexes.Value, limit);
         foreach (StateDifference difference in comparison.Shown)
             context.Out.WriteLine(TerminalText.Escape(Describe(difference, arguments)));
         if (comparison.Count > comparison.Shown.Count) context.Out.WriteLine($"{comparison.Count - comparison.Shown.Count} more");

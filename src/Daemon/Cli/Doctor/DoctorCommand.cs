@@ -62,21 +62,22 @@ internal sealed class DoctorCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         var remedies = new Remedies(context.Program, Shared.ConnectionFlags, client.Settings);
-        Diagnosis diagnosis = _wait.Value ? await WaitAsync(ExamineAsync, areas, context) : await ExamineAsync(context.Cancellation);
+        Diagnosis diagnosis = _wait.Value ? await WaitAsync(DiagnoseAsync, areas, context) : await DiagnoseAsync(context.Cancellation);
         string report = _format.Value == "json" ? diagnosis.ToJson() : diagnosis.ToText();
         context.Out.WriteLine(report.Length > 0 ? report : "No problems found");
         return diagnosis.Exit;
 
-        async Task<Diagnosis> ExamineAsync(CancellationToken cancellation)
+        async Task<Diagnosis> DiagnoseAsync(CancellationToken cancellation)
         {
             var result = new Diagnosis(areas);
-            await Examinations.RunAsync(new DoctorClient(client, Shared.Datacenter, cancellation), result, remedies);
+            await DoctorChecks.RunAsync(new DoctorClient(client, Shared.Datacenter, cancellation), result, remedies);
             return result;
         }
     }
 
     /// <summary>Retries until a diagnosis has no problems or the timeout expires. Returns the last complete diagnosis.</summary>
-    private async Task<Diagnosis> WaitAsync(Func<CancellationToken, Task<Diagnosis>> examine, HashSet<string> areas, CommandContext context)
+    private async Task<Diagnosis> WaitAsync(
+        Func<CancellationToken, Task<Diagnosis>> diagnose, HashSet<string> areas, CommandContext context)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);
         if (_timeout.Value > 0) deadline.CancelAfter((int)Math.Min(_timeout.Value / GoDuration.Millisecond, int.MaxValue));
@@ -86,7 +87,7 @@ internal sealed class DoctorCommand : ClientCommand
         {
             while (true)
             {
-                Diagnosis next = await examine(deadline.Token);
+                Diagnosis next = await diagnose(deadline.Token);
                 if (next.Exit == ExitCode.Success) return next;
                 if (next.Summary != last.Summary) context.Error.WriteLine($"Waiting: {next.Summary}");
                 last = next;

@@ -49,7 +49,7 @@ internal sealed class ExecCommand : ClientCommand
         if (line == "-" && !_shell.Value) return context.Fail("Cannot configure -shell=false when reading from stdin");
         byte[] script = line == "-" ? await ReadAllAsync(context.In) : [];
         if (script.Length == 0 && line is "" or "-") return FailWithHelp(context, "Must specify a command to execute");
-        if (_filters.Fault() is { } fault) return context.Fail(fault);
+        if (_filters.Validate() is { } problem) return context.Fail(problem);
         var job = new ExecutionJob(_shell.Value && script.Length == 0 ? line : "", _shell.Value ? [] : arguments, script, _wait.Value);
 
         using ConsulClient? client = Connect(context);
@@ -64,8 +64,8 @@ internal sealed class ExecCommand : ClientCommand
         {
             var progress = new Progress(context.Out, _verbose.Value);
             await using HeldSession session = await sender.CreateSessionAsync(
-                client, Shared.Datacenter, progress, fault => context.Error.WriteLine($"Session renew failed: {fault}"));
-            progress.Tell($"Created remote execution session: {session.Id}");
+                client, Shared.Datacenter, progress, failure => context.Error.WriteLine($"Session renew failed: {failure}"));
+            progress.Report($"Created remote execution session: {session.Id}");
             await using var execution = new SentExecution(client, session, _prefix.Value, context, progress);
             await execution.UploadAsync(job);
             await Task.Delay(Waitable(_waitReplication), interrupts.Token);

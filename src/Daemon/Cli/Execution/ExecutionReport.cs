@@ -19,50 +19,50 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
     public async Task<bool> FollowAsync(SentExecution execution, TimeSpan quiet, CancellationToken stop)
     {
         long start = Stopwatch.GetTimestamp();
-        var news = Channel.CreateUnbounded<ExecutionNews>();
+        var update = Channel.CreateUnbounded<ExecutionUpdate>();
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task reading = execution.ReadAsync(quiet, news.Writer, over.Token);
-        while (await HasNewsAsync(news.Reader, _acknowledged > _ended ? quiet * 2 : quiet, stop))
+        Task reading = execution.ReadAsync(quiet, update.Writer, over.Token);
+        while (await HasUpdatesAsync(update.Reader, _acknowledged > _ended ? quiet * 2 : quiet, stop))
         {
-            while (news.Reader.TryRead(out ExecutionNews each)) Show(each);
+            while (update.Reader.TryRead(out ExecutionUpdate each)) Show(each);
         }
 
         await over.CancelAsync();
         await reading;
         context.Out.WriteLine($"{_ended} / {_acknowledged} node(s) completed / acknowledged");
-        progress.Tell(string.Create(
+        progress.Report(string.Create(
             CultureInfo.InvariantCulture, $"Completed in {Stopwatch.GetElapsedTime(start).TotalSeconds:F2} seconds"));
         return !_failed && _ended >= _acknowledged;
     }
 
     /// <summary>Waits for an update and returns false on timeout. Rethrows any exception that stopped the reader.</summary>
-    private static async Task<bool> HasNewsAsync(ChannelReader<ExecutionNews> news, TimeSpan quiet, CancellationToken stop)
+    private static async Task<bool> HasUpdatesAsync(ChannelReader<ExecutionUpdate> update, TimeSpan quiet, CancellationToken stop)
     {
-        Task<bool> more = news.WaitToReadAsync(CancellationToken.None).AsTask();
+        Task<bool> more = update.WaitToReadAsync(CancellationToken.None).AsTask();
         await ((Task)more).WaitAsync(quiet, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
         return more.IsCompleted && await more;
     }
 
-    private void Show(ExecutionNews news)
+    private void Show(ExecutionUpdate update)
     {
-        string node = TerminalText.Escape(news.Node);
-        switch (news.Step)
+        string node = TerminalText.Escape(update.Node);
+        switch (update.Step)
         {
             case ExecutionStep.Acknowledged:
                 _acknowledged++;
-                progress.Tell($"==> {node}: acknowledged");
+                progress.Report($"==> {node}: acknowledged");
                 break;
             case ExecutionStep.Running:
-                progress.Tell($"==> {node}: heartbeat received");
+                progress.Report($"==> {node}: heartbeat received");
                 break;
             case ExecutionStep.Output:
-                context.RawOut.Write(Marked(node, news.Output));
+                context.RawOut.Write(Marked(node, update.Output));
                 break;
             default:
                 _ended++;
-                _failed |= news.ExitCode != 0;
-                context.Out.WriteLine($"==> {node}: finished with exit code {news.ExitCode}");
+                _failed |= update.ExitCode != 0;
+                context.Out.WriteLine($"==> {node}: finished with exit code {update.ExitCode}");
                 break;
         }
     }

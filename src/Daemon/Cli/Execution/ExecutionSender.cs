@@ -23,7 +23,7 @@ internal sealed record ExecutionSender(string Node, string Datacenter)
         if (datacenter.Length == 0 || datacenter == Datacenter)
             return await HeldSession.CreateAsync(client, json => Define(json, "Remote Exec"), Renewal, failed, doing);
 
-        progress.Tell("Remote exec in foreign datacenter, using Session TTL");
+        progress.Report("Remote exec in foreign datacenter, using Session TTL");
         const string finding = "Failed to find Consul server in remote datacenter";
         Reply reply = await client.GetAsync("/v1/health/service/consul", new QueryText().Add("passing", "1"));
         if (!reply.TryRead(
@@ -34,7 +34,7 @@ internal sealed record ExecutionSender(string Node, string Datacenter)
         }
 
         if (servers.Length == 0) throw new CallFailedException(doing + finding);
-        progress.Tell($"Binding session to remote node {servers[0]}@{datacenter}");
+        progress.Report($"Binding session to remote node {servers[0]}@{datacenter}");
         return await HeldSession.CreateAsync(client, json => DefineRemote(json, servers[0]), Renewal, failed, doing);
     }
 

@@ -24,21 +24,21 @@ internal sealed class SentExecution(
         string key = GoPath.Join(_folder, ExecutionKeys.Job);
         if (!await _keys.AcquireAsync(key, job.Encode(), 0, session.Id, doing))
             throw new CallFailedException($"{doing}failed to acquire key {key}");
-        progress.Tell("Uploaded remote execution spec");
+        progress.Report("Uploaded remote execution spec");
     }
 
     public async Task FireAsync(EventFilters filters)
     {
-        using var order = new ByteArrayContent(new ExecutionOrder(prefix, session.Id).Encode());
-        Reply reply = await client.PutAsync("/v1/event/fire/" + ExecutionOrder.EventName, filters.ToQuery(), order);
+        using var order = new ByteArrayContent(new ExecutionEvent(prefix, session.Id).Encode());
+        Reply reply = await client.PutAsync("/v1/event/fire/" + ExecutionEvent.EventName, filters.ToQuery(), order);
         if (!reply.TryRead(static fired => fired.Text("ID"), out string? id, out string error))
             throw new CallFailedException($"Failed to fire event: {error}");
-        progress.Tell($"Fired remote execution event: {id}");
+        progress.Report($"Fired remote execution event: {id}");
     }
 
     /// <summary>Writes the agents' updates to the channel. Completes the channel on cancellation or error.</summary>
     /// <param name="wait">The wait time of each blocking query.</param>
-    public async Task ReadAsync(TimeSpan wait, ChannelWriter<ExecutionNews> news, CancellationToken stop)
+    public async Task ReadAsync(TimeSpan wait, ChannelWriter<ExecutionUpdate> update, CancellationToken stop)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
         string folder = _folder + "/";
@@ -49,15 +49,15 @@ internal sealed class SentExecution(
             {
                 (string[] keys, index) = await _keys.KeysAsync(folder, new KeyWait(index, wait), "Failed to read results: ", stop);
                 // Process exit codes last. They are written after all output, but their keys sort before it.
-                foreach (string key in keys.Where(seen.Add).OrderBy(static key => NodeOf(key, ExitSuffix) is not null))
+                foreach (string key in keys.Where(seen.Add).OrderBy(static key => GetNode(key, ExitSuffix) is not null))
                 {
-                    if (await TryReadAsync(key, key[folder.Length..], stop) is { } found) news.TryWrite(found);
+                    if (await TryReadAsync(key, key[folder.Length..], stop) is { } found) update.TryWrite(found);
                 }
             }
         }
-        catch (Exception fault) when (fault is CallFailedException or OperationCanceledException)
+        catch (Exception ex) when (ex is CallFailedException or OperationCanceledException)
         {
-            news.Complete(fault);
+            update.Complete(ex);
         }
     }
 
@@ -76,24 +76,24 @@ internal sealed class SentExecution(
         }
     }
 
-    private async Task<ExecutionNews?> TryReadAsync(string key, string name, CancellationToken stop)
+    private async Task<ExecutionUpdate?> TryReadAsync(string key, string name, CancellationToken stop)
     {
         try
         {
             return await ReadAsync(key, name, stop);
         }
-        catch (CallFailedException fault)
+        catch (CallFailedException ex)
         {
-            context.Error.WriteLine(fault.Message);
+            context.Error.WriteLine(ex.Message);
             return null;
         }
     }
 
-    private async Task<ExecutionNews?> ReadAsync(string key, string name, CancellationToken stop)
+    private async Task<ExecutionUpdate?> ReadAsync(string key, string name, CancellationToken stop)
     {
         if (name == ExecutionKeys.Job) return null;
-        if (NodeOf(name, AcknowledgementSuffix) is { } starting) return new ExecutionNews(starting, ExecutionStep.Acknowledged);
-        string? ended = NodeOf(name, ExitSuffix);
+        if (GetNode(name, AcknowledgementSuffix) is { } starting) return new ExecutionUpdate(starting, ExecutionStep.Acknowledged);
+        string? ended = GetNode(name, ExitSuffix);
         int output = name.LastIndexOf($"/{ExecutionKeys.Output}/", StringComparison.Ordinal);
         if (ended is null && output < 0) throw new CallFailedException($"Unknown key '{name}', ignoring.");
         (KvPair? pair, _) = await _keys.GetAsync(key, default, $"Failed to read key '{key}': ", stop);
@@ -101,16 +101,16 @@ internal sealed class SentExecution(
         if (ended is null)
         {
             return pair.Value.Length == 0
-                ? new ExecutionNews(name[..output], ExecutionStep.Running)
-                : new ExecutionNews(name[..output], ExecutionStep.Output, pair.Value, 0);
+                ? new ExecutionUpdate(name[..output], ExecutionStep.Running)
+                : new ExecutionUpdate(name[..output], ExecutionStep.Output, pair.Value, 0);
         }
 
         string code = Encoding.UTF8.GetString(pair.Value);
         return int.TryParse(code, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number)
-            ? new ExecutionNews(ended, ExecutionStep.Ended, [], number)
+            ? new ExecutionUpdate(ended, ExecutionStep.Ended, [], number)
             : throw new CallFailedException($"Failed to parse exit code '{code}' of {ended}");
     }
 
-    private static string? NodeOf(string name, string suffix) =>
+    private static string? GetNode(string name, string suffix) =>
         name.EndsWith(suffix, StringComparison.Ordinal) ? name[..^suffix.Length] : null;
 }

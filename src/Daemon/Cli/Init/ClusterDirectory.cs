@@ -51,16 +51,16 @@ internal sealed class ClusterDirectory(string root)
 
     /// <summary>Adds a host's configuration and a new certificate.</summary>
     /// <exception cref="CertificateException">The CA cannot issue the certificate.</exception>
-    public void AddHostFiles(NewFiles files, NewHost host, AgentConfigText config, SigningAuthority authority, string caPem, long days)
+    public void AddHostFiles(NewFiles files, NewHost host, AgentConfigText config, SigningCa ca, string caPem, long days)
     {
         // Agents accept only a certificate for server.<datacenter>.consul as a server's. A host name has no dots, so it never matches.
         string roleName = $"{host.Role}.{config.Datacenter}.consul";
         string[] names = host.IsServer ? [roleName, $"{host.Name}.{roleName}"] : [roleName];
-        var naming = CertificateNaming.Of(
+        var naming = CertificateNaming.Create(
             roleName, [.. names, host.Name, "localhost"], [.. new[] { host.Address, IPAddress.Loopback }.Distinct()],
             [CertificateNaming.ServerUse, CertificateNaming.ClientUse]);
         using var key = SigningKey.Create();
-        IssuedCertificate issued = authority.Issue(naming, key, days);
+        IssuedCertificate issued = ca.Issue(naming, key, days);
         string directory = GetHostDirectory(host);
         files.Add(Path.Combine(directory, "agent.hcl"), config.FormatAgent(host));
         files.AddPublic(Path.Combine(directory, AgentConfigText.CaFile), caPem);
@@ -95,7 +95,7 @@ internal sealed class ClusterDirectory(string root)
         {
             throw new CommandException($"{ClusterFile}: {ex.Message}");
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             throw new CommandException(
                 $"{GoErrors.File("open", ClusterFile, ex)}. Set -dir to the directory that \"consul-fast init\" created.");
@@ -109,7 +109,7 @@ internal sealed class ClusterDirectory(string root)
         {
             return Encoding.UTF8.GetString(TextFile.ReadUtf8(path).Span).Split('\n').Contains(line);
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             return false;
         }

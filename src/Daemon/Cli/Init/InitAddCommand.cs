@@ -36,7 +36,7 @@ internal sealed class InitAddCommand : HostFilesCommand
         (string datacenter, string[] urls) = directory.ReadCluster();
         CheckHostsAreNew(directory, hosts);
         IssuedCertificate ca = directory.ReadCa();
-        using var authority = SigningAuthority.Read(ca.Certificate, ca.Key);
+        using var issuer = SigningCa.Read(ca.Certificate, ca.Key);
         using RunningCluster cluster = await RunningCluster.ConnectAsync(directory, _address.IsSet ? [_address.Value] : urls);
         foreach (NewHost host in hosts) CheckAgainstMembers(host, cluster.Members);
         ClusterMember[] servers = [.. cluster.Members.Where(static member => member.IsServer && !member.HasLeft)];
@@ -46,7 +46,7 @@ internal sealed class InitAddCommand : HostFilesCommand
             UsesNewestApi = servers.All(static server => server.Build == ApiVersion.V121.Release),
         };
         var files = new NewFiles();
-        foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, authority, ca.Certificate, Days);
+        foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, issuer, ca.Certificate, Days);
         try
         {
             // The tokens come first, so that an interrupted command never leaves a directory whose tokens do not exist.
@@ -70,8 +70,8 @@ internal sealed class InitAddCommand : HostFilesCommand
                 context.Error.WriteLine($"Warning: {other} also has the address {host.Address}. Only one of them can run.");
         }
 
-        if (authority.NotAfter < DateTime.UtcNow.AddDays(Days))
-            context.Error.WriteLine($"Warning: the CA expires before the new certificates, at {authority.NotAfter:u}.");
+        if (issuer.NotAfter < DateTime.UtcNow.AddDays(Days))
+            context.Error.WriteLine($"Warning: the CA expires before the new certificates, at {issuer.NotAfter:u}.");
     }
 
     /// <summary>A member that has failed or left may be replaced by a host with its name or address.</summary>

@@ -79,8 +79,8 @@ internal sealed class InitCommand : HostFilesCommand
 
     private NewFiles CreateFiles(ClusterDirectory directory, NewHost[] hosts, NewHost[] servers)
     {
-        IssuedCertificate ca = SigningAuthority.Create(name: "", Math.Max(MinCaDays, Days), permitted: [], identity: "");
-        using var authority = SigningAuthority.Read(ca.Certificate, ca.Key);
+        IssuedCertificate ca = SigningCa.Create(name: "", Math.Max(MinCaDays, Days), permitted: [], identity: "");
+        using var issuer = SigningCa.Read(ca.Certificate, ca.Key);
         string managementToken = NewHost.CreateSecret();
         string gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(GossipKeyBytes));
         var config = new AgentConfigText(_datacenter.Value, gossipKey, [.. servers.Select(static host => $"{host.Address}")], DataDirectory)
@@ -89,7 +89,7 @@ internal sealed class InitCommand : HostFilesCommand
         };
         var files = new NewFiles();
         directory.AddAdminFiles(files, ca, managementToken, _datacenter.Value, servers);
-        foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, authority, ca.Certificate, Days);
+        foreach (NewHost host in hosts) directory.AddHostFiles(files, host, config, issuer, ca.Certificate, Days);
         string bootstrap = AgentConfigText.FormatBootstrap(managementToken, hosts);
         foreach (NewHost server in servers) files.Add(Path.Combine(directory.GetHostDirectory(server), "bootstrap.hcl"), bootstrap);
         return files;

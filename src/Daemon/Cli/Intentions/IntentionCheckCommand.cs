@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Cli.Intentions;
 internal sealed class IntentionCheckCommand() : IntentionCommand("check")
 {
     /// <summary>The exit code for an error, distinct from both allowed and denied.</summary>
-    private const int Unanswered = 2;
+    private const int ErrorExitCode = 2;
 
     public override string Synopsis => "Check whether a connection between two services is allowed.";
 
@@ -23,17 +23,17 @@ internal sealed class IntentionCheckCommand() : IntentionCommand("check")
     {
         if (arguments.Length != 2) return Fail(context, "Error: command requires exactly two arguments: src and dst");
         using ConsulClient? client = Connect(context);
-        if (client is null) return Unanswered;
+        if (client is null) return ErrorExitCode;
         Reply reply = await client.GetAsync($"{Path}/check", Between(arguments[0], arguments[1]).Add("source-type", "consul"));
-        if (!reply.TryRead(static root => root.Flag("Allowed") ? "Allowed" : "Denied", out string? answer, out string error))
+        if (!reply.TryRead(static root => root.Flag("Allowed") ? "Allowed" : "Denied", out string? response, out string error))
             return Fail(context, $"Error checking the connection: {error}");
-        context.Out.WriteLine(answer);
-        return answer == "Allowed" ? ExitCode.Success : ExitCode.Error;
+        context.Out.WriteLine(response);
+        return response == "Allowed" ? ExitCode.Success : ExitCode.Error;
     }
 
     private static int Fail(CommandContext context, string message)
     {
         context.Error.WriteLine(message);
-        return Unanswered;
+        return ErrorExitCode;
     }
 }

@@ -54,8 +54,10 @@ internal sealed class IntentionCreateCommand : IntentionCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (_allow.Value && _deny.Value) return context.Fail("Only one of -allow or -deny may be specified.");
-        (IReadOnlyList<Intention> intentions, string? fault) = _file.Value ? await ReadAsync(arguments, context) : Given(arguments);
-        if (fault is not null) return context.Fail($"Error: {fault}");
+        (IReadOnlyList<Intention> intentions, string? problem) = _file.Value
+            ? await ReadAsync(arguments, context)
+            : ParseIntentions(arguments);
+        if (problem is not null) return context.Fail($"Error: {problem}");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         foreach (Intention intention in intentions)
@@ -68,8 +70,8 @@ internal sealed class IntentionCreateCommand : IntentionCommand
 
     private async Task<string?> ApplyAsync(ConsulClient client, Intention intention, CommandContext context)
     {
-        string source = SideOf(intention.SourceNamespace, intention.SourceName);
-        string destination = SideOf(intention.DestinationNamespace, intention.DestinationName);
+        string source = GetSide(intention.SourceNamespace, intention.SourceName);
+        string destination = GetSide(intention.DestinationNamespace, intention.DestinationName);
         string between = $"with source {GoText.Quote(source)} and destination {GoText.Quote(destination)}";
         if (_replace.Value)
         {
@@ -83,7 +85,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
                 Reply replaced = id.Length == 0
                     ? await client.PutAsync(ExactPath, Between(source, destination), changed)
                     : await client.PutAsync($"{Path}/{id}", body: changed);
-                return replaced.Error is { } refused ? $"Error replacing intention {between}: {refused}" : null;
+                return replaced.Error is { } rejection ? $"Error replacing intention {between}: {rejection}" : null;
             }
         }
 
@@ -95,7 +97,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
         return null;
     }
 
-    private (IReadOnlyList<Intention> Intentions, string? Fault) Given(string[] arguments)
+    private (IReadOnlyList<Intention> Intentions, string? Error) ParseIntentions(string[] arguments)
     {
         if (arguments.Length != 2) return ([], "Must specify two arguments: source and destination");
         if (!TrySplit(arguments[0], out string sourceSpace, out string source)) return ([], "Invalid intention source: " + TooManySlashes);
@@ -120,7 +122,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
         return !name.Contains('/', StringComparison.Ordinal);
     }
 
-    private static async Task<(IReadOnlyList<Intention> Intentions, string? Fault)> ReadAsync(string[] paths, CommandContext context)
+    private static async Task<(IReadOnlyList<Intention> Intentions, string? Error)> ReadAsync(string[] paths, CommandContext context)
     {
         var intentions = new List<Intention>();
         foreach (string path in paths)
@@ -137,7 +139,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
 
             JsonFields fields = new JsonFields(root, "api.Intention").Lenient().RejectOtherPartitions();
             Intention intention = Read(fields);
-            if (fields.Finish() is { } fault) return ([], fault);
+            if (fields.Finish() is { } problem) return ([], problem);
             if (fields.Any("Permissions") is { ValueKind: JsonValueKind.Array } permissions && permissions.GetArrayLength() > 0)
                 return ([], $"cannot create L7 intention from file {GoText.Quote(path)} using this CLI; use 'consul config write' instead");
             if (fields.String("SourcePeer").Length > 0 || fields.Any("JWT") is { ValueKind: JsonValueKind.Object })
@@ -161,7 +163,7 @@ internal sealed class IntentionCreateCommand : IntentionCommand
         Meta = fields.StringMap("Meta"),
     };
 
-    private static string SideOf(string space, string name) => space is "" or Intention.DefaultNamespace ? name : $"{space}/{name}";
+    private static string GetSide(string space, string name) => space is "" or Intention.DefaultNamespace ? name : $"{space}/{name}";
 
     private static ByteArrayContent Body(Intention intention) => new(JsonBytes.Encode(json => RecordJson.Write(json, intention)));
 }

@@ -59,14 +59,14 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
         }
 
         rows.AddRange(intention.Members("Meta").Select(static pair => (string[])[$"Meta[{pair.Name}]:", pair.Value.Text()]));
-        rows.Add(["Created At:", TimeOf(intention.Text("CreatedAt"))]);
+        rows.Add(["Created At:", GetTime(intention.Text("CreatedAt"))]);
         string table = TextTable.Columns(rows);
         return intention.Items("Permissions").Any()
             ? $"{table}\nPermissions:\n{CliJson.Text(intention.Field("Permissions").WriteTo, size: 2)}" : table;
     }
 
     /// <summary>Formats a timestamp in the local time zone, with the zone's abbreviation.</summary>
-    private static string TimeOf(string text)
+    private static string GetTime(string text)
     {
         DateTime utc = GoTime.TryParse(text, out GoTime time) ? time.ToUtc() : default;
         TimeZoneInfo zone = TimeZoneInfo.Local;

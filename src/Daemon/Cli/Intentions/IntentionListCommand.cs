@@ -22,7 +22,7 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
         bool isRead = reply.TryRead(
             static root => root.Items().Select(static one => (string[])
             [
-                one.Text("ID"), SourceOf(one), one.Text("Action"), one.Text("DestinationName"),
+                one.Text("ID"), GetSource(one), one.Text("Action"), one.Text("DestinationName"),
                 one.Number("Precedence").ToString(),
             ]).ToArray(),
             out string[][]? rows,
@@ -39,6 +39,6 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
         return ExitCode.Success;
     }
 
-    private static string SourceOf(JsonElement intention) =>
+    private static string GetSource(JsonElement intention) =>
         intention.Text("SourcePeer").Length > 0 ? Side(intention, "Source") : intention.Text("SourceName");
 }

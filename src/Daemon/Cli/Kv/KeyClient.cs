@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Cli.Kv;
 internal sealed class KeyClient(ConsulClient client)
 {
     /// <summary>Returns the API path of a key.</summary>
-    public static string PathOf(string key) => "/v1/kv/" + QueryText.EscapePath(key);
+    public static string GetPath(string key) => "/v1/kv/" + QueryText.EscapePath(key);
 
     /// <summary>Returns the entry, or null if it does not exist, and the query index.</summary>
     public async Task<(KvPair? Pair, ulong Index)> GetAsync(
@@ -55,16 +55,16 @@ internal sealed class KeyClient(ConsulClient client)
     public Task DeleteTreeAsync(string prefix, string doing) => DeleteAsync(prefix, new QueryText().Add("recurse"), doing);
 
     /// <summary>Returns the API path for a read or delete. Strips a leading slash, because keys never start with one.</summary>
-    private static string LenientPathOf(string key) => PathOf(key.StartsWith('/') ? key[1..] : key);
+    private static string GetLenientPath(string key) => GetPath(key.StartsWith('/') ? key[1..] : key);
 
-    private static CallFailedException Fault(string doing, Reply reply) => new(doing + reply.Error, reply.Status is 0 or 500);
+    private static CallFailedException CreateError(string doing, Reply reply) => new(doing + reply.Error, reply.Status is 0 or 500);
 
     private async Task<(T[] Found, ulong Index)> ReadAsync<T>(
         string key, QueryText query, Func<JsonElement, T[]> read, string doing, CancellationToken cancellation)
     {
-        Reply reply = await client.GetAsync(LenientPathOf(key), query, cancellation);
+        Reply reply = await client.GetAsync(GetLenientPath(key), query, cancellation);
         if (reply.Status == 404) return ([], reply.Index);
-        if (reply.Error is not null) throw Fault(doing, reply);
+        if (reply.Error is not null) throw CreateError(doing, reply);
         return reply.TryRead(read, out T[]? found, out string error) ? (found, reply.Index) : throw new CallFailedException(doing + error);
     }
 
@@ -72,13 +72,13 @@ internal sealed class KeyClient(ConsulClient client)
     {
         if (key.StartsWith('/')) throw new CallFailedException($"{doing}Invalid key. Key must not begin with a '/': {key}");
         query.AddIf(flags != 0, "flags", flags.ToString(CultureInfo.InvariantCulture));
-        Reply reply = await client.PutAsync(PathOf(key), query, new ByteArrayContent(value));
-        return reply.Error is null ? reply.IsTrue : throw Fault(doing, reply);
+        Reply reply = await client.PutAsync(GetPath(key), query, new ByteArrayContent(value));
+        return reply.Error is null ? reply.IsTrue : throw CreateError(doing, reply);
     }
 
     private async Task<bool> DeleteAsync(string key, QueryText query, string doing)
     {
-        Reply reply = await client.DeleteAsync(LenientPathOf(key), query);
-        return reply.Error is null ? reply.IsTrue : throw Fault(doing, reply);
+        Reply reply = await client.DeleteAsync(GetLenientPath(key), query);
+        return reply.Error is null ? reply.IsTrue : throw CreateError(doing, reply);
     }
 }

@@ -8,5 +8,5 @@ internal abstract class KvCommand() : ClientCommand(ClientFlagSets.Server | Clie
     /// <summary>Strips a leading slash from a key. Users often type one, but keys never start with a slash.</summary>
     protected static string CleanKey(string key) => key.StartsWith('/') ? key[1..] : key;
 
-    protected static string PathOf(string key) => KeyClient.PathOf(key);
+    protected static string GetPath(string key) => KeyClient.GetPath(key);
 }

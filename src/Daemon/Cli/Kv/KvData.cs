@@ -23,9 +23,9 @@ internal static class KvData
         {
             return (await File.ReadAllBytesAsync(path), null);
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
+        catch (Exception ex) when (GoErrors.IsFileError(ex) || ex is ArgumentException)
         {
-            return ([], "Failed to read file: " + GoErrors.File("open", path, fault));
+            return ([], "Failed to read file: " + GoErrors.File("open", path, ex));
         }
     }
 }

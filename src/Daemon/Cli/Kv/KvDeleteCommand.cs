@@ -30,14 +30,14 @@ internal sealed class KvDeleteCommand : KvCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } error) return context.Fail(error);
         string key = CleanKey(arguments.FirstOrDefault(""));
         if (Conflict(key) is { } conflict) return context.Fail(conflict);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
 
         var query = new QueryText().AddIf(_recurse.Value, "recurse").AddIf(_cas.Value, "cas", _modifyIndex.Value.ToString());
-        Reply reply = await client.DeleteAsync(PathOf(key), query);
+        Reply reply = await client.DeleteAsync(GetPath(key), query);
         string what = _recurse.Value ? "prefix" : "key";
         if (reply.Error is not null) return context.Fail($"Error! Did not delete {what} {key}: {reply.Error}");
         if (_cas.Value && !reply.IsTrue) return context.Fail($"Error! Did not delete key {key}: CAS failed");

@@ -21,11 +21,11 @@ internal sealed class KvExportCommand : KvCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } problem) return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         string prefix = CleanKey(arguments.FirstOrDefault(""));
-        Reply reply = await client.GetAsync(PathOf(prefix), new QueryText().Add("recurse").AddIf(Shared.Stale, "stale"));
+        Reply reply = await client.GetAsync(GetPath(prefix), new QueryText().Add("recurse").AddIf(Shared.Stale, "stale"));
         KvPair[]? pairs = [];
         if (reply.Status != 404 && !reply.TryRead(KvPair.ReadAll, out pairs, out string error))
         {

@@ -40,7 +40,7 @@ internal sealed class KvGetCommand : KvCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } problem) return context.Fail(problem);
         string key = CleanKey(arguments.FirstOrDefault(""));
         if (key.Length == 0 && !_recurse.Value && !_keys.Value) return context.Fail("Error! Missing KEY argument");
         if (_at.IsSet && _keys.Value) return context.Fail("Cannot specify both -at and -keys!");
@@ -51,8 +51,8 @@ internal sealed class KvGetCommand : KvCommand
         if (_keys.Value) query.Add("keys").Add("separator", _recurse.Value && _separator.Value == "/" ? "" : _separator.Value);
         else if (_recurse.Value) query.Add("recurse");
         if (_at.IsSet) query.Add("at", HistoryCommand.Format(_at.Value));
-        Reply reply = await client.GetAsync(_at.IsSet ? HistoryCommand.HistoryPathOf(key) : PathOf(key), query);
-        if (_at.IsSet && HistoryCommand.ErrorOf(reply) is { } error) return context.Fail(error);
+        Reply reply = await client.GetAsync(_at.IsSet ? HistoryCommand.GetHistoryPath(key) : GetPath(key), query);
+        if (_at.IsSet && HistoryCommand.GetError(reply) is { } error) return context.Fail(error);
         if (reply.Status == 404)
         {
             if (!_keys.Value && !_recurse.Value) return context.Fail($"Error! No key exists at: {key}");

@@ -27,7 +27,7 @@ internal sealed class KvImportCommand : KvCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Error! Missing DATA argument");
-        if (TooMany(arguments, 1) is { } fault) return context.Fail("Error! " + fault);
+        if (TooMany(arguments, 1) is { } problem) return context.Fail("Error! " + problem);
         if (arguments[0].Length == 0) return context.Fail("Error! Empty DATA argument");
         (ReadOnlyMemory<byte> data, string? unread) = await TextInput.ReadArgumentAsync(arguments[0], context);
         if (unread is not null) return context.Fail("Error! " + unread);
@@ -49,7 +49,7 @@ internal sealed class KvImportCommand : KvCommand
         {
             for (; done < entries.Count; done++)
             {
-                if (await ImportAsync(client, entries[done], context) is { } refused) return refused;
+                if (await ImportAsync(client, entries[done], context) is { } rejection) return rejection;
             }
 
             return null;
@@ -58,14 +58,14 @@ internal sealed class KvImportCommand : KvCommand
 
     private async Task<string?> ImportAsync(ConsulClient client, KvImportEntry entry, CommandContext context)
     {
-        if (!JsonBase64.TryDecode(entry.Value, out byte[] value, out string fault))
+        if (!JsonBase64.TryDecode(entry.Value, out byte[] value, out string error))
         {
-            return $"Error base 64 decoding value for key {entry.Key}: {fault}";
+            return $"Error base 64 decoding value for key {entry.Key}: {error}";
         }
 
         string key = FullKey(entry.Key);
         var query = new QueryText().AddIf(entry.Flags != 0, "flags", entry.Flags.ToString());
-        Reply reply = await client.PutAsync(PathOf(key), query, new ByteArrayContent(value));
+        Reply reply = await client.PutAsync(GetPath(key), query, new ByteArrayContent(value));
         if (reply.Error is not null) return $"Error! Failed writing data for key {key}: {reply.Error}";
         context.Out.WriteLine($"Imported: {TerminalText.Escape(key)}");
         return null;

@@ -48,8 +48,8 @@ internal sealed class KvPutCommand : KvCommand
         if (arguments.Length > 2) return context.Fail($"Error! Too many arguments (expected 1 or 2, got {arguments.Length})");
         // Unlike for reads, a leading slash is not stripped from the key.
         string key = arguments[0];
-        (byte[] data, string? fault) = arguments.Length == 2 ? await KvData.ReadAsync(arguments[1], context) : ([], null);
-        if (fault is not null) return context.Fail("Error! " + fault);
+        (byte[] data, string? error) = arguments.Length == 2 ? await KvData.ReadAsync(arguments[1], context) : ([], null);
+        if (error is not null) return context.Fail("Error! " + error);
         if (_base64.Value && !JsonBase64.TryDecode(Encoding.UTF8.GetString(data), out data, out string wrong))
         {
             return context.Fail($"Error! Cannot base 64 decode data: {wrong}");
@@ -61,7 +61,7 @@ internal sealed class KvPutCommand : KvCommand
         if (_ttl.Value.Length > 0 && await CheckTtlSupportAsync(client) is { } unsupported) return context.Fail(unsupported);
         Reply reply = key.StartsWith('/')
             ? Reply.Unreachable($"Invalid key. Key must not begin with a '/': {key}")
-            : await client.PutAsync(PathOf(key), Query(), new ByteArrayContent(data));
+            : await client.PutAsync(GetPath(key), Query(), new ByteArrayContent(data));
         return Report(reply, key, context);
     }
 

@@ -51,7 +51,7 @@ internal sealed class KvWatchCommand : KvCommand
         await using var interrupts = new Interrupts(context.Cancellation);
         try
         {
-            return await FollowAsync(client, PathOf(key), context, interrupts.Token);
+            return await FollowAsync(client, GetPath(key), context, interrupts.Token);
         }
         catch (OperationCanceledException) when (interrupts.Token.IsCancellationRequested)
         {

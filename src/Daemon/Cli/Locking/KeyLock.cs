@@ -5,13 +5,13 @@ using Consul.Fast.Daemon.Cli.Kv;
 namespace Consul.Fast.Daemon.Cli.Locking;
 
 /// <summary>An exclusive lock on a key.</summary>
-internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions options) : Holding(client, options)
+internal sealed class KeyLock(ConsulClient client, string key, DistributedLockOptions options) : DistributedLock(client, options)
 {
     /// <summary>The flags value that marks a key as a lock.</summary>
     private const ulong Flags = 0x2ddccbc058a50c18;
 
     /// <summary>The retry interval during a lock-delay. Blocking queries do not wake when a lock-delay ends.</summary>
-    private static readonly TimeSpan DelayPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LockDelayRetryInterval = TimeSpan.FromSeconds(5);
 
     public override async Task<bool> CleanUpAsync()
     {
@@ -42,7 +42,7 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
             (pair, index) = await Keys.GetAsync(key, default, "", stop);
             if (pair is { Session.Length: > 0 }) continue;
             index = 0;
-            if (!deadline.IsOver) await Task.Delay(deadline.Left < DelayPause ? deadline.Left : DelayPause, stop);
+            if (!deadline.IsOver) await Task.Delay(deadline.Left < LockDelayRetryInterval ? deadline.Left : LockDelayRetryInterval, stop);
         }
         while (!deadline.IsOver);
         return false;
@@ -50,7 +50,7 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
 
     protected override Task GiveBackAsync() => Keys.ReleaseAsync(key, Flags, Session, "failed to release lock: ");
 
-    protected override async Task<(bool Held, ulong Index)> LookAsync(KeyWait wait, CancellationToken cancellation)
+    protected override async Task<(bool Held, ulong Index)> CheckHeldAsync(KeyWait wait, CancellationToken cancellation)
     {
         (KvPair? pair, ulong index) = await Keys.GetAsync(key, wait, "", cancellation);
         return (pair?.Session == Session, index);

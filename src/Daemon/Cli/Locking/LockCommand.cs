@@ -75,50 +75,50 @@ internal sealed class LockCommand : ClientCommand
             return context.Fail($"Error querying Consul agent: {error}");
 
         var progress = new Progress(context.Out, _verbose.Value);
-        var options = new HoldingOptions(
+        var options = new DistributedLockOptions(
             _name.Value.Length > 0 ? _name.Value : $"Consul lock for '{string.Join(' ', arguments.Skip(1))}' at '{prefix}'",
             timeout > 0 ? GoDuration.ToTimeSpan(timeout) : null,
             (int)_monitorRetry.Value);
-        await using Holding holding = CreateHolding(client, prefix, options, progress);
+        await using DistributedLock distributedLock = CreateLock(client, prefix, options, progress);
         await using var interrupts = new Interrupts(context.Cancellation);
         client.Interrupted = interrupts.Token;
         var child = new LockedCommand(arguments[1..], _shell.Value, _passStdin.Value, context, progress);
-        return await RunAsync(holding, child, interrupts, progress, context);
+        return await RunAsync(distributedLock, child, interrupts, progress, context);
     }
 
-    private Holding CreateHolding(ConsulClient client, string prefix, HoldingOptions options, Progress progress)
+    private DistributedLock CreateLock(ConsulClient client, string prefix, DistributedLockOptions options, Progress progress)
     {
         if (_limit.Value == 1)
         {
             string key = GoPath.Join(prefix, KeyName);
-            progress.Tell($"Setting up lock at path: {key}");
+            progress.Report($"Setting up lock at path: {key}");
             return new KeyLock(client, key, options);
         }
 
-        progress.Tell($"Setting up semaphore (limit {_limit.Value}) at prefix: {prefix}");
+        progress.Report($"Setting up semaphore (limit {_limit.Value}) at prefix: {prefix}");
         return new Semaphore(client, prefix, (ulong)_limit.Value, options);
     }
 
     private async Task<int> RunAsync(
-        Holding holding, LockedCommand child, Interrupts interrupts, Progress progress, CommandContext context)
+        DistributedLock distributedLock, LockedCommand child, Interrupts interrupts, Progress progress, CommandContext context)
     {
-        progress.Tell("Attempting lock acquisition");
+        progress.Report("Attempting lock acquisition");
         try
         {
-            if (!await holding.AcquireAsync(interrupts.Token))
+            if (!await distributedLock.AcquireAsync(interrupts.Token))
                 return context.Fail("Shutdown triggered or timeout during lock acquisition");
         }
-        catch (CallFailedException fault)
+        catch (CallFailedException ex)
         {
-            return context.Fail($"Lock acquisition failed: {fault.Message}");
+            return context.Fail($"Lock acquisition failed: {ex.Message}");
         }
 
         CommandOutcome outcome = CommandOutcome.Interrupted;
         if (interrupts.Token.IsCancellationRequested) context.Error.WriteLine("Shutdown triggered during lock acquisition");
-        else outcome = await child.RunAsync(holding, interrupts);
+        else outcome = await child.RunAsync(distributedLock, interrupts);
         // There is no agent to release the lock through.
-        if (outcome == CommandOutcome.LockLost && holding.IsCutOff) return ExitCode.Error;
-        if (await ReleaseAsync(holding, progress) is { } error) return context.Fail(error);
+        if (outcome == CommandOutcome.LockLost && distributedLock.IsCutOff) return ExitCode.Error;
+        if (await ReleaseAsync(distributedLock, progress) is { } error) return context.Fail(error);
         return outcome switch
         {
             CommandOutcome.LockLost => ExitCode.Error,
@@ -128,20 +128,20 @@ internal sealed class LockCommand : ClientCommand
     }
 
     /// <summary>Releases the lock and cleans up its key. Returns an error message, or null on success.</summary>
-    private static async Task<string?> ReleaseAsync(Holding holding, Progress progress)
+    private static async Task<string?> ReleaseAsync(DistributedLock distributedLock, Progress progress)
     {
         string doing = "release";
         try
         {
-            await holding.ReleaseAsync().WaitAsync(HeldSession.Ttl);
+            await distributedLock.ReleaseAsync().WaitAsync(HeldSession.Ttl);
             doing = "cleanup";
-            bool removed = await holding.CleanUpAsync().WaitAsync(HeldSession.Ttl);
-            progress.Tell(removed ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
+            bool removed = await distributedLock.CleanUpAsync().WaitAsync(HeldSession.Ttl);
+            progress.Report(removed ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
             return null;
         }
-        catch (CallFailedException fault)
+        catch (CallFailedException ex)
         {
-            return $"Lock {doing} failed: {fault.Message}";
+            return $"Lock {doing} failed: {ex.Message}";
         }
         catch (TimeoutException)
         {

@@ -23,23 +23,23 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
     private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs the command until it exits. Stops it when the lock is lost or this process is interrupted.</summary>
-    public async Task<CommandOutcome> RunAsync(Holding holding, Interrupts interrupts)
+    public async Task<CommandOutcome> RunAsync(DistributedLock distributedLock, Interrupts interrupts)
     {
-        if (holding.FindLoss() is { } reason) return ReportLoss(reason);
-        progress.Tell("Starting handler");
-        if (passInput) progress.Tell("Stdin passed to handler process");
+        if (distributedLock.FindLoss() is { } reason) return ReportLoss(reason);
+        progress.Report("Starting handler");
+        if (passInput) progress.Report("Stdin passed to handler process");
         var launch = new ProcessLaunch(shell ? PlatformShell.Command(string.Join(' ', words), context.Environment("SHELL")) : words)
         {
             InheritsInput = passInput,
             Variables = new Dictionary<string, string>
             {
                 ["CONSUL_LOCK_HELD"] = "true",
-                ["CONSUL_LOCK_FENCING_TOKEN"] = holding.FencingToken.ToString(CultureInfo.InvariantCulture),
+                ["CONSUL_LOCK_FENCING_TOKEN"] = distributedLock.FencingToken.ToString(CultureInfo.InvariantCulture),
             },
         };
         using IWatchdog? watchdog = CurrentPlatform.Processes.TryCreateWatchdog(out string? error);
         if (error is not null) context.Error.WriteLine($"Warning, the child will keep running if this process is stopped: {error}");
-        watchdog?.Reset(holding.TimeLeft + LockTimings.WatchdogDelay);
+        watchdog?.Reset(distributedLock.TimeLeft + LockTimings.WatchdogDelay);
         await using ChildGroup? child = ChildGroup.Start(launch, interrupts, context.Error, out error);
         if (child is null)
         {
@@ -47,26 +47,28 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
             return CommandOutcome.Failed;
         }
 
-        string? loss = await SuperviseAsync(child, holding, watchdog, interrupts.Token);
+        string? loss = await SuperviseAsync(child, distributedLock, watchdog, interrupts.Token);
         watchdog?.Reset(TimeSpan.Zero);
         ProcessEnd end = await child.Exited;
         if (end.Code != 0) context.Error.WriteLine($"Error running handler: {end}");
         if (loss is not null) return ReportLoss(loss);
         if (child.IsInterrupted) return CommandOutcome.Interrupted;
-        progress.Tell("Child terminated, releasing lock");
+        progress.Report("Child terminated, releasing lock");
         return end.Code == 0 ? CommandOutcome.Succeeded : CommandOutcome.Failed;
     }
 
     /// <summary>Returns when the command has exited or has been killed.</summary>
     /// <returns>The reason the lock was lost, or null if it was not.</returns>
-    private async Task<string?> SuperviseAsync(ChildGroup child, Holding holding, IWatchdog? watchdog, CancellationToken interrupt)
+    private async Task<string?> SuperviseAsync(
+        ChildGroup child, DistributedLock distributedLock, IWatchdog? watchdog, CancellationToken interrupt)
     {
         string? loss;
-        while ((loss = holding.FindLoss()) is null && !child.IsInterrupted && !child.Exited.IsCompleted)
+        while ((loss = distributedLock.FindLoss()) is null && !child.IsInterrupted && !child.Exited.IsCompleted)
         {
-            TimeSpan left = holding.TimeLeft;
+            TimeSpan left = distributedLock.TimeLeft;
             watchdog?.Reset(left + LockTimings.WatchdogDelay);
-            await Task.WhenAny(child.Exited, holding.Monitor, Task.Delay(left < s_checkInterval ? left : s_checkInterval, interrupt));
+            await Task.WhenAny(
+                child.Exited, distributedLock.Monitor, Task.Delay(left < s_checkInterval ? left : s_checkInterval, interrupt));
         }
 
         if (loss is not null) await StopAsync(child, "Lock lost, killing child");
@@ -80,17 +82,17 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
     {
         // Each signal is sent before its message, because writing to a full pipe blocks.
         child.Terminate();
-        progress.Tell(message);
-        progress.Tell($"Terminating child pid {child.Id}");
+        progress.Report(message);
+        progress.Report($"Terminating child pid {child.Id}");
         if (await child.WaitUntilEmptyAsync())
         {
-            progress.Tell("Child terminated");
+            progress.Report("Child terminated");
             return;
         }
 
         child.Kill();
-        progress.Tell("Child did not exit after grace period of 5s");
-        progress.Tell($"Killing child pid {child.Id}");
+        progress.Report("Child did not exit after grace period of 5s");
+        progress.Report($"Killing child pid {child.Id}");
     }
 
     private CommandOutcome ReportLoss(string reason)

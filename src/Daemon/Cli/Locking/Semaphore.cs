@@ -6,7 +6,8 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Cli.Locking;
 
 /// <summary>A semaphore slot. Each contender locks its own key to show that it is alive, and a shared key lists the holders.</summary>
-internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit, HoldingOptions options) : Holding(client, options)
+internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit, DistributedLockOptions options)
+    : DistributedLock(client, options)
 {
     private readonly string _key = GoPath.Join(prefix, LockCommand.KeyName);
 
@@ -62,7 +63,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
         await Keys.DeleteAsync(OwnKey(), "");
     }
 
-    protected override async Task<(bool Held, ulong Index)> LookAsync(KeyWait wait, CancellationToken cancellation)
+    protected override async Task<(bool Held, ulong Index)> CheckHeldAsync(KeyWait wait, CancellationToken cancellation)
     {
         (KvPair[] pairs, ulong index) = await Keys.ListAsync(prefix, wait, "", cancellation);
         return (Living(pairs).Holders.Contains(Session), index);

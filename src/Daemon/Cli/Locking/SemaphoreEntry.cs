@@ -19,7 +19,8 @@ internal sealed record SemaphoreEntry(ulong Limit, SortedSet<string> Holders, ul
         if (pair is not null && pair.Flags != Flags) throw new CallFailedException("Existing key does not match semaphore use");
         if (pair is null || pair.Value.Length == 0)
             return new SemaphoreEntry(limit, new SortedSet<string>(StringComparer.Ordinal), pair?.ModifyIndex ?? 0);
-        return Reply.Answer(200, pair.Value).TryRead(root => Read(root, pair.ModifyIndex), out SemaphoreEntry? entry, out string error)
+        return Reply.CreateResponse(200, pair.Value).TryRead(
+            root => Read(root, pair.ModifyIndex), out SemaphoreEntry? entry, out string error)
             ? entry : throw new CallFailedException($"lock decoding failed: {error}");
     }
 

@@ -16,7 +16,7 @@ internal sealed class AuthMethodFlags
     private readonly Flag<string> _tokenLocality;
     private readonly Flag<string> _config;
     private readonly Flag<string> _host;
-    private readonly Flag<string> _authority;
+    private readonly Flag<string> _ca;
     private readonly Flag<string> _accountToken;
 
     public AuthMethodFlags(FlagSet flags)
@@ -30,7 +30,7 @@ internal sealed class AuthMethodFlags
         _config = flags.String(
             "config", "The auth method's configuration as JSON. Use @FILE to read a file, or - to read standard input.");
         _host = flags.String("kubernetes-host", "Address of the Kubernetes API server. Required for -type=kubernetes.");
-        _authority = flags.String(
+        _ca = flags.String(
             "kubernetes-ca-cert",
             "PEM-encoded CA certificate of the Kubernetes API server. Use @FILE to read a file. Required for -type=kubernetes.");
         _accountToken = flags.String(
@@ -46,13 +46,13 @@ internal sealed class AuthMethodFlags
     {
         AclAuthMethod method = present with
         {
-            DisplayName = Given(_displayName, present.DisplayName),
-            Description = Given(_description, present.Description),
+            DisplayName = GetValueOrDefault(_displayName, present.DisplayName),
+            Description = GetValueOrDefault(_description, present.Description),
             MaxTokenTtlNs = _maxTokenTtl.Value > 0 ? _maxTokenTtl.Value : present.MaxTokenTtlNs,
-            TokenLocality = Given(_tokenLocality, present.TokenLocality),
+            TokenLocality = GetValueOrDefault(_tokenLocality, present.TokenLocality),
         };
         bool hasConfig = _config.Value.Length > 0;
-        if (hasConfig && (_host.Value + _authority.Value + _accountToken.Value).Length > 0)
+        if (hasConfig && (_host.Value + _ca.Value + _accountToken.Value).Length > 0)
             return (null, "Cannot use command line arguments with '-config' flag");
         if (hasConfig)
         {
@@ -65,10 +65,10 @@ internal sealed class AuthMethodFlags
         return await ApplyKubernetesAsync(method, context);
     }
 
-    private static string Given(Flag<string> flag, string present) => flag.Value.Length > 0 ? flag.Value : present;
+    private static string GetValueOrDefault(Flag<string> flag, string present) => flag.Value.Length > 0 ? flag.Value : present;
 
     private string? Missing() =>
-        Array.Find([_host, _authority, _accountToken], static flag => flag.Value.Length == 0) is { } flag ? "-" + flag.Name : null;
+        Array.Find([_host, _ca, _accountToken], static flag => flag.Value.Length == 0) is { } flag ? "-" + flag.Name : null;
 
     private async Task<(FreeMap? Config, string Error)> ReadConfigAsync(CommandContext context)
     {
@@ -84,7 +84,7 @@ internal sealed class AuthMethodFlags
 
     private async Task<(AclAuthMethod? Method, string Error)> ApplyKubernetesAsync(AclAuthMethod method, CommandContext context)
     {
-        string authority = _authority.Value;
+        string authority = _ca.Value;
         if (authority.Length > 0)
         {
             (authority, string? unread) = await TextInput.ReadStringAsync(authority, context);

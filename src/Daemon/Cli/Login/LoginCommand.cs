@@ -56,9 +56,9 @@ internal sealed class LoginCommand : ClientCommand
         {
             bearer = TextFile.Read(_bearerFile.Value).Trim();
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return context.Fail(GoErrors.File("open", _bearerFile.Value, fault));
+            return context.Fail(GoErrors.File("open", _bearerFile.Value, ex));
         }
 
         if (bearer.Length == 0) return context.Fail($"No bearer token found in {_bearerFile.Value}");
@@ -82,9 +82,9 @@ internal sealed class LoginCommand : ClientCommand
             AtomicFile.Write(_sinkFile.Value, Encoding.UTF8.GetBytes(secret), durable: true);
             return ExitCode.Success;
         }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
-            return context.Fail($"Error writing token to file sink: {GoErrors.File("open", _sinkFile.Value, fault)}");
+            return context.Fail($"Error writing token to file sink: {GoErrors.File("open", _sinkFile.Value, ex)}");
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed record ClusterInspection(SnapshotCompatibility Compatibility, st
             else if (notes.Count == 0 && compatibility.Error is null) notes.Add($"nothing in {path} will stop working");
             return new(compatibility, compatibility.Error, notes);
         }
-        catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException || GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (ex is InvalidDataException or SnapshotFileException || GoErrors.IsFileError(ex))
         {
             string reason = ex is InvalidDataException or SnapshotFileException ? ex.Message : GoErrors.Reason(ex, path);
             return isDataDirectory

@@ -49,8 +49,8 @@ internal sealed class HostInspection
         {
             LoadedConfig loaded = ConfigLoader.Load(input, ConfigEnvironment.ForHost());
             (config, _source) = (loaded.Config, loaded.Source);
-            var preflight = ConfigPreflight.Of(config);
-            foreach (string note in EffectNotes.Of(loaded).Concat(preflight.Warnings)) Add(Note, Topic, note);
+            var preflight = ConfigPreflight.Run(config);
+            foreach (string note in EffectNotes.Describe(loaded).Concat(preflight.Warnings)) Add(Note, Topic, note);
             if (preflight.Errors.Count > 0) throw new ConfigException(string.Join("; ", preflight.Errors));
             _ = AgentTls.Load(config, NullLogger.Instance);
             string role = config.Server.Enabled ? "server" : "client agent";

@@ -95,17 +95,17 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
 
     private AutopilotConfiguration Merge(AutopilotConfiguration present) => present with
     {
-        CleanupDeadServers = Given(_cleanupDeadServers, present.CleanupDeadServers),
-        MaxTrailingLogs = Given(_maxTrailingLogs, present.MaxTrailingLogs),
-        MinQuorum = Given(_minQuorum, present.MinQuorum),
-        LastContactThresholdNs = Given(_lastContactThreshold, present.LastContactThresholdNs),
-        ServerStabilizationTimeNs = Given(_serverStabilizationTime, present.ServerStabilizationTimeNs),
-        RedundancyZoneTag = Given(_redundancyZoneTag, present.RedundancyZoneTag),
-        DisableUpgradeMigration = Given(_disableUpgradeMigration, present.DisableUpgradeMigration),
-        UpgradeVersionTag = Given(_upgradeVersionTag, present.UpgradeVersionTag),
+        CleanupDeadServers = GetValueOrDefault(_cleanupDeadServers, present.CleanupDeadServers),
+        MaxTrailingLogs = GetValueOrDefault(_maxTrailingLogs, present.MaxTrailingLogs),
+        MinQuorum = GetValueOrDefault(_minQuorum, present.MinQuorum),
+        LastContactThresholdNs = GetValueOrDefault(_lastContactThreshold, present.LastContactThresholdNs),
+        ServerStabilizationTimeNs = GetValueOrDefault(_serverStabilizationTime, present.ServerStabilizationTimeNs),
+        RedundancyZoneTag = GetValueOrDefault(_redundancyZoneTag, present.RedundancyZoneTag),
+        DisableUpgradeMigration = GetValueOrDefault(_disableUpgradeMigration, present.DisableUpgradeMigration),
+        UpgradeVersionTag = GetValueOrDefault(_upgradeVersionTag, present.UpgradeVersionTag),
     };
 
-    private static T Given<T>(Flag<T> flag, T present) => flag.IsSet ? flag.Value : present;
+    private static T GetValueOrDefault<T>(Flag<T> flag, T present) => flag.IsSet ? flag.Value : present;
 
     private Flag<T> Setting<T>(string name, string usage, T value, FlagParser<T> parse) =>
         Flags.Add(new Flag<T>(name, usage, value, "value", "", parse, shared: false));

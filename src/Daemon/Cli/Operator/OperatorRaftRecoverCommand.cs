@@ -40,7 +40,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/operator/servers");
         if (!reply.TryRead(Read, out Server[]? servers, out string error)) return context.Fail($"Error querying the servers: {error}");
-        Server[] lost = [.. servers.Where(static server => !server.Answers)];
+        Server[] lost = [.. servers.Where(static server => !server.IsResponsive)];
         if (servers.FirstOrDefault(static server => server.Leader.Length > 0) is { } following)
         {
             return context.Fail($"Nothing to recover: {following.Name} reports a leader at {following.Leader}. "
@@ -50,19 +50,19 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         if (lost.Length == 0) return context.Fail("All servers are reachable and will elect a leader without recovery");
         context.Out.WriteLine(Describe(servers, lost));
         if (DescribePartitionRisk(lost) is { } warning) context.Out.WriteLine(warning);
-        string given = _giveUp.Value;
-        if (given.Length == 0)
+        string specified = _giveUp.Value;
+        if (specified.Length == 0)
         {
             context.Out.WriteLine("To continue, type the names of the lost servers, separated by spaces:");
-            given = await ReadLineAsync(context);
+            specified = await ReadLineAsync(context);
         }
 
-        if (Match(given, lost) is not { } ids) return context.Fail($"Nothing was changed. The lost servers are: {Names(lost, " ")}");
+        if (Match(specified, lost) is not { } ids) return context.Fail($"Nothing was changed. The lost servers are: {Names(lost, " ")}");
         var query = new QueryText();
         foreach (string id in ids) query.Add("give-up", id);
         Reply done = await context.ShowAsync(client.PutAsync("/v1/operator/raft/recover", query), static () => "Waiting for a leader");
-        if (!done.TryRead(static root => root.Text(), out string? leader, out string refused))
-            return context.Fail($"Error recovering the cluster: {refused}");
+        if (!done.TryRead(static root => root.Text(), out string? leader, out string rejection))
+            return context.Fail($"Error recovering the cluster: {rejection}");
         context.Out.WriteLine($"{leader} is the leader, and the cluster accepts writes again. Add servers to restore its original size.");
         return ExitCode.Success;
     }
@@ -86,7 +86,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     private static string Describe(Server[] servers, Server[] lost)
     {
         List<string[]> rows = [["Node", "Address", "State", "Last Entry", "Last Contact"]];
-        rows.AddRange(servers.Select(static server => server.Answers
+        rows.AddRange(servers.Select(static server => server.IsResponsive
             ? new[] { server.Name, server.Address, "here", $"{server.LastIndex} of term {server.LastTerm}", server.LastContact }
             : [server.Name, server.Address, $"lost: {server.Error}"]));
         Server[] here = [.. servers.Except(lost)];
@@ -125,9 +125,9 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     }
 
     /// <summary>Returns the IDs of the lost servers if the input names exactly those servers, otherwise null.</summary>
-    private static string[]? Match(string given, Server[] lost)
+    private static string[]? Match(string specified, Server[] lost)
     {
-        string[] words = given.Split([' ', ',', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
+        string[] words = specified.Split([' ', ',', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
         string?[] ids = [.. words.Select(word => lost.FirstOrDefault(server => server.Name == word || server.Id == word)?.Id).Distinct()];
         return ids.Length == lost.Length && !ids.Contains(null) ? [.. ids.Select(static id => id!)] : null;
     }
@@ -141,7 +141,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     }
 
     private sealed record Server(
-        string Id, string Name, string Address, bool Answers, string Error, string Leader, ulong LastTerm, ulong LastIndex,
+        string Id, string Name, string Address, bool IsResponsive, string Error, string Leader, ulong LastTerm, ulong LastIndex,
         string LastContact);
 
     private static bool IsConnectionRefused(string error) => error.EndsWith("connection refused", StringComparison.Ordinal);

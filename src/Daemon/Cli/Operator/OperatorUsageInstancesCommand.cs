@@ -31,7 +31,7 @@ internal sealed class OperatorUsageInstancesCommand : OperatorCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (TooMany(arguments, 0) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 0) is { } problem) return context.Fail(problem);
         if (_billable.Value && _connect.Value) return context.Fail("Cannot specify both -billable and -connect flags");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

@@ -48,24 +48,24 @@ internal sealed class ServicesRegisterCommand : ClientCommand
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
-        if (!TryReadAddresses(out SortedMap<ServiceAddress> addresses, out string fault))
+        if (!TryReadAddresses(out SortedMap<ServiceAddress> addresses, out string error))
         {
-            return context.Fail($"Invalid Tagged Address: {fault}");
+            return context.Fail($"Invalid Tagged Address: {error}");
         }
 
         bool flags = _name.Value.Length > 0;
-        string[] given = [.. Flags.All.Where(static flag => flag is { IsSet: true, Shared: false, Name: not ("namespace" or "name") })
+        string[] specified = [.. Flags.All.Where(static flag => flag is { IsSet: true, Shared: false, Name: not ("namespace" or "name") })
             .Select(static flag => "-" + flag.Name)];
         if (arguments.Length == 0 && !flags)
         {
-            return context.Fail(given.Length == 0 ? "Service registration requires at least one argument or flags."
-                : $"Service registration requires -name in addition to {string.Join(", ", given)}.");
+            return context.Fail(specified.Length == 0 ? "Service registration requires at least one argument or flags."
+                : $"Service registration requires -name in addition to {string.Join(", ", specified)}.");
         }
 
         if (arguments.Length > 0 && flags) return context.Fail("Service registration requires arguments or -id, not both.");
-        if (arguments.Length > 0 && given.Length > 0)
+        if (arguments.Length > 0 && specified.Length > 0)
         {
-            return context.Fail($"Service registration requires arguments or flags, not both: {string.Join(", ", given)}");
+            return context.Fail($"Service registration requires arguments or flags, not both: {string.Join(", ", specified)}");
         }
 
         try
@@ -95,7 +95,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     }
 
     private static byte[] Encode(ServiceDefinition service) =>
-        JsonBytes.Encode(json => RecordJson.Write(json, AgentServiceRegistration.Of(service)));
+        JsonBytes.Encode(json => RecordJson.Write(json, AgentServiceRegistration.From(service)));
 
     private ServiceDefinition FromFlags(SortedMap<ServiceAddress> addresses) => new()
     {
@@ -110,22 +110,22 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         Meta = SortedMap<string>.Create(_meta.Value),
     };
 
-    private bool TryReadAddresses(out SortedMap<ServiceAddress> addresses, out string fault)
+    private bool TryReadAddresses(out SortedMap<ServiceAddress> addresses, out string error)
     {
         var read = new List<KeyValuePair<string, ServiceAddress>>();
         addresses = SortedMap<ServiceAddress>.Empty;
-        fault = "";
+        error = "";
         foreach ((string tag, string value) in _taggedAddresses.Value)
         {
             int colon = value.LastIndexOf(':');
             string port = value[(colon + 1)..];
-            if (colon < 0) fault = $"address {value}: missing port in address";
+            if (colon < 0) error = $"address {value}: missing port in address";
             else if (!int.TryParse(port, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int number))
             {
-                fault = $"strconv.Atoi: parsing \"{port}\": invalid syntax";
+                error = $"strconv.Atoi: parsing \"{port}\": invalid syntax";
             }
             else read.Add(new(tag, new ServiceAddress(value[..colon].Trim('[', ']'), number)));
-            if (fault.Length > 0) return false;
+            if (error.Length > 0) return false;
         }
 
         addresses = SortedMap<ServiceAddress>.Create(read);

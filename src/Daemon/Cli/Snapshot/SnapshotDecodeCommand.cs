@@ -43,7 +43,7 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         {
             return context.Fail($"Error reading snapshot: {damage.Message}");
         }
-        catch (Exception broken) when (snapshot is null && GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (snapshot is null && GoErrors.IsFileError(broken))
         {
             return context.Fail($"Error opening snapshot file: {GoErrors.File("open", arguments[0], broken)}");
         }
@@ -66,7 +66,7 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         {
             BeginLine(json);
             RawRecordJson.Write(json, (CommandType)type, records.ReadObject());
-            EndLine(json, NameOf((CommandType)type), lines);
+            EndLine(json, GetName((CommandType)type), lines);
             if (lines.WrittenCount < FlushBytes) continue;
             context.Cancellation.ThrowIfCancellationRequested();
             context.WriteJson(lines.WrittenSpan);
@@ -98,12 +98,12 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
     }
 
     /// <summary>Also names the record types of later Consul versions.</summary>
-    private static string NameOf(CommandType type) => (int)type switch
+    private static string GetName(CommandType type) => (int)type switch
     {
         35 => "Peering",
         38 => "PeeringTrustBundle",
         40 => "PeeringSecret",
         42 => "Resource",
-        _ => SnapshotStatistics.NameOf(type),
+        _ => SnapshotStatistics.GetName(type),
     };
 }

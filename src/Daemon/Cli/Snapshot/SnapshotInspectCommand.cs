@@ -52,7 +52,7 @@ internal sealed class SnapshotInspectCommand : FlagCommand
         {
             return context.Fail($"Error reading snapshot: {damage.Message}");
         }
-        catch (Exception broken) when (GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (GoErrors.IsFileError(broken))
         {
             return context.Fail($"Error opening snapshot file: {GoErrors.File("open", arguments[0], broken)}");
         }

@@ -27,7 +27,7 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } problem) return context.Fail(problem);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         try
@@ -35,13 +35,13 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
             await using FileStream archive = File.OpenRead(arguments[0]);
             using var body = new StreamContent(archive);
             Reply reply = await context.ShowAsync(
-                client.PutAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), body), () => StatusOf(archive));
+                client.PutAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), body), () => GetStatus(archive));
             if (reply.Error is { } error)
                 return context.Fail($"Error restoring snapshot: {await ExplainAsync(client, reply.Status, error)}");
             foreach (string skipped in Encoding.UTF8.GetString(reply.Body).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 context.Error.WriteLine($"Warning: {skipped}");
         }
-        catch (Exception broken) when (GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (GoErrors.IsFileError(broken))
         {
             return context.Fail($"Error opening snapshot file: {GoErrors.File("open", arguments[0], broken)}");
         }
@@ -81,7 +81,7 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         error.Contains("failed to decompress snapshot", StringComparison.Ordinal)
         || error.Contains("failed to read snapshot file", StringComparison.Ordinal);
 
-    private static string StatusOf(FileStream archive)
+    private static string GetStatus(FileStream archive)
     {
         try
         {

@@ -47,7 +47,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length == 0) return context.Fail("Missing FILE argument");
-        if (TooMany(arguments, 1) is { } fault) return context.Fail(fault);
+        if (TooMany(arguments, 1) is { } error) return context.Fail(error);
         if (_level.Value is < 0 or > StateFeature.SupportedLevel)
             return context.Fail($"Invalid -level {_level.Value}: it must be between 0 and {StateFeature.SupportedLevel}");
         using ConsulClient? client = Connect(context);
@@ -76,14 +76,14 @@ internal sealed class SnapshotSaveCommand : ClientCommand
                 await WriteAsync(temporary, output => response.Content.CopyToAsync(output, context.Cancellation));
                 File.Move(temporary, unverified, overwrite: true);
             });
-            Reply reply = await context.ShowAsync(saving, () => StatusOf(temporary));
+            Reply reply = await context.ShowAsync(saving, () => GetStatus(temporary));
             if (reply.Error is not null) return context.Fail($"Error saving snapshot: {reply.Error}");
             string? damage = await context.ShowAsync(
                 VerifyAsync(unverified, temporary, warnings, context.Cancellation), static () => "Verifying");
             if (damage is not null) return context.Fail(damage);
             File.Move(unverified, file, overwrite: true);
         }
-        catch (Exception broken) when (GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (GoErrors.IsFileError(broken))
         {
             string operation = File.Exists(temporary) ? "write" : "open";
             return context.Fail($"Error writing unverified snapshot file: {GoErrors.File(operation, temporary, broken)}");
@@ -113,7 +113,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static string StatusOf(string path) => new FileInfo(path) is { Exists: true } file
+    private static string GetStatus(string path) => new FileInfo(path) is { Exists: true } file
         ? $"Saving: {StatusLine.Megabytes(file.Length)}" : "Waiting for the server's snapshot";
 
     /// <summary>Inserts the -append-filename values before the file extension, in a fixed order.</summary>
@@ -134,7 +134,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         {
             File.Delete(path);
         }
-        catch (Exception broken) when (GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (GoErrors.IsFileError(broken))
         {
             // The original error has already been reported.
         }

@@ -63,13 +63,13 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         long bytes = _taken + record.Length - _counted;
         if (!_types.TryGetValue(type, out UsageCounter? counter))
         {
-            counter = new UsageCounter(NameOf(type));
+            counter = new UsageCounter(GetName(type));
             _types.Add(type, counter);
         }
 
         counter.Add(bytes);
         _counted += bytes;
-        if (kv is not null && type == CommandType.Kvs) kv.Add(KeyOf(record[1..]), bytes);
+        if (kv is not null && type == CommandType.Kvs) kv.Add(GetKey(record[1..]), bytes);
     }
 
     private void Take(int length)
@@ -90,7 +90,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         return read > 0;
     }
 
-    private static string KeyOf(ReadOnlySpan<byte> entry)
+    private static string GetKey(ReadOnlySpan<byte> entry)
     {
         var reader = new MsgPackReader(entry);
         for (int pairs = reader.ReadMapHeader(); pairs > 0 && !reader.Failed; pairs--)
@@ -103,7 +103,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
     }
 
     /// <summary>Returns Consul's display name for a record type.</summary>
-    public static string NameOf(CommandType type) => type switch
+    public static string GetName(CommandType type) => type switch
     {
         CommandType.Kvs => "KVS",
         CommandType.KvExpiry => "KVExpiry",

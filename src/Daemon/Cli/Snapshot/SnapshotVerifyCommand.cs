@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Cli.Snapshot;
 internal sealed class SnapshotVerifyCommand : FlagCommand
 {
     /// <summary>The maximum number of inconsistencies printed. A corrupt snapshot can repeat the same one for every key.</summary>
-    private const int ShownFaults = 20;
+    private const int ShownErrorsMax = 20;
 
     public override string Name => "snapshot verify";
 
@@ -51,7 +51,7 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         {
             return context.Fail($"Error verifying snapshot: {damage.Message}");
         }
-        catch (Exception broken) when (GoErrors.IsFileFault(broken))
+        catch (Exception broken) when (GoErrors.IsFileError(broken))
         {
             return context.Fail($"Error opening snapshot file: {GoErrors.File("open", arguments[0], broken)}");
         }
@@ -72,10 +72,10 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
         }
 
         if (state.Level is { Level: > 0 } feature) output.WriteLine($"The snapshot has state level {feature.Level}: {feature.Name}");
-        IReadOnlyList<string> faults = state.FindFaults(meta.Index);
-        string[] warnings = [.. state.Warnings, .. compatibility.Warnings, .. faults.Take(ShownFaults)];
+        IReadOnlyList<string> errors = state.FindErrors(meta.Index);
+        string[] warnings = [.. state.Warnings, .. compatibility.Warnings, .. errors.Take(ShownErrorsMax)];
         foreach (string warning in warnings) output.WriteLine($"Warning: {warning}");
-        if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more warnings are not shown");
+        if (errors.Count > ShownErrorsMax) output.WriteLine($"Warning: {errors.Count - ShownErrorsMax} more warnings are not shown");
         return warnings.Length == 0;
     }
 

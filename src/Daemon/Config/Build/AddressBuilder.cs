@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Config.Build;
 /// <summary>Derives all addresses and ports from the configuration.</summary>
 internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces interfaces)
 {
-    private const string AnyRefused = "cannot be 0.0.0.0, :: or [::]";
+    private const string AnyAddressError = "cannot be 0.0.0.0, :: or [::]";
 
     private readonly AddressReader _addresses = new(reader);
 
@@ -45,10 +45,10 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
     public AddressConfig Build(PortConfig ports)
     {
         IPAddress bind = Bind();
-        RefuseAny("advertise_addr", "Advertise address");
+        RejectAnyAddress("advertise_addr", "Advertise address");
         IPAddress lan = _addresses.Single("advertise_addr") ?? bind;
         if (IsAny(lan)) lan = AdvertiseDetection.Detect(interfaces, lan.AddressFamily == AddressFamily.InterNetwork);
-        RefuseAny("advertise_addr_wan", "Advertise WAN address");
+        RejectAnyAddress("advertise_addr_wan", "Advertise WAN address");
         IPAddress wan = _addresses.Single("advertise_addr_wan") ?? lan;
         IReadOnlyList<ListenAddress> client = Client();
         bool wanOn = ports.SerfWan > 0;
@@ -98,10 +98,11 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
             : throw new ConfigException("bind_addr must be an ip address");
     }
 
-    private void RefuseAny(string path, string name)
+    private void RejectAnyAddress(string path, string name)
     {
         string text = reader.Text(path).Trim();
-        if (AddressReader.TryParseIp(text, out IPAddress? address) && IsAny(address)) throw new ConfigException($"{name} {AnyRefused}");
+        if (AddressReader.TryParseIp(text, out IPAddress? address) && IsAny(address))
+            throw new ConfigException($"{name} {AnyAddressError}");
     }
 
     private IReadOnlyList<ListenAddress> Client()

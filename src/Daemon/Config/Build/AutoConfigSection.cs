@@ -27,7 +27,7 @@ internal static class AutoConfigSection
             DnsSans = reader.Strings("auto_config.dns_sans"),
             IpSans = reader.ReadableAddresses("auto_config.ip_sans", "auto_config.ip_sans"),
             Authorizes = reader.Flag("auto_config.authorization.enabled"),
-            Method = MethodOf(reader),
+            Method = GetMethod(reader),
             ClaimAssertions = reader.Strings(Static + "claim_assertions"),
         };
     }
@@ -36,15 +36,15 @@ internal static class AutoConfigSection
     public static void Check(AgentConfig config, List<string> warnings)
     {
         AutoConfigSettings settings = config.AutoConfig;
-        if (settings.Authorizes && ServerFault(config) is { } ofServer) throw new ConfigException(ofServer);
-        if (settings.Enabled && ClientFault(config) is { } ofClient) throw new ConfigException(ofClient);
+        if (settings.Authorizes && FindServerError(config) is { } ofServer) throw new ConfigException(ofServer);
+        if (settings.Enabled && FindClientError(config) is { } ofClient) throw new ConfigException(ofClient);
         if (settings is { Enabled: true, IntroToken.Length: > 0, IntroTokenFile.Length: > 0 })
             warnings.Add("Both an intro token and intro token file are set. The intro token will be used instead of the file");
         if (settings.Authorizes && !config.Connect.Enabled)
             warnings.Add("auto_config.authorization.enabled is set without connect.enabled: clients get no certificate and do not start");
     }
 
-    private static string? ServerFault(AgentConfig config) => config switch
+    private static string? FindServerError(AgentConfig config) => config switch
     {
         { Acl: { Enabled: true, EnableTokenReplication: false } } when config.Node.PrimaryDatacenter != config.Node.Datacenter =>
             "Enabling auto-config authorization (auto_config.authorization.enabled) in non primary datacenters with ACLs enabled "
@@ -54,7 +54,7 @@ internal static class AutoConfigSection
         _ => null,
     };
 
-    private static string? ClientFault(AgentConfig config) => config switch
+    private static string? FindClientError(AgentConfig config) => config switch
     {
         { Tls.VerifyOutgoing: false } => "auto_config.enabled cannot be set without configuring TLS for server communications",
         { Server.Enabled: true } => "auto_config.enabled cannot be set to true for server agents.",
@@ -64,7 +64,7 @@ internal static class AutoConfigSection
         _ => null,
     };
 
-    private static FreeMap MethodOf(ConfigReader reader)
+    private static FreeMap GetMethod(ConfigReader reader)
     {
         return new FreeMap(
         [

@@ -16,19 +16,19 @@ internal static class BootstrapEntries
         List<ConfigObject> written = [.. reader.List(Key).Cast<ConfigObject>()];
         for (int i = 0; i < written.Count; i++)
         {
-            string? fault = null;
+            string? problem = null;
             if (EntryDecoder.TryDecode(written[i], out IConfigEntry? entry, out string error))
             {
                 string? wrongName = ConfigEntryRules.CheckSingletonName(entry.EntryKind, entry.Name);
                 entry = ConfigEntryRules.Normalize(entry);
-                fault = ConfigEntryRules.Check(entry);
+                problem = ConfigEntryRules.Check(entry);
                 // Only warnings, because servers with such a file must keep starting.
                 if (wrongName is not null) reader.Warnings.Add($"{Key}[{i}]: {wrongName}; using \"{entry.Name}\" instead");
                 if (SubsetFilters.Check(entry) is { } malformed) reader.Warnings.Add($"{Key}[{i}]: {malformed}");
                 entries.Add(entry);
             }
 
-            if ((fault ?? error) is { Length: > 0 } wrong) throw new ConfigException($"{Key}[{i}]: {wrong}");
+            if ((problem ?? error) is { Length: > 0 } wrong) throw new ConfigException($"{Key}[{i}]: {wrong}");
         }
 
         return entries;

@@ -36,7 +36,7 @@ internal sealed class ConfigBlock(ConfigObject block, ConfigReader reader) : Blo
 
     public override SortedMap<T>? BlockMap<T>(string key, Func<BlockFields, T> read) => Map(key, value => Read((ConfigObject)value, read));
 
-    public override void Fault(string error) => reader.Errors.Add(error);
+    public override void ReportError(string error) => reader.Errors.Add(error);
 
     public static FreeMap ToFreeMap(ConfigObject map) =>
         new(map.Pairs.Select(static pair => KeyValuePair.Create(pair.Key, Free(pair.Value))));

@@ -24,7 +24,7 @@ internal sealed class ConfigBuilder
     public IReadOnlyList<string> Warnings => _reader.Warnings;
 
     /// <summary>Configured keys that have no effect because their feature is not implemented.</summary>
-    public IReadOnlyList<string> NotYetEffective => MissingParts.Find(_merged, _reader.Explicit);
+    public IReadOnlyList<string> NotYetEffective => UnimplementedSettings.Find(_merged, _reader.Explicit);
 
     /// <param name="definitionsOnly">Whether only the service and check definitions will be used.</param>
     /// <exception cref="ConfigException">The first error found, or all invalid values in one message.</exception>
@@ -72,7 +72,7 @@ internal sealed class ConfigBuilder
         ServiceValidator.Check(config.ServiceDefinitions);
         ConfigValidator.CheckRoles(config, _reader);
         if (!definitionsOnly) AutoConfigSection.Check(config, _reader.Warnings);
-        if (!definitionsOnly) MissingGuards.Check(_reader);
+        if (!definitionsOnly) UnimplementedSecuritySettings.Check(_reader);
         ConfigWarnings.Add(config, _reader.Explicit);
         return WithBootstrap(config);
     }

@@ -91,15 +91,15 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
 
     public IReadOnlyList<IPNetwork> Cidrs(string path, Func<IReadOnlyList<string>, string> describe)
     {
-        var faults = new List<string>();
+        var errors = new List<string>();
         var networks = new List<IPNetwork>();
         foreach (string text in Strings(path).Select(static text => text.Trim()))
         {
             if (Cidr.TryParse(text, out IPNetwork network)) networks.Add(network);
-            else faults.Add($"invalid cidr: {text}");
+            else errors.Add($"invalid cidr: {text}");
         }
 
-        if (faults.Count > 0) Errors.Add(describe(faults));
+        if (errors.Count > 0) Errors.Add(describe(errors));
         return networks;
     }
 

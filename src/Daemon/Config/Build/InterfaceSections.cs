@@ -14,7 +14,7 @@ internal static class InterfaceSections
 
     public static HttpConfig Http(ConfigReader reader, AddressConfig addresses) => new()
     {
-        AllowWriteFrom = reader.Cidrs("http_config.allow_write_http_from", static faults => $"allow_write_http_from: {faults[0]}"),
+        AllowWriteFrom = reader.Cidrs("http_config.allow_write_http_from", static errors => $"allow_write_http_from: {errors[0]}"),
         BlockEndpoints = reader.Strings("http_config.block_endpoints"),
         MaxHeaderBytes = reader.Explicit.Int("http_config.max_header_bytes"),
         ResponseHeaders = [.. reader.StringMap("http_config.response_headers")],
@@ -82,7 +82,7 @@ internal static class InterfaceSections
             RpcClientTimeout = LaterSettings.ReadDuration(reader, "limits.rpc_client_timeout") ?? version.DefaultRpcClientTimeout,
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
-            Requests = RequestLimitsOf(reader),
+            Requests = GetRequestLimits(reader),
             KvChangeLogSize = changeLog,
             OverloadProtection = reader.Flag("limits.overload_protection"),
             OverloadMaxDelay = maxDelay,
@@ -93,7 +93,7 @@ internal static class InterfaceSections
         };
     }
 
-    private static RequestLimits? RequestLimitsOf(ConfigReader reader)
+    private static RequestLimits? GetRequestLimits(ConfigReader reader)
     {
         const string Block = "limits.request_limits";
         string mode = reader.Text($"{Block}.mode");

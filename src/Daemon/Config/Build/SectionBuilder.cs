@@ -236,11 +236,11 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         string[] files = [.. ((string[])["ca_file", "ca_path", "cert_file", "key_file"])
             .Where(name => reader.Text($"{path}.{name}").Length > 0)];
         // Setting either ca_file or ca_path overrides both shared values.
-        bool ownAuthorities = files.Any(static name => name.StartsWith("ca_", StringComparison.Ordinal));
+        bool localCaCertificates = files.Any(static name => name.StartsWith("ca_", StringComparison.Ordinal));
         return shared with
         {
-            CaFile = ownAuthorities ? reader.Text($"{path}.ca_file") : shared.CaFile,
-            CaPath = ownAuthorities ? reader.Text($"{path}.ca_path") : shared.CaPath,
+            CaFile = localCaCertificates ? reader.Text($"{path}.ca_file") : shared.CaFile,
+            CaPath = localCaCertificates ? reader.Text($"{path}.ca_path") : shared.CaPath,
             CertFile = reader.Text(reader.Choose($"{path}.cert_file", "cert_file")),
             KeyFile = reader.Text(reader.Choose($"{path}.key_file", "key_file")),
             MinVersion = reader.Has($"{path}.tls_min_version") ? MinVersion(reader.Text($"{path}.tls_min_version")) : shared.MinVersion,
@@ -264,7 +264,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
 
     private GossipPoolConfig Pool(string block, string cidrs)
     {
-        IReadOnlyList<IPNetwork> allowed = reader.Cidrs(cidrs, faults => $"{cidrs}: {ErrorList.Format(faults)}");
+        IReadOnlyList<IPNetwork> allowed = reader.Cidrs(cidrs, errors => $"{cidrs}: {ErrorList.Format(errors)}");
         return new GossipPoolConfig(block)
         {
             GossipInterval = reader.Duration($"{block}.gossip_interval"),

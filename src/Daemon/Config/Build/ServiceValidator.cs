@@ -11,8 +11,8 @@ internal static class ServiceValidator
     {
         foreach (ServiceDefinition service in services)
         {
-            List<string> faults = ServiceKindRules.Faults(ServiceConversion.ToServiceWithSidecar(service));
-            if (faults.Count > 0) throw new ConfigException($"service \"{service.Name}\": {ErrorList.Format(faults)}");
+            List<string> errors = ServiceKindRules.FindErrors(ServiceConversion.ToServiceWithSidecar(service));
+            if (errors.Count > 0) throw new ConfigException($"service \"{service.Name}\": {ErrorList.Format(errors)}");
         }
     }
 }

@@ -45,5 +45,5 @@ internal abstract class BlockFields
     public abstract SortedMap<T>? BlockMap<T>(string key, Func<BlockFields, T> read);
 
     /// <summary>Reports an invalid value.</summary>
-    public abstract void Fault(string error);
+    public abstract void ReportError(string error);
 }

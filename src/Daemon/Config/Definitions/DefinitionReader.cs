@@ -18,7 +18,7 @@ internal static partial class DefinitionReader
             Check = Storage.Records.CheckType.None,
             Checks = [.. read.Checks ?? [], .. single],
         };
-        foreach (string fault in Faults(service, service.Id.Length > 0 ? service.Id : service.Name)) fields.Fault(fault);
+        foreach (string error in FindErrors(service, service.Id.Length > 0 ? service.Id : service.Name)) fields.ReportError(error);
         return service;
     }
 
@@ -31,10 +31,10 @@ internal static partial class DefinitionReader
         is ServiceKinds.ConnectProxy or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway
         ? kind : "";
 
-    private static IEnumerable<string> Faults(ServiceDefinition service, string id)
+    private static IEnumerable<string> FindErrors(ServiceDefinition service, string id)
     {
         if (ServiceMeta.Check(service.Kind, service.Meta) is { } meta) yield return $"invalid meta for service {id}: {meta}";
-        if (DefinitionRules.WeightsFault(service.Weights) is { } weights)
+        if (DefinitionRules.FindWeightsError(service.Weights) is { } weights)
             yield return $"Invalid weight definition for service {id}: {weights}";
         if (service.SocketPath.Length > 0 && (service.Address.Length > 0 || service.Port != 0))
             yield return $"service {id} cannot have both socket path {service.SocketPath} and address/port";

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Config.Definitions;
 /// <summary>Validation rules shared by configuration files and the HTTP API. Each rule returns the first error message, or null.</summary>
 internal static class DefinitionRules
 {
-    public static string? WeightsFault(ServiceWeights? weights)
+    public static string? FindWeightsError(ServiceWeights? weights)
     {
         if (weights is null) return null;
         if (weights.Passing < 1) return "Passing must be greater than 0";

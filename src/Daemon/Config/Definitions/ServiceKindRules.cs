@@ -16,47 +16,47 @@ internal static class ServiceKindRules
     /// <summary>Returns all validation errors as one message, or null if the service is valid.</summary>
     public static string? Check(NodeService service)
     {
-        List<string> faults = Faults(service);
-        return faults.Count == 0 ? null : ErrorList.Format(faults);
+        List<string> errors = FindErrors(service);
+        return errors.Count == 0 ? null : ErrorList.Format(errors);
     }
 
     /// <summary>Returns the validation errors in reporting order.</summary>
-    public static List<string> Faults(NodeService service)
+    public static List<string> FindErrors(NodeService service)
     {
-        var faults = new List<string>();
-        if (service.Kind == ServiceKinds.ConnectProxy) AddProxyFaults(service, faults);
+        var errors = new List<string>();
+        if (service.Kind == ServiceKinds.ConnectProxy) AddProxyErrors(service, errors);
         else if (service.Kind is ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway)
-            AddGatewayFaults(service, faults);
+            AddGatewayErrors(service, errors);
         ServiceProxy proxy = service.Proxy;
         if (ProxySettingsRules.Check(proxy.MutualTlsMode, proxy.AccessLogs, proxy.EnvoyExtensions) is { } error)
-            faults.Add($"Proxy.{error}");
-        if (service.Connect.SidecarService is not { } sidecar) return faults;
-        if (sidecar.Id.Length > 0) faults.Add("A SidecarService cannot specify an ID as this is managed by the agent");
-        if (sidecar.Connect?.SidecarService is not null) faults.Add("A SidecarService cannot have a nested SidecarService");
-        return faults;
+            errors.Add($"Proxy.{error}");
+        if (service.Connect.SidecarService is not { } sidecar) return errors;
+        if (sidecar.Id.Length > 0) errors.Add("A SidecarService cannot specify an ID as this is managed by the agent");
+        if (sidecar.Connect?.SidecarService is not null) errors.Add("A SidecarService cannot have a nested SidecarService");
+        return errors;
     }
 
-    private static void AddProxyFaults(NodeService service, List<string> faults)
+    private static void AddProxyErrors(NodeService service, List<string> errors)
     {
         string destination = service.Proxy.DestinationServiceName;
         if (string.IsNullOrWhiteSpace(destination))
-            faults.Add("Proxy.DestinationServiceName must be non-empty for Connect proxy services");
-        if (destination == Wildcard) faults.Add("Proxy.DestinationServiceName must not be a wildcard for Connect proxy services");
-        if (service.Port == 0 && service.SocketPath.Length == 0) faults.Add("Port or SocketPath must be set for a Connect proxy");
-        if (service.Connect.Native) faults.Add("A Proxy cannot also be Connect Native, only typical services");
-        AddUpstreamFaults(service.Proxy.Upstreams ?? [], faults);
-        AddExposeFaults(service.Proxy.Expose.Paths ?? [], faults);
+            errors.Add("Proxy.DestinationServiceName must be non-empty for Connect proxy services");
+        if (destination == Wildcard) errors.Add("Proxy.DestinationServiceName must not be a wildcard for Connect proxy services");
+        if (service.Port == 0 && service.SocketPath.Length == 0) errors.Add("Port or SocketPath must be set for a Connect proxy");
+        if (service.Connect.Native) errors.Add("A Proxy cannot also be Connect Native, only typical services");
+        AddUpstreamErrors(service.Proxy.Upstreams ?? [], errors);
+        AddExposeErrors(service.Proxy.Expose.Paths ?? [], errors);
     }
 
-    private static void AddUpstreamFaults(IReadOnlyList<ProxyUpstream> upstreams, List<string> faults)
+    private static void AddUpstreamErrors(IReadOnlyList<ProxyUpstream> upstreams, List<string> errors)
     {
         var destinations = new HashSet<(string Type, string Name, string Namespace, string Datacenter, string Peer)>();
         var addresses = new HashSet<string>(StringComparer.Ordinal);
         foreach (ProxyUpstream upstream in upstreams)
         {
-            if (UpstreamFault(upstream) is { } fault)
+            if (FindUpstreamError(upstream) is { } error)
             {
-                faults.Add(fault);
+                errors.Add(error);
                 continue;
             }
 
@@ -64,7 +64,7 @@ internal static class ServiceKindRules
                 (upstream.DestinationType, upstream.DestinationName, upstream.DestinationNamespace, upstream.Datacenter,
                     upstream.DestinationPeer)))
             {
-                faults.Add(
+                errors.Add(
                     $"upstreams cannot contain duplicates of [type={GoText.Quote(upstream.DestinationType)}, "
                     + $"name={GoText.Quote(upstream.DestinationName)}, namespace={GoText.Quote(upstream.DestinationNamespace)}, "
                     + $"datacenter={GoText.Quote(upstream.Datacenter)}]");
@@ -73,13 +73,13 @@ internal static class ServiceKindRules
 
             string address = BindAddress(upstream);
             if (addresses.Add(address) || upstream.CentrallyConfigured) continue;
-            faults.Add(
+            errors.Add(
                 "upstreams cannot contain duplicates by local bind address and port or unix path; "
                 + $"{GoText.Quote(address)} is specified twice");
         }
     }
 
-    private static string? UpstreamFault(ProxyUpstream upstream)
+    private static string? FindUpstreamError(ProxyUpstream upstream)
     {
         if (upstream.DestinationType is not ("" or "service" or "prepared_query"))
             return $"unknown upstream destination type: {GoText.Quote(upstream.DestinationType)}";
@@ -108,36 +108,36 @@ internal static class ServiceKindRules
         return string.Create(CultureInfo.InvariantCulture, $"{address}:{upstream.LocalBindPort}");
     }
 
-    private static void AddExposeFaults(IReadOnlyList<ExposePath> paths, List<string> faults)
+    private static void AddExposeErrors(IReadOnlyList<ExposePath> paths, List<string> errors)
     {
         var ports = new HashSet<long>();
         foreach (ExposePath path in paths)
         {
-            if (path.Path.Length == 0) faults.Add("expose.paths: empty path exposed");
-            if (!ports.Add(path.ListenerPort)) faults.Add("expose.paths: duplicate listener ports exposed");
+            if (path.Path.Length == 0) errors.Add("expose.paths: empty path exposed");
+            if (!ports.Add(path.ListenerPort)) errors.Add("expose.paths: duplicate listener ports exposed");
             if (path.ListenerPort is <= 0 or > ushort.MaxValue)
-                faults.Add(string.Create(CultureInfo.InvariantCulture, $"expose.paths: invalid listener port: {path.ListenerPort}"));
+                errors.Add(string.Create(CultureInfo.InvariantCulture, $"expose.paths: invalid listener port: {path.ListenerPort}"));
             string protocol = path.Protocol.ToLowerInvariant();
             if (protocol is not ("" or "http" or "http2"))
-                faults.Add($"protocol '{protocol}' not supported for path: {path.Path}, must be in: [http http2]");
+                errors.Add($"protocol '{protocol}' not supported for path: {path.Path}, must be in: [http http2]");
         }
     }
 
-    private static void AddGatewayFaults(NodeService service, List<string> faults)
+    private static void AddGatewayErrors(NodeService service, List<string> errors)
     {
-        if (service.Port == 0 && service.Kind != ServiceKinds.IngressGateway) faults.Add($"Port must be non-zero for a {service.Kind}");
-        if (service.Connect.SidecarService is not null) faults.Add($"A {service.Kind} cannot have a sidecar service defined");
+        if (service.Port == 0 && service.Kind != ServiceKinds.IngressGateway) errors.Add($"Port must be non-zero for a {service.Kind}");
+        if (service.Connect.SidecarService is not null) errors.Add($"A {service.Kind} cannot have a sidecar service defined");
         ServiceProxy proxy = service.Proxy;
-        Refuse(proxy.DestinationServiceName.Length > 0, nameof(proxy.DestinationServiceName));
-        Refuse(proxy.DestinationServiceId.Length > 0, "DestinationServiceID");
-        Refuse(proxy.LocalServiceAddress.Length > 0, nameof(proxy.LocalServiceAddress));
-        Refuse(proxy.LocalServicePort != 0, nameof(proxy.LocalServicePort));
-        Refuse(proxy.LocalServiceSocketPath.Length > 0, nameof(proxy.LocalServiceSocketPath));
-        Refuse(proxy.Upstreams is { Count: > 0 }, nameof(proxy.Upstreams));
+        Reject(proxy.DestinationServiceName.Length > 0, nameof(proxy.DestinationServiceName));
+        Reject(proxy.DestinationServiceId.Length > 0, "DestinationServiceID");
+        Reject(proxy.LocalServiceAddress.Length > 0, nameof(proxy.LocalServiceAddress));
+        Reject(proxy.LocalServicePort != 0, nameof(proxy.LocalServicePort));
+        Reject(proxy.LocalServiceSocketPath.Length > 0, nameof(proxy.LocalServiceSocketPath));
+        Reject(proxy.Upstreams is { Count: > 0 }, nameof(proxy.Upstreams));
 
-        void Refuse(bool given, string field)
+        void Reject(bool isSpecified, string field)
         {
-            if (given) faults.Add($"The Proxy.{field} configuration is invalid for a {service.Kind}");
+            if (isSpecified) errors.Add($"The Proxy.{field} configuration is invalid for a {service.Kind}");
         }
     }
 }

@@ -26,9 +26,9 @@ internal static class EntryDecoder
         if (written[key] is not string kind) return false;
         error = ConfigEntryRules.InvalidKind(kind);
         if (EntryReaders.Find(kind) is not { } read) return false;
-        var faults = new EntryFaults();
-        IConfigEntry found = EntryFields.Read(written, "", faults, read);
-        error = faults.Text ?? "";
+        var errors = new EntryErrors();
+        IConfigEntry found = EntryFields.Read(written, "", errors, read);
+        error = errors.Text ?? "";
         if (error.Length > 0) return false;
         entry = found;
         return true;

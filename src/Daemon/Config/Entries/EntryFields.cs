@@ -20,22 +20,22 @@ internal sealed class EntryFields
 {
     private readonly ConfigObject _source;
     private readonly string _path;
-    private readonly EntryFaults _faults;
+    private readonly EntryErrors _errors;
     private readonly bool[] _read;
 
-    private EntryFields(ConfigObject source, string path, EntryFaults faults)
+    private EntryFields(ConfigObject source, string path, EntryErrors errors)
     {
         _source = source;
         _path = path;
-        _faults = faults;
+        _errors = errors;
         _read = new bool[source.Pairs.Count];
     }
 
     /// <summary>Decodes an object. Keys that the reader does not request are reported as errors.</summary>
     /// <param name="path">The object's path; empty for the entry itself.</param>
-    public static T Read<T>(ConfigObject source, string path, EntryFaults faults, Func<EntryFields, T> read)
+    public static T Read<T>(ConfigObject source, string path, EntryErrors errors, Func<EntryFields, T> read)
     {
-        var fields = new EntryFields(source, path, faults);
+        var fields = new EntryFields(source, path, errors);
         T value = read(fields);
         fields.CheckPartition();
         for (int i = 0; i < fields._read.Length; i++)
@@ -47,35 +47,35 @@ internal sealed class EntryFields
     }
 
     public string Text(string name, string key, string type = "string") =>
-        Find(name, key) is { } value ? Text(value, PathOf(name), type) : "";
+        Find(name, key) is { } value ? Text(value, GetPath(name), type) : "";
 
     public bool Flag(string name, string key)
     {
-        string fault;
+        string error;
         switch (Only(Find(name, key)))
         {
             case null or "": return false;
             case bool flag: return flag;
             case long number: return number != 0;
             case double number: return number != 0;
-            case string text when Coercions.TryFlag(text, out bool parsed, out fault): return parsed;
+            case string text when Coercions.TryFlag(text, out bool parsed, out error): return parsed;
             case string text:
-                Coercions.TryFlag(text, out _, out fault);
-                _faults.Add($"cannot parse '{PathOf(name)}' as bool: {fault}");
+                Coercions.TryFlag(text, out _, out error);
+                _errors.Add($"cannot parse '{GetPath(name)}' as bool: {error}");
                 return false;
             case var other:
-                Mismatch(other, PathOf(name), "bool");
+                Mismatch(other, GetPath(name), "bool");
                 return false;
         }
     }
 
     public long Int(string name, string key) => IntIfSet(name, key) ?? 0;
 
-    public long? IntIfSet(string name, string key) => Find(name, key) is { } value ? Number(value, PathOf(name), "int") : null;
+    public long? IntIfSet(string name, string key) => Find(name, key) is { } value ? Number(value, GetPath(name), "int") : null;
 
     /// <param name="type">The Go integer type. Larger numbers are rejected, because the servers could not decode them.</param>
     public ulong UInt(string name, string key, string type = "uint64") =>
-        Find(name, key) is { } value ? Unsigned(value, PathOf(name), type) : 0;
+        Find(name, key) is { } value ? Unsigned(value, GetPath(name), type) : 0;
 
     /// <summary>Reads bytes from base64, as JSON encodes them. Any other string stands for its own UTF-8 bytes.</summary>
     public byte[]? Bytes(string name, string key) => Text(name, key) switch
@@ -94,10 +94,10 @@ internal sealed class EntryFields
             case double number: return (float)number;
             case string text when float.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out float parsed): return parsed;
             case string text:
-                _faults.Add($"cannot parse '{PathOf(name)}' as float: strconv.ParseFloat: parsing {GoText.Quote(text)}: invalid syntax");
+                _errors.Add($"cannot parse '{GetPath(name)}' as float: strconv.ParseFloat: parsing {GoText.Quote(text)}: invalid syntax");
                 return 0;
             case var other:
-                Mismatch(other, PathOf(name), "float32");
+                Mismatch(other, GetPath(name), "float32");
                 return 0;
         }
     }
@@ -106,9 +106,9 @@ internal sealed class EntryFields
     public long DurationNs(string name, string key)
     {
         object? value = Only(Find(name, key));
-        if (value is not string text) return value is null ? 0 : Number(value, PathOf(name), "time.Duration");
+        if (value is not string text) return value is null ? 0 : Number(value, GetPath(name), "time.Duration");
         if (GoDuration.TryParse(text, out long parsed, out string error)) return parsed;
-        _faults.Add($"error decoding '{PathOf(name)}': {error}");
+        _errors.Add($"error decoding '{GetPath(name)}': {error}");
         return 0;
     }
 
@@ -121,10 +121,10 @@ internal sealed class EntryFields
             case null: return null;
             case string text when Storage.Records.GoTime.TryParse(text, out GoTime time): return time;
             case string text:
-                _faults.Add($"error decoding '{PathOf(name)}': {GoText.Quote(text)} is not a timestamp such as 2006-01-02T15:04:05Z");
+                _errors.Add($"error decoding '{GetPath(name)}': {GoText.Quote(text)} is not a timestamp such as 2006-01-02T15:04:05Z");
                 return null;
             case var other:
-                Mismatch(other, PathOf(name), "time.Time");
+                Mismatch(other, GetPath(name), "time.Time");
                 return null;
         }
     }
@@ -147,16 +147,16 @@ internal sealed class EntryFields
         where T : class => Pairs(name, key, (fields, item, path) => fields.Part(item, path, read)!);
 
     public T? Part<T>(string name, string key, Func<EntryFields, T> read)
-        where T : class => Find(name, key) is { } value ? Part(value, PathOf(name), read) : null;
+        where T : class => Find(name, key) is { } value ? Part(value, GetPath(name), read) : null;
 
     /// <summary>
     /// Reads a map with arbitrary keys. One-element lists are unwrapped here too, because repeated blocks are parsed as lists.
     /// </summary>
     public FreeMap? FreeMap(string name, string key)
     {
-        if (Find(name, key) is not { } value || AsMap(value, PathOf(name)) is not { } map) return null;
+        if (Find(name, key) is not { } value || AsMap(value, GetPath(name)) is not { } map) return null;
         return new FreeMap(map.Pairs.Select(pair => KeyValuePair.Create(
-            pair.Key, Free(Only(pair.Value), $"{PathOf(name)}[{pair.Key}]", unpacks: pair.Value is List<object?> { Count: 1 }))));
+            pair.Key, Free(Only(pair.Value), $"{GetPath(name)}[{pair.Key}]", unpacks: pair.Value is List<object?> { Count: 1 }))));
     }
 
     private object? Free(object? value, string path, bool unpacks)
@@ -184,14 +184,15 @@ internal sealed class EntryFields
         int found = -1;
         for (int i = 0; i < _read.Length; i++)
         {
-            string given = _source.Pairs[i].Key;
-            if (given == name)
+            string sourceKey = _source.Pairs[i].Key;
+            if (sourceKey == name)
             {
                 found = i;
                 break;
             }
 
-            bool isOther = given.Equals(name, StringComparison.OrdinalIgnoreCase) || given.Equals(key, StringComparison.OrdinalIgnoreCase);
+            bool isOther = sourceKey.Equals(name, StringComparison.OrdinalIgnoreCase)
+                || sourceKey.Equals(key, StringComparison.OrdinalIgnoreCase);
             if (found < 0 && isOther) found = i;
         }
 
@@ -204,7 +205,7 @@ internal sealed class EntryFields
     private void CheckPartition()
     {
         const string Name = "Partition";
-        if (Unsupported.CheckPartition(Text(Name, Name)) is { } error) _faults.Add($"'{PathOf(Name)}': {error}");
+        if (Unsupported.CheckPartition(Text(Name, Name)) is { } error) _errors.Add($"'{GetPath(Name)}': {error}");
     }
 
     /// <summary>Reports a key that no reader requested. Keys of Enterprise features are accepted if they request nothing.</summary>
@@ -221,7 +222,7 @@ internal sealed class EntryFields
             _ => null,
         };
         bool isDefault = IsEmpty(value) || (feature == FailoverPolicies && IsSequential(value));
-        if (feature is null || !isDefault) _faults.AddUnknown(PathOf(key), feature);
+        if (feature is null || !isDefault) _errors.AddUnknown(GetPath(key), feature);
     }
 
     /// <summary>Whether a failover policy only names the default mode, in which the targets are tried in their order.</summary>
@@ -240,7 +241,7 @@ internal sealed class EntryFields
         _ => value is null or "" or 0L or 0.0,
     };
 
-    private string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
+    private string GetPath(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 
     private List<T>? Items<T>(string name, string key, Func<EntryFields, object?, string, T> read)
     {
@@ -255,7 +256,7 @@ internal sealed class EntryFields
         var result = new List<T>(items.Count);
         for (int i = 0; i < items.Count; i++)
         {
-            result.Add(read(this, items[i], string.Create(CultureInfo.InvariantCulture, $"{PathOf(name)}[{i}]")));
+            result.Add(read(this, items[i], string.Create(CultureInfo.InvariantCulture, $"{GetPath(name)}[{i}]")));
         }
 
         return result;
@@ -263,19 +264,19 @@ internal sealed class EntryFields
 
     private SortedMap<T>? Pairs<T>(string name, string key, Func<EntryFields, object?, string, T> read)
     {
-        if (Find(name, key) is not { } value || AsMap(value, PathOf(name)) is not { } map) return null;
+        if (Find(name, key) is not { } value || AsMap(value, GetPath(name)) is not { } map) return null;
         return SortedMap<T>.Create(
-            map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, read(this, pair.Value, $"{PathOf(name)}[{pair.Key}]"))));
+            map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, read(this, pair.Value, $"{GetPath(name)}[{pair.Key}]"))));
     }
 
     private T? Part<T>(object? value, string path, Func<EntryFields, T> read)
-        where T : class => AsObject(value ?? new ConfigObject(), path) is { } part ? Read(part, path, _faults, read) : null;
+        where T : class => AsObject(value ?? new ConfigObject(), path) is { } part ? Read(part, path, _errors, read) : null;
 
     private ConfigObject? AsObject(object value, string path)
     {
         object? only = Only(value);
         if (only is null) NoValue(path);
-        else if (only is not ConfigObject) _faults.Add($"'{path}' expected a map, got '{GoValueText.KindOf(only)}'");
+        else if (only is not ConfigObject) _errors.Add($"'{path}' expected a map, got '{GoValueText.GetKind(only)}'");
         return only as ConfigObject;
     }
 
@@ -286,9 +287,9 @@ internal sealed class EntryFields
         var map = new ConfigObject();
         for (int i = 0; i < pieces.Count; i++)
         {
-            string place = string.Create(CultureInfo.InvariantCulture, $"{path}[{i}]");
-            if (pieces[i] is not { } piece) NoValue(place);
-            else if (AsObject(piece, place) is { } part)
+            string location = string.Create(CultureInfo.InvariantCulture, $"{path}[{i}]");
+            if (pieces[i] is not { } piece) NoValue(location);
+            else if (AsObject(piece, location) is { } part)
             {
                 foreach ((string key, object? item) in part.Pairs) map[key] = item;
             }
@@ -303,7 +304,7 @@ internal sealed class EntryFields
         {
             case string text: return text;
             case bool flag: return flag ? "1" : "0";
-            case long or double: return GoValueText.Of(Only(value));
+            case long or double: return GoValueText.Format(Only(value));
             default:
                 Mismatch(value, path, type);
                 return "";
@@ -320,9 +321,9 @@ internal sealed class EntryFields
             case bool flag: return flag ? 1 : 0;
             case "": return 0;
             case string text:
-                if (Coercions.TryNumber(text, out long parsed, out string fault)) return parsed;
-                fault = fault.Replace("ParseInt", "Parse" + parse, StringComparison.Ordinal);
-                _faults.Add($"cannot parse '{path}' as {parse.ToLowerInvariant()}: {fault}");
+                if (Coercions.TryNumber(text, out long parsed, out string error)) return parsed;
+                error = error.Replace("ParseInt", "Parse" + parse, StringComparison.Ordinal);
+                _errors.Add($"cannot parse '{path}' as {parse.ToLowerInvariant()}: {error}");
                 return 0;
             default:
                 Mismatch(value, path, type);
@@ -334,24 +335,24 @@ internal sealed class EntryFields
     {
         if (Only(value) is double and (>= long.MaxValue or < long.MinValue))
         {
-            _faults.Add($"cannot parse '{path}', {GoValueText.Of(value)} overflows {type}");
+            _errors.Add($"cannot parse '{path}', {GoValueText.Format(value)} overflows {type}");
             return 0;
         }
 
         long number = Number(value, path, type, "Uint");
         if (number >= 0 && (type != "uint32" || number <= uint.MaxValue)) return (ulong)number;
-        _faults.Add(string.Create(CultureInfo.InvariantCulture, $"cannot parse '{path}', {number} overflows {type}"));
+        _errors.Add(string.Create(CultureInfo.InvariantCulture, $"cannot parse '{path}', {number} overflows {type}"));
         return 0;
     }
 
     /// <summary>Unwraps a one-element list.</summary>
     private static object? Only(object? value) => value is List<object?> { Count: 1 } list ? list[0] : value;
 
-    private void NoValue(string path) => _faults.Add($"'{path}' is null, and needs a value");
+    private void NoValue(string path) => _errors.Add($"'{path}' is null, and needs a value");
 
     private void Mismatch(object? value, string path, string type)
     {
-        if (Only(value) is { } only) _faults.Add(GoValueText.Mismatch(only, path, type));
+        if (Only(value) is { } only) _errors.Add(GoValueText.Mismatch(only, path, type));
         else NoValue(path);
     }
 }

@@ -123,7 +123,7 @@ internal sealed class FlagSet
         if (!_flags.TryGetValue(name, out Flag? flag))
         {
             error = $"flag provided but not defined: -{name}";
-            Hint = Nearest.To(name, _flags.Keys) is { } near ? $" (did you mean -{near}?)" : "";
+            Hint = SpellingSuggestion.To(name, _flags.Keys) is { } near ? $" (did you mean -{near}?)" : "";
             return false;
         }
 

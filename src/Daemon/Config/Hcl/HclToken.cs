@@ -45,7 +45,7 @@ internal readonly record struct HclToken(HclTokenKind Kind, object? Value, int L
 internal class HclException(int line, int column, string reason) : Exception($"At {line}:{column}: {reason}")
 {
     /// <summary>Line and column.</summary>
-    public string Place => $"{line}:{column}";
+    public string Position => $"{line}:{column}";
 
     public string Reason => reason;
 }

@@ -51,7 +51,7 @@ internal enum KeyEffect
     Enterprise,
 
     /// <summary>Consul Enterprise: setting it is an error.</summary>
-    Refused,
+    Rejected,
 }
 
 /// <summary>

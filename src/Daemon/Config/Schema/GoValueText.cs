@@ -6,14 +6,14 @@ namespace Consul.Fast.Daemon.Config.Schema;
 /// <summary>Formats values as Go does in Consul's error messages: <c>[a b]</c>, <c>map[a:1]</c>.</summary>
 internal static class GoValueText
 {
-    public static string Of(object? value) => value switch
+    public static string Format(object? value) => value switch
     {
         null => "<nil>",
         string text => text,
         bool flag => flag ? "true" : "false",
         long number => number.ToString(CultureInfo.InvariantCulture),
         double number => number.ToString("R", CultureInfo.InvariantCulture),
-        List<object?> list => $"[{string.Join(' ', list.Select(Of))}]",
+        List<object?> list => $"[{string.Join(' ', list.Select(Format))}]",
         ConfigObject map => $"map[{string.Join(' ', Pairs(map))}]",
         _ => value.ToString() ?? "",
     };
@@ -21,17 +21,17 @@ internal static class GoValueText
     /// <summary>Returns the error message for a value of the wrong type.</summary>
     /// <param name="shown">The text that replaces a secret value; null to show the value.</param>
     public static string Mismatch(object value, string path, string type, string? shown = null) =>
-        $"'{path}' expected type '{type}', got unconvertible type '{TypeOf(value)}', value: '{shown ?? Of(value)}'";
+        $"'{path}' expected type '{type}', got unconvertible type '{GetType(value)}', value: '{shown ?? Format(value)}'";
 
     /// <summary>Returns the Go kind of a value, such as <c>map</c> for any map.</summary>
-    public static string KindOf(object value) => value switch
+    public static string GetKind(object value) => value switch
     {
         List<object?> => "slice",
         ConfigObject => "map",
-        _ => TypeOf(value),
+        _ => GetType(value),
     };
 
-    private static string TypeOf(object value) => value switch
+    private static string GetType(object value) => value switch
     {
         string => "string",
         bool => "bool",
@@ -42,5 +42,5 @@ internal static class GoValueText
     };
 
     private static IEnumerable<string> Pairs(ConfigObject map) =>
-        map.Pairs.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(static pair => $"{pair.Key}:{Of(pair.Value)}");
+        map.Pairs.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(static pair => $"{pair.Key}:{Format(pair.Value)}");
 }

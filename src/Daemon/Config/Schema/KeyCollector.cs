@@ -69,7 +69,7 @@ internal sealed class KeyCollector : BlockFields
         return null;
     }
 
-    public override void Fault(string error)
+    public override void ReportError(string error)
     {
         // No values are set, so errors are meaningless here.
     }
@@ -77,13 +77,13 @@ internal sealed class KeyCollector : BlockFields
     private void AddBlock<T>(string key, KeyType type, string item, Func<BlockFields, T> read)
     {
         string? home = s_homes.GetValueOrDefault(typeof(T));
-        _keys.Add(KeyTable.OfDefinition($"{_path}.{key}", type, like: home));
+        _keys.Add(KeyTable.ForDefinition($"{_path}.{key}", type, like: home));
         if (home is null) read(new KeyCollector($"{_path}.{key}{item}", _keys));
     }
 
     private T Add<T>(string key, KeyType type, string? alias, T value)
     {
-        _keys.Add(KeyTable.OfDefinition($"{_path}.{key}", type, alias));
+        _keys.Add(KeyTable.ForDefinition($"{_path}.{key}", type, alias));
         return value;
     }
 }

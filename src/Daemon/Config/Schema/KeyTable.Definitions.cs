@@ -9,18 +9,18 @@ internal static partial class KeyTable
     [
         .. new[]
         {
-            OfDefinition("check", KeyType.Block) with { Description = "A check to register on this node." },
-            OfDefinition("checks", KeyType.BlockList, like: "check") with { Description = "A list of checks to register." },
-            OfDefinition("service", KeyType.Block) with { Description = "A service to register on this node." },
-            OfDefinition("services", KeyType.BlockList, like: "service") with { Description = "A list of services to register." },
+            ForDefinition("check", KeyType.Block) with { Description = "A check to register on this node." },
+            ForDefinition("checks", KeyType.BlockList, like: "check") with { Description = "A list of checks to register." },
+            ForDefinition("service", KeyType.Block) with { Description = "A service to register on this node." },
+            ForDefinition("services", KeyType.BlockList, like: "service") with { Description = "A list of services to register." },
 
             // Consul accepts this key but never reads it.
-            OfDefinition("service.proxy.expose.port", KeyType.Int),
+            ForDefinition("service.proxy.expose.port", KeyType.Int),
 
             // SourceDecoder accepts only the default partition.
-            OfDefinition("check.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
-            OfDefinition("service.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
-            OfDefinition("service.proxy.upstreams[].destination_partition", KeyType.String, alias: "destinationpartition")
+            ForDefinition("check.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
+            ForDefinition("service.partition", KeyType.String) with { Effect = KeyEffect.Ignored },
+            ForDefinition("service.proxy.upstreams[].destination_partition", KeyType.String, alias: "destinationpartition")
                 with { Effect = KeyEffect.Ignored },
         }
         .Concat(KeyCollector.Below("check", DefinitionReader.CheckType))
@@ -29,6 +29,6 @@ internal static partial class KeyTable
     ];
 
     /// <summary>Creates a definition key. All definition keys are reloadable.</summary>
-    public static ConfigKey OfDefinition(string path, KeyType type, string? alias = null, string? like = null) =>
+    public static ConfigKey ForDefinition(string path, KeyType type, string? alias = null, string? like = null) =>
         new(path, type, Reloadable: true, Like: like, Alias: alias);
 }

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Config.Schema;
 /// </summary>
 internal sealed class SourceDecoder
 {
-    private readonly List<string> _faults = [];
+    private readonly List<string> _errors = [];
     private readonly List<string> _unknown = [];
 
     private SourceDecoder()
@@ -23,8 +23,8 @@ internal sealed class SourceDecoder
     {
         var decoder = new SourceDecoder();
         ConfigObject result = decoder.DecodeBlock(raw, SchemaNode.Root, "");
-        if (decoder._faults.Count > 0)
-            throw new ConfigException($"failed to parse {source}: {ErrorList.FormatDecoding(decoder._faults)}");
+        if (decoder._errors.Count > 0)
+            throw new ConfigException($"failed to parse {source}: {ErrorList.FormatDecoding(decoder._errors)}");
 
         if (decoder._unknown.Count > 0)
         {
@@ -87,7 +87,7 @@ internal sealed class SourceDecoder
     private object? Partition(object value, string path)
     {
         object? name = Text(value, path);
-        if (Unsupported.CheckPartition(name as string) is { } error) _faults.Add($"'{path}': {error}");
+        if (Unsupported.CheckPartition(name as string) is { } error) _errors.Add($"'{path}': {error}");
         return name;
     }
 
@@ -106,7 +106,7 @@ internal sealed class SourceDecoder
         if (value is double fraction && fraction is >= long.MinValue and < (double)long.MaxValue) value = (long)fraction;
         if (value is not long number) return Mismatch(value, path, type);
         if (type == "int" || number >= 0) return number;
-        _faults.Add(string.Create(CultureInfo.InvariantCulture, $"cannot parse '{path}', {number} overflows uint"));
+        _errors.Add(string.Create(CultureInfo.InvariantCulture, $"cannot parse '{path}', {number} overflows uint"));
         return null;
     }
 
@@ -122,7 +122,7 @@ internal sealed class SourceDecoder
         {
             string remedy = value is string text
                 ? $" (write [\"{(IsSecret(path) ? Secrets.Hidden : Secrets.RedactJoinAddress(text))}\"])" : "";
-            _faults.Add($"'{path}': source data must be an array or slice, got {GoValueText.KindOf(value)}{remedy}");
+            _errors.Add($"'{path}': source data must be an array or slice, got {GoValueText.GetKind(value)}{remedy}");
             return null;
         }
 
@@ -158,21 +158,21 @@ internal sealed class SourceDecoder
     private ConfigObject? AsObject(object value, string path)
     {
         if (Only(value) is ConfigObject block) return block;
-        _faults.Add($"'{path}' expected a map, got '{GoValueText.KindOf(value)}'");
+        _errors.Add($"'{path}' expected a map, got '{GoValueText.GetKind(value)}'");
         return null;
     }
 
     private object? Mismatch(object value, string path, string type)
     {
-        string found = type == "string" && IsSecret(path) ? Secrets.Hidden : GoValueText.Of(value);
-        _faults.Add(GoValueText.Mismatch(value, path, type, found) + Remedy(value, type, found));
+        string found = type == "string" && IsSecret(path) ? Secrets.Hidden : GoValueText.Format(value);
+        _errors.Add(GoValueText.Mismatch(value, path, type, found) + Remedy(value, type, found));
         return null;
     }
 
     private object? MissingUnit(object value, string path)
     {
-        string found = GoValueText.Of(value);
-        _faults.Add($"{GoValueText.Mismatch(value, path, "string", found)} (write a duration in quotes, such as \"{found}s\")");
+        string found = GoValueText.Format(value);
+        _errors.Add($"{GoValueText.Mismatch(value, path, "string", found)} (write a duration in quotes, such as \"{found}s\")");
         return null;
     }
 

@@ -12,13 +12,13 @@ internal static class TlsBlocks
     {
         if (source["tls"] is not ConfigObject tls) return;
         object? shared = (tls[Defaults] as ConfigObject)?["tls_min_version"];
-        string[] faults =
+        string[] errors =
         [
             .. from pair in tls.Pairs
                let block = pair.Value as ConfigObject
                where block?["tls_cipher_suites"] is string { Length: > 0 } && (block["tls_min_version"] ?? shared) is "TLSv1_3" or "tls13"
                select $"tls.{pair.Key}.tls_cipher_suites: TLS 1.3 cipher suites are not configurable",
         ];
-        if (faults.Length > 0) throw new ConfigException(ErrorList.Format(faults));
+        if (errors.Length > 0) throw new ConfigException(ErrorList.Format(errors));
     }
 }

@@ -11,7 +11,7 @@ internal static class UnknownKey
     private const string OnlyServers = "verify_server_hostname is only valid in the tls.defaults and tls.internal_rpc stanzas";
 
     /// <summary>Hints for keys from older and newer versions that occur in existing configuration files.</summary>
-    private static readonly Dictionary<string, string> Gone = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly Dictionary<string, string> s_removedKeys = new(StringComparer.OrdinalIgnoreCase)
     {
         ["check.script"] = "\"script\" is gone, use \"args\": args = [\"/bin/sh\", \"-c\", \"...\"]",
         ["check.checkid"] = "use \"id\"",
@@ -52,9 +52,9 @@ internal static class UnknownKey
         bool isCheck = block.Find("docker_container_id") is not null;
         string owner = isCheck ? "check" : block.Find("enable_tag_override") is not null ? "service" : block.Name;
         string path = owner.Length == 0 ? name : $"{owner}.{name}";
-        if (Gone.TryGetValue(path, out string? replacement)) return replacement;
+        if (s_removedKeys.TryGetValue(path, out string? replacement)) return replacement;
         if (value is ConfigObject && block.Name is "service" or "check") return $"write name = \"{name}\" inside the block instead";
-        if (Nearest.To(name, block.Children.Select(static child => child.Name)) is { } near) return $"did you mean {near}?";
+        if (SpellingSuggestion.To(name, block.Children.Select(static child => child.Name)) is { } near) return $"did you mean {near}?";
         string[] elsewhere = [.. KeyTable.All().Where(key => key.Name == name && !key.Path.Contains('[', StringComparison.Ordinal))
             .Select(static key => key.Path)];
         return elsewhere.Length == 1 ? $"did you mean {elsewhere[0]}?" : "not known here; it may belong to a newer Consul";

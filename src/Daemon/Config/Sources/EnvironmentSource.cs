@@ -30,7 +30,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         StringComparer.Ordinal);
 
     /// <summary>Returns the files and directories named by variables, in load order.</summary>
-    public IReadOnlyList<string> ConfigFiles() => [.. FilesOf(Variable("config-file")), .. FilesOf(Variable("config-dir"))];
+    public IReadOnlyList<string> ConfigFiles() => [.. GetFiles(Variable("config-file")), .. GetFiles(Variable("config-dir"))];
 
     public string? Format() => Find(Variable("config-format"));
 
@@ -51,7 +51,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         var source = new ConfigObject();
         foreach (ConfigKey key in KeyTable.All())
         {
-            if (HasPathOfItsOwn(key)) Set(source, KeyVariable(key.Path), key.Path);
+            if (HasDedicatedPath(key)) Set(source, KeyVariable(key.Path), key.Path);
         }
 
         foreach (AgentFlag flag in FlagTable.All) Set(source, Variable(flag.Name), flag.Path);
@@ -67,7 +67,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     public IEnumerable<string> Remarks() => Unknown().Select(name =>
     {
         IEnumerable<string> known = _known.Order(StringComparer.Ordinal).Select(static known => known[Prefix.Length..]);
-        string? near = Nearest.To(name[Prefix.Length..], known);
+        string? near = SpellingSuggestion.To(name[Prefix.Length..], known);
         return $"environment variable {name}: invalid config key{(near is null ? "" : $" (did you mean {Prefix}{near}?)")}";
     });
 
@@ -95,7 +95,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     {
         foreach (ConfigKey key in KeyTable.All())
         {
-            if (key.Type != KeyType.StringMap || !HasPathOfItsOwn(key)) continue;
+            if (key.Type != KeyType.StringMap || !HasDedicatedPath(key)) continue;
             string start = KeyVariable(key.Path) + "__";
             foreach (string name in Unknown().ToArray())
             {
@@ -107,7 +107,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     }
 
     /// <summary>Returns false for keys nested in a list item or map entry.</summary>
-    private static bool HasPathOfItsOwn(ConfigKey key) =>
+    private static bool HasDedicatedPath(ConfigKey key) =>
         !key.Path.Contains("[]", StringComparison.Ordinal) && !key.Path.Contains('<', StringComparison.Ordinal);
 
     private string? Find(string variable) => variables.GetValueOrDefault(variable) is { Length: > 0 } text ? text : null;
@@ -130,14 +130,14 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
 
         string trimmed = text.TrimStart();
         if (trimmed.StartsWith('[') || trimmed.StartsWith('{')) return ParseJson(variable, text);
-        if (type == KeyType.StringList) return new List<object?>(ListOf(text));
+        if (type == KeyType.StringList) return new List<object?>(GetList(text));
         if (type != KeyType.StringMap)
         {
             throw new ConfigException($"failed to parse environment variable {variable}: a JSON object or array is expected");
         }
 
         var map = new ConfigObject();
-        foreach (string pair in ListOf(text))
+        foreach (string pair in GetList(text))
         {
             int colon = pair.IndexOf(':', StringComparison.Ordinal);
             map[colon < 0 ? pair : pair[..colon]] = colon < 0 ? "" : pair[(colon + 1)..];
@@ -151,14 +151,14 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         // Validate the value before wrapping it, so that error positions refer to the variable's text.
         byte[] value = Encoding.UTF8.GetBytes(text);
         var scanner = new JsonScanner(value);
-        string error = scanner.ScanWhole() is { } fault ? JsonFault.Describe(value, scanner, fault) : "";
+        string error = scanner.ScanWhole() is { } problem ? JsonSyntaxError.Describe(value, scanner, problem) : "";
         byte[] wrapped = Encoding.UTF8.GetBytes($$"""{"value":{{text}}}""");
         if (error.Length == 0 && JsonText.TryParse(wrapped, finalCommas: false, out ConfigObject root, out error)) return root["value"];
         throw new ConfigException($"failed to parse environment variable {variable}: {error}");
     }
 
-    private string[] FilesOf(string variable) => ListOf(Find(variable) ?? "");
+    private string[] GetFiles(string variable) => GetList(Find(variable) ?? "");
 
-    private static string[] ListOf(string text) =>
+    private static string[] GetList(string text) =>
         text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

@@ -24,7 +24,7 @@ internal static class FileSource
         if (format is not ("" or "json" or "hcl")) throw new ConfigException("config: -config-format must be either 'hcl' or 'json'");
         foreach (string path in paths)
         {
-            foreach (string file in FilesOf(path))
+            foreach (string file in GetFiles(path))
             {
                 if (Parse(file, named: file == path, format, skip) is { } source) yield return source;
             }
@@ -61,14 +61,14 @@ internal static class FileSource
         return first >= 0 && text[first] == (byte)'{';
     }
 
-    private static IEnumerable<string> FilesOf(string path)
+    private static IEnumerable<string> GetFiles(string path)
     {
         if (!Directory.Exists(path)) return [path];
         try
         {
             return [.. Directory.EnumerateFiles(path).OrderBy(Encoding.UTF8.GetBytes, ByteOrder)];
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"config: Readdir failed on {path}. {path}: {GoErrors.Reason(e, "")}", e);
         }
@@ -78,7 +78,7 @@ internal static class FileSource
     private static ConfigObject? Parse(string file, bool named, string format, Action<string> skip)
     {
         // A symlink has the format of its target, unless the user specified it and only the link's name has a known extension.
-        string? kind = format.Length > 0 ? format : FormatOf(TargetOf(file)) ?? (named ? FormatOf(file) : null);
+        string? kind = format.Length > 0 ? format : GetFormat(GetTarget(file)) ?? (named ? GetFormat(file) : null);
         if (!File.Exists(file)) throw new ConfigException($"config: Open failed on {file}. open {file}: no such file or directory");
         if (kind is null)
         {
@@ -95,7 +95,7 @@ internal static class FileSource
         {
             throw new ConfigException($"failed to parse {file}: {ex.Message}", ex);
         }
-        catch (Exception e) when (GoErrors.IsFileFault(e))
+        catch (Exception e) when (GoErrors.IsFileError(e))
         {
             throw new ConfigException($"config: Open failed on {file}. {GoErrors.File("open", file, e)}", e);
         }
@@ -106,7 +106,7 @@ internal static class FileSource
         return source;
     }
 
-    private static string TargetOf(string file)
+    private static string GetTarget(string file)
     {
         try
         {
@@ -119,7 +119,7 @@ internal static class FileSource
         }
     }
 
-    private static string? FormatOf(string file)
+    private static string? GetFormat(string file)
     {
         if (file.EndsWith(".json", StringComparison.Ordinal)) return "json";
         return file.EndsWith(".hcl", StringComparison.Ordinal) ? "hcl" : null;

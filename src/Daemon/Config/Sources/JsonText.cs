@@ -19,7 +19,7 @@ internal static class JsonText
     {
         root = new ConfigObject();
         var scanner = new JsonScanner(text, finalCommas, MaxDepth);
-        error = scanner.ScanWhole() is { } fault ? JsonFault.Describe(text, scanner, fault) : "";
+        error = scanner.ScanWhole() is { } problem ? JsonSyntaxError.Describe(text, scanner, problem) : "";
         if (error.Length > 0) return false;
         var options = new JsonReaderOptions { MaxDepth = MaxDepth + 2, AllowTrailingCommas = finalCommas };
         var reader = new Utf8JsonReader(text, options);

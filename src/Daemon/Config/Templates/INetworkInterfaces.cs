@@ -29,7 +29,7 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
         var result = new List<InterfaceAddress>();
         foreach (NetworkInterface network in NetworkInterface.GetAllNetworkInterfaces())
         {
-            InterfaceFlags flags = FlagsOf(network);
+            InterfaceFlags flags = GetFlags(network);
             foreach (UnicastIPAddressInformation address in network.GetIPProperties().UnicastAddresses)
             {
                 // Strip the scope ID from link-local addresses.
@@ -42,7 +42,7 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
         return result;
     }
 
-    private static InterfaceFlags FlagsOf(NetworkInterface network)
+    private static InterfaceFlags GetFlags(NetworkInterface network)
     {
         var flags = InterfaceFlags.None;
         if (network.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown) flags |= InterfaceFlags.Up;

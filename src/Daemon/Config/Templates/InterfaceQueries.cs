@@ -19,7 +19,7 @@ internal static class InterfaceQueries
     public static IReadOnlyList<InterfaceAddress> ForwardableByRange(IReadOnlyList<InterfaceAddress> all, bool inside) =>
         Sort([.. Ranged(all, inside)], "type,size");
 
-    public static IReadOnlyList<InterfaceAddress> ForwardableOf(IReadOnlyList<InterfaceAddress> all, string name) =>
+    public static IReadOnlyList<InterfaceAddress> GetForwardable(IReadOnlyList<InterfaceAddress> all, string name) =>
         Sort([.. Include(all, "name", name).Where(static address => SpecialRanges.IsForwardable(address.Address))], "type,size");
 
     public static IReadOnlyList<InterfaceAddress> Include(IReadOnlyList<InterfaceAddress> list, string selector, string value) =>
@@ -38,7 +38,7 @@ internal static class InterfaceQueries
         {
             string key = part.Trim().ToLowerInvariant();
             bool descending = key.StartsWith('-');
-            Comparison<InterfaceAddress> ascending = ComparisonOf(key.TrimStart('-', '+'));
+            Comparison<InterfaceAddress> ascending = CreateComparison(key.TrimStart('-', '+'));
             comparisons.Add(descending ? (left, right) => ascending(right, left) : ascending);
         }
 
@@ -79,7 +79,7 @@ internal static class InterfaceQueries
     private static IEnumerable<InterfaceAddress> Ranged(IReadOnlyList<InterfaceAddress> all, bool inside) =>
         all.Where(address => SpecialRanges.IsForwardable(address.Address) && SpecialRanges.IsInRfc(6890, address.Address, out _) == inside);
 
-    private static Comparison<InterfaceAddress> ComparisonOf(string key) => key switch
+    private static Comparison<InterfaceAddress> CreateComparison(string key) => key switch
     {
         "address" => static (left, right) => left.IsIPv4 == right.IsIPv4 ? left.Number.CompareTo(right.Number)
             : right.IsIPv4.CompareTo(left.IsIPv4),

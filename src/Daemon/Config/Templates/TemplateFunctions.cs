@@ -18,7 +18,7 @@ internal static class TemplateFunctions
             case "GetPublicIP": return First(InterfaceQueries.Special(all, inside: false));
             case "GetPrivateIPs": return Joined(InterfaceQueries.ForwardableByRange(all, inside: true));
             case "GetPublicIPs": return Joined(InterfaceQueries.ForwardableByRange(all, inside: false));
-            case "GetInterfaceIP": return First(InterfaceQueries.ForwardableOf(all, call.Text(0)));
+            case "GetInterfaceIP": return First(InterfaceQueries.GetForwardable(all, call.Text(0)));
             case "GetInterfaceIPs": return Joined(InterfaceQueries.Include(all, "name", call.Text(0)));
             case "sort": return InterfaceQueries.Sort(call.Addresses(1), call.Text(0));
             case "include": return InterfaceQueries.Include(call.Addresses(2), call.Text(0), call.Text(1));

@@ -10,27 +10,27 @@ namespace Consul.Fast.Daemon.Datacenters.Core;
 internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
 {
     /// <summary>The interval between health checks while the datacenter is reachable.</summary>
-    public static readonly TimeSpan CheckPause = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(2);
     public static readonly TimeSpan CheckSpread = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The initial backoff between health checks while no server is reachable. It is short because a server may only be restarting.
     /// </summary>
-    public static readonly TimeSpan OfflinePauseMin = TimeSpan.FromMilliseconds(250);
-    public static readonly TimeSpan OfflinePauseMax = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan OfflineBackoffMin = TimeSpan.FromMilliseconds(250);
+    public static readonly TimeSpan OfflineBackoffMax = TimeSpan.FromSeconds(4);
 
     /// <summary>The minimum interval between health checks triggered by failed RPCs.</summary>
-    public static readonly TimeSpan SuspicionPause = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SuspicionInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Servers whose RTT is within this factor of the lowest RTT count as equally near.</summary>
     private const double NearFactor = 1.25;
     private const double NearSeconds = 0.002;
 
     private readonly List<RpcServerAddress> _servers = [];
-    private TimeSpan _checkStart = now - SuspicionPause;
-    private Backoff _offlineBackoff = new(OfflinePauseMin, OfflinePauseMax);
+    private TimeSpan _checkStart = now - SuspicionInterval;
+    private Backoff _offlineBackoff = new(OfflineBackoffMin, OfflineBackoffMax);
     private bool _checking;
-    private bool _news;
+    private bool _hasChanged;
 
     /// <summary>The servers in order of preference.</summary>
     public IReadOnlyList<RpcServerAddress> Servers => _servers;
@@ -41,7 +41,7 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
     /// <summary>When the next health check starts; <c>TimeSpan.MaxValue</c> while a check is running.</summary>
     public TimeSpan CheckDue => _checking ? TimeSpan.MaxValue : Due;
 
-    private TimeSpan Due { get; set; } = now + CheckPause;
+    private TimeSpan Due { get; set; } = now + CheckInterval;
 
     /// <summary>Adds or updates a server. This marks the datacenter as online again, because the outage may be over.</summary>
     public void Put(RpcServerAddress server, TimeSpan now)
@@ -49,13 +49,13 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
         int known = _servers.FindIndex(each => each.Node == server.Node);
         if (known >= 0) _servers[known] = server;
         else _servers.Add(server);
-        _news = true;
+        _hasChanged = true;
         if (!IsOffline) return;
         Open();
         // Move this server to the front, ahead of the servers that failed.
         _servers.Remove(server);
         _servers.Insert(0, server);
-        Due = now + CheckPause;
+        Due = now + CheckInterval;
     }
 
     /// <summary>Removes a server that left or was reaped.</summary>
@@ -90,7 +90,7 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
     {
         if (now < CheckDue) return [];
         _checking = true;
-        _news = false;
+        _hasChanged = false;
         _checkStart = now;
         return [.. _servers];
     }
@@ -98,20 +98,20 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
     /// <summary>
     /// Finishes a health check. The nearest healthy servers move to the front in random order, to spread the load across them.
     /// </summary>
-    /// <param name="answered">The servers that replied, each with its estimated RTT in seconds.</param>
-    public void EndCheck(IReadOnlyList<(RpcServerAddress Server, double RoundTrip)> answered, TimeSpan now)
+    /// <param name="responsive">The servers that replied, each with its estimated RTT in seconds.</param>
+    public void EndCheck(IReadOnlyList<(RpcServerAddress Server, double RoundTrip)> responsive, TimeSpan now)
     {
         _checking = false;
-        if (answered.Count > 0)
+        if (responsive.Count > 0)
         {
             Open();
-            Order(answered);
-            Due = now + CheckPause + (CheckSpread * below(1000) / 1000);
+            Order(responsive);
+            Due = now + CheckInterval + (CheckSpread * below(1000) / 1000);
             return;
         }
 
         // Stay online if a server joined during the check, because it was not pinged.
-        IsOffline = !_news;
+        IsOffline = !_hasChanged;
         Due = now + _offlineBackoff.Next();
     }
 
@@ -123,22 +123,22 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
 
     private void CheckSoon(TimeSpan now)
     {
-        TimeSpan soonest = _checkStart + SuspicionPause;
+        TimeSpan soonest = _checkStart + SuspicionInterval;
         if (soonest < now) soonest = now;
         if (soonest < Due) Due = soonest;
     }
 
-    private void MoveToEnd(int place)
+    private void MoveToEnd(int index)
     {
-        RpcServerAddress server = _servers[place];
-        _servers.RemoveAt(place);
+        RpcServerAddress server = _servers[index];
+        _servers.RemoveAt(index);
         _servers.Add(server);
     }
 
-    private void Order(IReadOnlyList<(RpcServerAddress Server, double RoundTrip)> answered)
+    private void Order(IReadOnlyList<(RpcServerAddress Server, double RoundTrip)> responsive)
     {
-        double near = (answered.Min(static each => each.RoundTrip) * NearFactor) + NearSeconds;
-        var order = answered.Where(each => _servers.Contains(each.Server)).ToList();
+        double near = (responsive.Min(static each => each.RoundTrip) * NearFactor) + NearSeconds;
+        var order = responsive.Where(each => _servers.Contains(each.Server)).ToList();
         for (int i = order.Count - 1; i > 0; i--)
         {
             int other = below(i + 1);

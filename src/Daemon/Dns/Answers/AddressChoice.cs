@@ -15,20 +15,20 @@ internal static class AddressChoice
     private const string WanV6 = "wan_ipv6";
 
     /// <param name="isWan">Whether the node is in another datacenter and its WAN address is preferred.</param>
-    public static string Of(Node node, RecordType type, bool isWan)
+    public static string Select(Node node, RecordType type, bool isWan)
     {
         SortedMap<string> tagged = node.TaggedAddresses ?? SortedMap<string>.Empty;
         return Choose(type, isWan, node.Address, name => tagged.TryGetValue(name, out string address) ? address : null);
     }
 
     /// <summary>Returns a service's address; empty if the service uses its node's address.</summary>
-    public static string Of(NodeService service, RecordType type, bool isWan)
+    public static string Select(NodeService service, RecordType type, bool isWan)
     {
         SortedMap<ServiceAddress> tagged = service.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty;
         return Choose(type, isWan, service.Address, name => tagged.TryGetValue(name, out ServiceAddress address) ? address.Address : null);
     }
 
-    public static ushort PortOf(NodeService service, bool isWan) =>
+    public static ushort GetPort(NodeService service, bool isWan) =>
         isWan && service.TaggedAddresses is { } tagged && tagged.TryGetValue(Wan, out ServiceAddress wan) && wan.Port != 0
             ? (ushort)wan.Port : (ushort)service.Port;
 
@@ -43,7 +43,7 @@ internal static class AddressChoice
     }
 
     /// <summary>Returns whether an address of this family belongs in the answer for this query type.</summary>
-    public static bool Suits(RecordType type, byte[] address) => type switch
+    public static bool MatchesFamily(RecordType type, byte[] address) => type switch
     {
         RecordType.Srv or RecordType.Any => true,
         RecordType.A => address.Length == DnsRecords.AddressBytesV4,

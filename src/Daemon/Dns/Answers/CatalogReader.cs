@@ -16,41 +16,41 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads through the agent cache if it is enabled.</summary>
-    public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, Inquiry inquiry)
+    public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
     {
-        if (cache is null || !inquiry.Settings.Config.UseCache) return await ReadAsync(type.Method, request, inquiry);
-        Prepare(request, inquiry);
-        request.MaxAge = inquiry.Settings.Config.CacheMaxAge;
-        CacheResult<T> answer = await cache.GetAsync(type, request);
-        bool isTooOld = request.AllowStale && IsTooOld(answer.Result, inquiry);
-        return isTooOld ? await AskLeaderAsync(type.Method, request) : answer.Result;
+        if (cache is null || !lookup.Settings.Config.UseCache) return await ReadAsync(type.Method, request, lookup);
+        Prepare(request, lookup);
+        request.MaxAge = lookup.Settings.Config.CacheMaxAge;
+        CacheResult<T> result = await cache.GetAsync(type, request);
+        bool isTooOld = request.AllowStale && IsTooOld(result.Result, lookup);
+        return isTooOld ? await QueryLeaderAsync(type.Method, request) : result.Result;
     }
 
-    public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request, Inquiry inquiry)
+    public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request, DnsLookup lookup)
         where TRequest : QueryRequest
     {
-        Prepare(request, inquiry);
+        Prepare(request, lookup);
         RpcResult<T> result = await services.CallAsync(method, request);
-        if (request.AllowStale && IsTooOld(result, inquiry)) result = await AskLeaderAsync(method, request);
-        if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != inquiry.Settings.Datacenter) inquiry.IsLocal = false;
+        if (request.AllowStale && IsTooOld(result, lookup)) result = await QueryLeaderAsync(method, request);
+        if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != lookup.Settings.Datacenter) lookup.IsLocal = false;
         return result;
     }
 
-    private void Prepare(QueryRequest request, Inquiry inquiry)
+    private void Prepare(QueryRequest request, DnsLookup lookup)
     {
-        DnsConfig config = inquiry.Settings.Config;
-        if (request.Datacenter.Length == 0) request.Datacenter = inquiry.Settings.Datacenter;
+        DnsConfig config = lookup.Settings.Config;
+        if (request.Datacenter.Length == 0) request.Datacenter = lookup.Settings.Datacenter;
         request.Token = token();
         request.AllowStale = config.AllowStale;
-        request.Cancellation = inquiry.Cancellation;
+        request.Cancellation = lookup.Cancellation;
         request.IsUrgent = true;
         // Reading on the listener thread caches the answer before the next query can compute it again. Prepared queries are executed
         // for every lookup, and their templates can be expensive.
         request.StaysOnThread = request is not PreparedQueryExecuteRequest;
     }
 
-    private ValueTask<RpcResult<T>> AskLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
+    private ValueTask<RpcResult<T>> QueryLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
         where TRequest : QueryRequest
     {
         request.RequireLeader();
@@ -58,13 +58,13 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     }
 
     /// <summary>Returns whether a result is too stale, so that the leader must be queried instead.</summary>
-    private bool IsTooOld<T>(in RpcResult<T> result, Inquiry inquiry)
+    private bool IsTooOld<T>(in RpcResult<T> result, DnsLookup lookup)
     {
         if (result.Error is not null || result.Meta.LastContact <= StaleAfter) return false;
-        inquiry.IsStorable = false;
-        if (result.Meta.LastContact > inquiry.Settings.Config.MaxStale)
+        lookup.IsStorable = false;
+        if (result.Meta.LastContact > lookup.Settings.Config.MaxStale)
         {
-            if (DnsLog.MayTell(logger, LogLevel.Warning)) DnsLog.TooStale(logger);
+            if (DnsLog.ShouldLog(logger, LogLevel.Warning)) DnsLog.TooStale(logger);
             return true;
         }
 

@@ -31,23 +31,23 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
     /// <param name="version">The current state version.</param>
     /// <param name="now">The monotonic time, in milliseconds.</param>
     public bool TryFind(
-        ReadOnlySpan<byte> question, ulong version, DnsSettings settings, long now, out StoredAnswer? answer, out object? rows)
+        ReadOnlySpan<byte> question, ulong version, DnsSettings settings, long now, out EncodedResponse? response, out object? rows)
     {
-        answer = null;
+        response = null;
         rows = null;
         if (!_entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(question, out Entry? entry)) return false;
         if (!ReferenceEquals(entry.Settings, settings)) return false;
-        answer = entry.Answer;
+        response = entry.Response;
         rows = entry.Rows;
         return Volatile.Read(ref entry.Version) == version && now - Volatile.Read(ref entry.CheckedAt) < FreshMs;
     }
 
     /// <summary>Caches a response, or marks the cached response as valid for a newer state.</summary>
     /// <param name="version">The state version for which the response is valid; 0 if every query must read the rows again.</param>
-    public void Keep(byte[] question, ulong version, DnsSettings settings, long now, StoredAnswer answer, object? rows)
+    public void Keep(byte[] question, ulong version, DnsSettings settings, long now, EncodedResponse response, object? rows)
     {
         bool isKnown = _entries.TryGetValue(question, out Entry? known);
-        if (isKnown && ReferenceEquals(known!.Answer, answer) && ReferenceEquals(known.Settings, settings)
+        if (isKnown && ReferenceEquals(known!.Response, response) && ReferenceEquals(known.Settings, settings)
             && ReferenceEquals(known.Rows, rows))
         {
             Volatile.Write(ref known.Version, version);
@@ -55,14 +55,14 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
             return;
         }
 
-        _entries[question] = new Entry(answer, settings, rows) { Version = version, CheckedAt = now };
-        long added = Entry.Bytes + question.Length + answer.Bytes;
+        _entries[question] = new Entry(response, settings, rows) { Version = version, CheckedAt = now };
+        long added = Entry.Bytes + question.Length + response.Bytes;
         if (Interlocked.Add(ref _bytes, added) <= limit) return;
         _entries.Clear();
         Interlocked.Exchange(ref _bytes, 0);
     }
 
-    private sealed class Entry(StoredAnswer answer, DnsSettings settings, object? rows)
+    private sealed class Entry(EncodedResponse response, DnsSettings settings, object? rows)
     {
         /// <summary>The approximate overhead per entry in bytes.</summary>
         public const int Bytes = 150;
@@ -73,7 +73,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         public ulong Version;
         public long CheckedAt;
 
-        public StoredAnswer Answer => answer;
+        public EncodedResponse Response => response;
 
         public DnsSettings Settings => settings;
 

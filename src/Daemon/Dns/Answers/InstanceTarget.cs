@@ -9,21 +9,21 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 /// <param name="IsNode">Whether the address is the node's, so that the node's DNS name can be used as the target.</param>
 internal readonly record struct InstanceTarget(byte[]? Address, byte[]? Host, bool IsNode)
 {
-    public static InstanceTarget Of(CheckServiceNode instance, string datacenter, Inquiry inquiry)
+    public static InstanceTarget Create(CheckServiceNode instance, string datacenter, DnsLookup lookup)
     {
-        string service = AddressChoice.Of(instance.Service, inquiry.Type, NodeRecords.IsWan(datacenter, inquiry.Settings));
-        string node = AddressChoice.Of(instance.Node, inquiry.Type, NodeRecords.IsWan(instance.Node.Datacenter, inquiry.Settings));
+        string service = AddressChoice.Select(instance.Service, lookup.Type, NodeRecords.IsWan(datacenter, lookup.Settings));
+        string node = AddressChoice.Select(instance.Node, lookup.Type, NodeRecords.IsWan(instance.Node.Datacenter, lookup.Settings));
         byte[]? nodeAddress = AddressChoice.Parse(node);
         if (service.Length == 0)
-            return nodeAddress is null ? OfHost(node) : new InstanceTarget(nodeAddress, null, node == instance.Node.Address);
+            return nodeAddress is null ? ForHost(node) : new InstanceTarget(nodeAddress, null, node == instance.Node.Address);
         if (AddressChoice.Parse(service) is { } address) return new InstanceTarget(address, null, IsNode: false);
-        InstanceTarget host = OfHost(service);
+        InstanceTarget host = ForHost(service);
         // A service whose address is its own DNS name would create a CNAME loop.
-        bool isCircle = host.Host is not null && nodeAddress is not null && IsSame(host.Host, inquiry.Name);
+        bool isCircle = host.Host is not null && nodeAddress is not null && IsSame(host.Host, lookup.Name);
         return isCircle ? new InstanceTarget(nodeAddress, null, IsNode: true) : host;
     }
 
-    private static InstanceTarget OfHost(string host) => host.Length == 0 ? default : new InstanceTarget(null, DnsName.Parse(host), false);
+    private static InstanceTarget ForHost(string host) => host.Length == 0 ? default : new InstanceTarget(null, DnsName.Parse(host), false);
 
     private static bool IsSame(byte[] name, byte[] lower)
     {

@@ -11,14 +11,15 @@ internal static class NodeRecords
     /// </summary>
     /// <param name="owner">Null for the query name.</param>
     public static async ValueTask<List<ResourceRecord>> AddressesAsync(
-        Node node, RecordType type, byte[]? owner, Inquiry inquiry, IAliases aliases)
+        Node node, RecordType type, byte[]? owner, DnsLookup lookup, IAliases aliases)
     {
-        DnsSettings settings = inquiry.Settings;
+        DnsSettings settings = lookup.Settings;
         uint ttl = settings.NodeTtl;
-        string address = AddressChoice.Of(node, type, IsWan(node.Datacenter, settings));
-        if (AddressChoice.Parse(address) is { } ip) return AddressChoice.Suits(type, ip) ? [DnsRecords.Address(owner, ttl, ip)] : [];
+        string address = AddressChoice.Select(node, type, IsWan(node.Datacenter, settings));
+        if (AddressChoice.Parse(address) is { } ip)
+            return AddressChoice.MatchesFamily(type, ip) ? [DnsRecords.Address(owner, ttl, ip)] : [];
         if (node.Address.Length == 0 || DnsName.Parse(node.Address) is not { } host) return [];
-        return [DnsRecords.Name(owner, RecordType.Cname, ttl, host), .. await aliases.FollowAsync(host, type, inquiry)];
+        return [DnsRecords.Name(owner, RecordType.Cname, ttl, host), .. await aliases.FollowAsync(host, type, lookup)];
     }
 
     /// <summary>Returns whether the given datacenter is reached through WAN addresses.</summary>

@@ -10,7 +10,7 @@ internal static class NodeText
     private const string PlainPrefix = "rfc1035-";
 
     /// <param name="owner">Null for the query name.</param>
-    public static IEnumerable<ResourceRecord> Of(Node node, byte[]? owner, uint ttl)
+    public static IEnumerable<ResourceRecord> Create(Node node, byte[]? owner, uint ttl)
     {
         foreach ((string key, string value) in node.Meta ?? SortedMap<string>.Empty)
         {

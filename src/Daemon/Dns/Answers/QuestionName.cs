@@ -48,9 +48,9 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         for (int at = 0; at < labels.Length; at += labels[at] + 1) words.Add(Encoding.UTF8.GetString(labels.Slice(at + 1, labels[at])));
         for (int i = words.Count - 1; i >= 0; i--)
         {
-            NameKind kind = KindOf(words[i]);
+            NameKind kind = GetKind(words[i]);
             // In web.service.virtual, the last label is a datacenter.
-            if (kind == NameKind.Virtual && i > 1 && i == words.Count - 1 && KindOf(words[i - 1]) != NameKind.None) continue;
+            if (kind == NameKind.Virtual && i > 1 && i == words.Count - 1 && GetKind(words[i - 1]) != NameKind.None) continue;
             bool isShort = kind == NameKind.None && words[i].StartsWith('_');
             // Other query types use the short form only while a resolver walks down to an SRV name.
             if (isShort && type != RecordType.Srv && (i > 1 || words.Take(i).Any(static word => !word.StartsWith('_')))) continue;
@@ -94,7 +94,7 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         return datacenter;
     }
 
-    private static NameKind KindOf(string word) => word switch
+    private static NameKind GetKind(string word) => word switch
     {
         "node" => NameKind.Node,
         "service" => NameKind.Service,

@@ -21,23 +21,23 @@ internal sealed class DatagramListener : IAsyncDisposable
     private const int ReceiveBufferBytes = 512 * 1024;
 
     /// <summary>The largest payload size that EDNS clients typically advertise.</summary>
-    private const int AnswerBytesMax = 4096;
+    private const int ResponseBytesMax = 4096;
 
     private readonly IDatagramEndpoint _endpoint;
-    private readonly LateAnswers _late;
+    private readonly PendingQueries _late;
     private readonly ILogger _logger;
     private readonly ReplyWriter _writer = new((ulong)Random.Shared.NextInt64());
     private readonly BackgroundTask _task;
     private readonly LogThrottle _droppedLog = LogThrottle.OncePer(TimeSpan.FromSeconds(10), TimeProvider.System);
 
     /// <summary>Allocated on first use, so that an agent without DNS traffic needs no response buffers.</summary>
-    private DatagramBatch? _answers;
+    private DatagramBatch? _responses;
 
     /// <summary>A buffer for the rare larger responses; allocated on first use.</summary>
-    private byte[]? _longAnswer;
+    private byte[]? _longResponse;
     private long _dropped;
 
-    public DatagramListener(IDatagramEndpoint endpoint, LateAnswers late, ILogger logger)
+    public DatagramListener(IDatagramEndpoint endpoint, PendingQueries late, ILogger logger)
     {
         _endpoint = endpoint;
         _late = late;
@@ -48,7 +48,7 @@ internal sealed class DatagramListener : IAsyncDisposable
     public IPEndPoint LocalEndPoint => _endpoint.LocalEndPoint;
 
     /// <exception cref="IOException">The address cannot be bound; the message gives the address and the cause.</exception>
-    public static DatagramListener Bind(IPEndPoint address, LateAnswers late, ILogger logger)
+    public static DatagramListener Bind(IPEndPoint address, PendingQueries late, ILogger logger)
     {
         try
         {
@@ -58,7 +58,7 @@ internal sealed class DatagramListener : IAsyncDisposable
             {
                 LocalEndPoint = address,
                 ReceiveBufferBytes = ReceiveBufferBytes,
-                TellsLocalAddress = isAny,
+                ReportsLocalAddress = isAny,
             };
             return new DatagramListener(DatagramEndpoint.Bind(options, logger), late, logger);
         }
@@ -74,8 +74,8 @@ internal sealed class DatagramListener : IAsyncDisposable
     {
         _endpoint.Dispose();
         await _task.StopAsync();
-        _answers?.Dispose();
-        _answers = null;
+        _responses?.Dispose();
+        _responses = null;
     }
 
     /// <summary>Runs until the endpoint is closed.</summary>
@@ -96,9 +96,9 @@ internal sealed class DatagramListener : IAsyncDisposable
             DatagramBatch questions = queue.Take();
             try
             {
-                DatagramBatch answers = _answers ??= new(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, AnswerBytesMax);
-                AnswerAll(questions, answers);
-                if (answers.Count > 0) await _endpoint.SendAsync(answers);
+                DatagramBatch responses = _responses ??= new(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, ResponseBytesMax);
+                RespondToAll(questions, responses);
+                if (responses.Count > 0) await _endpoint.SendAsync(responses);
             }
             catch (Exception ex)
             {
@@ -106,7 +106,7 @@ internal sealed class DatagramListener : IAsyncDisposable
                 BackgroundTask.LogFailure(_logger, ex, "DNS over UDP");
             }
 
-            _answers?.Clear();
+            _responses?.Clear();
             queue.Return(questions);
         }
     }
@@ -120,51 +120,51 @@ internal sealed class DatagramListener : IAsyncDisposable
     }
 
     /// <summary>Handles the queries as one <see cref="WorkBatch"/>, so that their RPCs are sent in one write.</summary>
-    private void AnswerAll(DatagramBatch questions, DatagramBatch answers)
+    private void RespondToAll(DatagramBatch questions, DatagramBatch responses)
     {
         using var batch = WorkBatch.Begin();
-        for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
+        for (int i = 0; i < questions.Count; i++) Respond(questions, i, responses);
     }
 
-    private void Answer(DatagramBatch questions, int index, DatagramBatch answers)
+    private void Respond(DatagramBatch questions, int index, DatagramBatch responses)
     {
         PeerAddress client = questions[index].Address, local = questions[index].Local;
         Span<byte> message = questions.Payload(index);
         try
         {
             var request = new DnsRequest(client, IsStream: false);
-            int length = _late.Responder.TryAnswer(request, message, _writer, answers.NextSlot, out Search? later);
+            int length = _late.Responder.TryRespond(request, message, _writer, responses.NextSlot, out PendingQuery? later);
             if (length > 0)
             {
-                answers.Append(client, length, local);
+                responses.Append(client, length, local);
             }
-            else if (later is null && TakesLongAnswers(message))
+            else if (later is null && AcceptsLongResponses(message))
             {
-                _longAnswer ??= new byte[Responder.DatagramBytesMax];
-                length = _late.Responder.TryAnswer(request, message, _writer, _longAnswer, out later);
-                if (length > 0) _endpoint.Send(client, _longAnswer.AsSpan(0, length), local);
+                _longResponse ??= new byte[Responder.DatagramBytesMax];
+                length = _late.Responder.TryRespond(request, message, _writer, _longResponse, out later);
+                if (length > 0) _endpoint.Send(client, _longResponse.AsSpan(0, length), local);
             }
 
             if (later is not null) FinishLater(later, message, client, local);
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
             // An exception in one query must not stop the listener.
-            DnsLog.Broken(_logger, fault, client.ToString());
+            DnsLog.Broken(_logger, ex, client.ToString());
         }
     }
 
     /// <summary>A separate method, because the closure is allocated on entry to the method that contains the lambda.</summary>
-    private void FinishLater(Search search, ReadOnlySpan<byte> message, PeerAddress client, PeerAddress local) =>
-        _ = _late.FinishAsync(search, message, answer => SendAsync(client, local, answer));
+    private void FinishLater(PendingQuery pending, ReadOnlySpan<byte> message, PeerAddress client, PeerAddress local) =>
+        _ = _late.FinishAsync(pending, message, response => SendAsync(client, local, response));
 
     /// <summary>Returns whether a query allows a response larger than a batch slot, which may be why none was written.</summary>
-    private static bool TakesLongAnswers(ReadOnlySpan<byte> message) =>
-        DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && query.Edns.PayloadSize > AnswerBytesMax;
+    private static bool AcceptsLongResponses(ReadOnlySpan<byte> message) =>
+        DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && query.Edns.PayloadSize > ResponseBytesMax;
 
-    private ValueTask SendAsync(PeerAddress client, PeerAddress local, ReadOnlyMemory<byte> answer)
+    private ValueTask SendAsync(PeerAddress client, PeerAddress local, ReadOnlyMemory<byte> response)
     {
-        _endpoint.Send(client, answer.Span, local);
+        _endpoint.Send(client, response.Span, local);
         return default;
     }
 }

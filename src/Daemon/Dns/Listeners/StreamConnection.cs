@@ -28,7 +28,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
 
     private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(2);
 
-    private readonly LateAnswers _late;
+    private readonly PendingQueries _late;
     private readonly TimerWheel _timers;
     private readonly TcpConnection _connection;
     private readonly DnsRequest _request;
@@ -36,7 +36,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
     private readonly SemaphoreSlim _writing = new(1, 1);
     private readonly SemaphoreSlim _waiting = new(WaitingMax, WaitingMax);
 
-    public StreamConnection(ITcpSocket socket, LateAnswers late, TimerWheel timers)
+    public StreamConnection(ITcpSocket socket, PendingQueries late, TimerWheel timers)
     {
         _late = late;
         _timers = timers;
@@ -59,7 +59,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
             if (IsWhole(rest))
             {
                 _timers.Cancel(this);
-                rest = await AnswerAsync(rest);
+                rest = await RespondAsync(rest);
                 _timers.Schedule(this, IdleLimit);
             }
 
@@ -82,30 +82,30 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
 
     /// <summary>Processes all complete queries.</summary>
     /// <returns>The remaining bytes of an incomplete query.</returns>
-    private async ValueTask<ReadOnlySequence<byte>> AnswerAsync(ReadOnlySequence<byte> questions)
+    private async ValueTask<ReadOnlySequence<byte>> RespondAsync(ReadOnlySequence<byte> questions)
     {
-        using IMemoryOwner<byte> answers = PinnedBlockPool.Large.Rent();
+        using IMemoryOwner<byte> responses = PinnedBlockPool.Large.Rent();
         int length = 0;
         while (IsWhole(questions))
         {
-            ReadOnlySequence<byte> question = questions.Slice(LengthBytes, LengthOf(questions));
-            int written = Answer(question, answers.Memory.Span[length..], out Search? later);
+            ReadOnlySequence<byte> question = questions.Slice(LengthBytes, GetLength(questions));
+            int written = Respond(question, responses.Memory.Span[length..], out PendingQuery? later);
             if (later is not null)
             {
-                Task room = _waiting.WaitAsync();
-                if (!room.IsCompleted && length > 0)
+                Task capacity = _waiting.WaitAsync();
+                if (!capacity.IsCompleted && length > 0)
                 {
                     // Flush before waiting, because the client may need these responses to make progress.
-                    await SendAsync(answers.Memory[..length]);
+                    await SendAsync(responses.Memory[..length]);
                     length = 0;
                 }
 
-                await room;
+                await capacity;
                 _ = FinishAsync(later, question);
             }
             else if (written < 0 && length > 0)
             {
-                await SendAsync(answers.Memory[..length]);
+                await SendAsync(responses.Memory[..length]);
                 length = 0;
                 continue;
             }
@@ -114,28 +114,28 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
             questions = questions.Slice(question.End);
         }
 
-        if (length > 0) await SendAsync(answers.Memory[..length]);
+        if (length > 0) await SendAsync(responses.Memory[..length]);
         return questions;
     }
 
     /// <returns>The number of bytes written, including the length prefix; negative if the buffer is too small.</returns>
-    private int Answer(in ReadOnlySequence<byte> question, Span<byte> target, out Search? later)
+    private int Respond(in ReadOnlySequence<byte> question, Span<byte> target, out PendingQuery? later)
     {
         later = null;
         if (target.Length < LengthBytes + Responder.PlainBytesMax) return -1;
         ReadOnlySpan<byte> message = question.IsSingleSegment ? question.FirstSpan : question.ToArray();
-        int length = _late.Responder.TryAnswer(_request, message, _writer, target[LengthBytes..], out later);
+        int length = _late.Responder.TryRespond(_request, message, _writer, target[LengthBytes..], out later);
         if (length == 0) return later is null && DnsQuery.TryRead(message, out _) != QueryStatus.Dropped ? -1 : 0;
         BinaryPrimitives.WriteUInt16BigEndian(target, (ushort)length);
         return length + LengthBytes;
     }
 
-    private async Task FinishAsync(Search search, ReadOnlySequence<byte> question)
+    private async Task FinishAsync(PendingQuery pending, ReadOnlySequence<byte> question)
     {
         ReadOnlyMemory<byte> message = question.ToArray();
         try
         {
-            await _late.FinishAsync(search, message.Span, SendOneAsync);
+            await _late.FinishAsync(pending, message.Span, SendOneAsync);
         }
         finally
         {
@@ -143,20 +143,20 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
         }
     }
 
-    private async ValueTask SendOneAsync(ReadOnlyMemory<byte> answer)
+    private async ValueTask SendOneAsync(ReadOnlyMemory<byte> response)
     {
-        byte[] framed = new byte[LengthBytes + answer.Length];
-        BinaryPrimitives.WriteUInt16BigEndian(framed, (ushort)answer.Length);
-        answer.CopyTo(framed.AsMemory(LengthBytes));
+        byte[] framed = new byte[LengthBytes + response.Length];
+        BinaryPrimitives.WriteUInt16BigEndian(framed, (ushort)response.Length);
+        response.CopyTo(framed.AsMemory(LengthBytes));
         await SendAsync(framed);
     }
 
-    private async ValueTask SendAsync(ReadOnlyMemory<byte> answers)
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> responses)
     {
         await _writing.WaitAsync();
         try
         {
-            ValueTask sending = _connection.Stream.WriteAsync(answers);
+            ValueTask sending = _connection.Stream.WriteAsync(responses);
             if (sending.IsCompletedSuccessfully) return;
             using var limit = new WriteDeadline(_connection, _timers);
             await sending;
@@ -168,9 +168,9 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
     }
 
     private static bool IsWhole(in ReadOnlySequence<byte> questions) =>
-        questions.Length >= LengthBytes && questions.Length - LengthBytes >= LengthOf(questions);
+        questions.Length >= LengthBytes && questions.Length - LengthBytes >= GetLength(questions);
 
-    private static int LengthOf(in ReadOnlySequence<byte> questions)
+    private static int GetLength(in ReadOnlySequence<byte> questions)
     {
         Span<byte> length = stackalloc byte[LengthBytes];
         questions.Slice(0, LengthBytes).CopyTo(length);

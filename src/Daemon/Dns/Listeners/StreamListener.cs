@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>Serves DNS over TCP. Thread safe.</summary>
-internal sealed class StreamListener(LateAnswers late, TimerWheel timers, ILogger logger) : ITcpServer
+internal sealed class StreamListener(PendingQueries late, TimerWheel timers, ILogger logger) : ITcpServer
 {
     private readonly ConcurrentDictionary<StreamConnection, bool> _open = new();
     private volatile CloseReason? _over;
@@ -20,9 +20,9 @@ internal sealed class StreamListener(LateAnswers late, TimerWheel timers, ILogge
         {
             await connection.RunAsync();
         }
-        catch (Exception fault) when (!CloseReason.IsLoss(fault))
+        catch (Exception ex) when (!CloseReason.IsLoss(ex))
         {
-            DnsLog.Broken(logger, fault, connection.Remote);
+            DnsLog.Broken(logger, ex, connection.Remote);
         }
         finally
         {

@@ -12,18 +12,18 @@ internal sealed class Recursor(string text)
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
 
     private volatile IPEndPoint? _address;
-    private long _restsUntil = long.MinValue;
+    private long _backoffUntil = long.MinValue;
 
     /// <summary>Returns whether this recursor failed recently, so that others should be tried first.</summary>
     /// <param name="now">The current <see cref="Environment.TickCount64"/>, in milliseconds.</param>
-    public bool IsResting(long now) => now < Volatile.Read(ref _restsUntil);
+    public bool IsBackingOff(long now) => now < Volatile.Read(ref _backoffUntil);
 
     /// <summary>Records a timeout or failure. Until the recursor responds again, only an occasional query probes it.</summary>
-    public void NoteSilence(long now) => Volatile.Write(ref _restsUntil, now + (long)Rest.TotalMilliseconds);
+    public void NoteSilence(long now) => Volatile.Write(ref _backoffUntil, now + (long)Rest.TotalMilliseconds);
 
-    public void NoteAnswer()
+    public void RecordSuccess()
     {
-        if (Volatile.Read(ref _restsUntil) != long.MinValue) Volatile.Write(ref _restsUntil, long.MinValue);
+        if (Volatile.Read(ref _backoffUntil) != long.MinValue) Volatile.Write(ref _backoffUntil, long.MinValue);
     }
 
     /// <summary>
@@ -33,9 +33,9 @@ internal sealed class Recursor(string text)
     /// <param name="limit">The probe's timeout.</param>
     public bool TryProbe(long now, TimeSpan limit)
     {
-        long until = Volatile.Read(ref _restsUntil);
+        long until = Volatile.Read(ref _backoffUntil);
         return until == long.MinValue
-            || Interlocked.CompareExchange(ref _restsUntil, now + (long)limit.TotalMilliseconds, until) == until;
+            || Interlocked.CompareExchange(ref _backoffUntil, now + (long)limit.TotalMilliseconds, until) == until;
     }
 
     /// <summary>Returns the recursor's endpoint. A host name is resolved once and cached.</summary>
@@ -45,9 +45,9 @@ internal sealed class Recursor(string text)
         if (_address is { } known) return known;
         if (IPEndPoint.TryParse(text, out IPEndPoint? literal)) return _address = literal;
         int colon = text.LastIndexOf(':');
-        NameAnswer answer = await NameResolver.Recursors.ResolveAsync(text[..colon], cancellation);
-        if (answer.Fault is { } fault) throw new IOException(fault);
-        return _address = new IPEndPoint(answer.Addresses[0], int.Parse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture));
+        NameLookupResult result = await NameResolver.Recursors.ResolveAsync(text[..colon], cancellation);
+        if (result.Error is { } error) throw new IOException(error);
+        return _address = new IPEndPoint(result.Addresses[0], int.Parse(text.AsSpan(colon + 1), CultureInfo.InvariantCulture));
     }
 
     public override string ToString() => text;

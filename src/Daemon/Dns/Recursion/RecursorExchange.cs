@@ -24,11 +24,11 @@ internal static class RecursorExchange
         using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
         await socket.ConnectAsync(server, limit.Token);
         await socket.SendAsync(message, SocketFlags.None, limit.Token);
-        byte[] answer = new byte[RoomFor(message.Span)];
+        byte[] response = new byte[GetBufferSize(message.Span)];
         while (true)
         {
-            int length = await socket.ReceiveAsync(answer, SocketFlags.None, limit.Token);
-            if (IsAnswer(answer.AsSpan(0, length), message.Span)) return answer[..length];
+            int length = await socket.ReceiveAsync(response, SocketFlags.None, limit.Token);
+            if (IsResponse(response.AsSpan(0, length), message.Span)) return response[..length];
         }
     }
 
@@ -50,9 +50,9 @@ internal static class RecursorExchange
         for (int sent = 0; sent < framed.Length;) sent += await socket.SendAsync(framed.AsMemory(sent), SocketFlags.None, limit.Token);
         limit.CancelAfter(timeout);
         await ReadAsync(socket, framed.AsMemory(0, LengthBytes), limit.Token);
-        byte[] answer = new byte[BinaryPrimitives.ReadUInt16BigEndian(framed)];
-        await ReadAsync(socket, answer, limit.Token);
-        return IsAnswer(answer, message.Span) ? answer : throw new IOException("the response does not match the query");
+        byte[] response = new byte[BinaryPrimitives.ReadUInt16BigEndian(framed)];
+        await ReadAsync(socket, response, limit.Token);
+        return IsResponse(response, message.Span) ? response : throw new IOException("the response does not match the query");
     }
 
     private static async ValueTask ReadAsync(Socket socket, Memory<byte> target, CancellationToken cancellation)
@@ -65,12 +65,12 @@ internal static class RecursorExchange
         }
     }
 
-    private static int RoomFor(ReadOnlySpan<byte> message)
+    private static int GetBufferSize(ReadOnlySpan<byte> message)
     {
         DnsQuery.TryRead(message, out DnsQuery query);
         return Math.Clamp((int)query.Edns.PayloadSize, Responder.PlainBytesMax, DatagramBytesMax);
     }
 
-    private static bool IsAnswer(ReadOnlySpan<byte> reply, ReadOnlySpan<byte> message) =>
-        DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && ReplyReader.Answers(reply, query);
+    private static bool IsResponse(ReadOnlySpan<byte> reply, ReadOnlySpan<byte> message) =>
+        DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && ReplyReader.IsResponseTo(reply, query);
 }

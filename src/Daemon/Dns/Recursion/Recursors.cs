@@ -32,13 +32,13 @@ internal sealed class Recursors(ILogger logger)
     {
         if (!_loops.TryEnter(message.Span, out int key))
         {
-            if (DnsLog.MayTell(logger, LogLevel.Error)) DnsLog.RecursorLoop(logger, TextOf(message));
+            if (DnsLog.ShouldLog(logger, LogLevel.Error)) DnsLog.RecursorLoop(logger, GetText(message));
             return [];
         }
 
         try
         {
-            return await AskEachAsync(message, isStream, config, cancellation);
+            return await QueryEachAsync(message, isStream, config, cancellation);
         }
         finally
         {
@@ -52,25 +52,25 @@ internal sealed class Recursors(ILogger logger)
         byte[] name, RecordType type, DnsConfig config, CancellationToken cancellation)
     {
         byte[] message = DnsQuery.Make((ushort)Random.Shared.Next(ushort.MaxValue + 1), name, type);
-        byte[] response = await AskEachAsync(message, isStream: false, config, cancellation);
+        byte[] response = await QueryEachAsync(message, isStream: false, config, cancellation);
         return (ReplyReader.TryReadAddresses(response) ?? []).Where(record => record.Type == type || record.Type == RecordType.Cname);
     }
 
     /// <returns>The first response that is not a failure; empty if there is none.</returns>
-    private async ValueTask<byte[]> AskEachAsync(
+    private async ValueTask<byte[]> QueryEachAsync(
         ReadOnlyMemory<byte> message, bool isStream, DnsConfig config, CancellationToken cancellation)
     {
         foreach (Recursor server in InOrder(config))
         {
-            byte[] answer = await AskAsync(server, message, isStream, config.RecursorTimeout, cancellation);
-            if (answer.Length == 0) continue;
-            ResponseCode code = DnsHeader.Code(DnsHeader.Flags(answer));
-            if (code is ResponseCode.NoError or ResponseCode.NameError) return answer;
-            if (logger.IsEnabled(LogLevel.Debug)) DnsLog.RecursorRefused(logger, TextOf(message), server.ToString(), code.ToString());
+            byte[] response = await QueryAsync(server, message, isStream, config.RecursorTimeout, cancellation);
+            if (response.Length == 0) continue;
+            ResponseCode code = DnsHeader.Code(DnsHeader.Flags(response));
+            if (code is ResponseCode.NoError or ResponseCode.NameError) return response;
+            if (logger.IsEnabled(LogLevel.Debug)) DnsLog.RecursorRefused(logger, GetText(message), server.ToString(), code.ToString());
         }
 
-        if (!cancellation.IsCancellationRequested && DnsLog.MayTell(logger, LogLevel.Error))
-            DnsLog.AllRecursorsFailed(logger, TextOf(message));
+        if (!cancellation.IsCancellationRequested && DnsLog.ShouldLog(logger, LogLevel.Error))
+            DnsLog.AllRecursorsFailed(logger, GetText(message));
         return [];
     }
 
@@ -88,13 +88,13 @@ internal sealed class Recursors(ILogger logger)
 
         if (servers.Length < 2) return servers;
         long now = Environment.TickCount64;
-        ILookup<bool, Recursor> resting =
-            servers.ToLookup(server => server.IsResting(now) || !server.TryProbe(now, config.RecursorTimeout));
-        return resting[false].Concat(resting[true]);
+        ILookup<bool, Recursor> byBackoff =
+            servers.ToLookup(server => server.IsBackingOff(now) || !server.TryProbe(now, config.RecursorTimeout));
+        return byBackoff[false].Concat(byBackoff[true]);
     }
 
     /// <returns>The response; empty on failure.</returns>
-    private async ValueTask<byte[]> AskAsync(
+    private async ValueTask<byte[]> QueryAsync(
         Recursor server, ReadOnlyMemory<byte> message, bool isStream, TimeSpan timeout, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested) return [];
@@ -102,11 +102,11 @@ internal sealed class Recursors(ILogger logger)
         try
         {
             IPEndPoint address = await server.FindAsync(cancellation);
-            byte[] answer = isStream
+            byte[] response = isStream
                 ? await RecursorExchange.StreamAsync(address, message, timeout, cancellation)
                 : await RecursorExchange.DatagramAsync(address, message, timeout, cancellation);
-            server.NoteAnswer();
-            return answer;
+            server.RecordSuccess();
+            return response;
         }
         catch (OperationCanceledException)
         {
@@ -120,10 +120,10 @@ internal sealed class Recursors(ILogger logger)
         }
 
         server.NoteSilence(Environment.TickCount64);
-        if (DnsLog.MayTell(logger, LogLevel.Error)) DnsLog.RecursorFailed(logger, server.ToString(), error);
+        if (DnsLog.ShouldLog(logger, LogLevel.Error)) DnsLog.RecursorFailed(logger, server.ToString(), error);
         return [];
     }
 
-    private static string TextOf(ReadOnlyMemory<byte> message) =>
+    private static string GetText(ReadOnlyMemory<byte> message) =>
         DnsQuery.TryRead(message.Span, out DnsQuery query) == QueryStatus.Valid ? $"{DnsName.Format(query.Name)} {query.Type}" : "";
 }

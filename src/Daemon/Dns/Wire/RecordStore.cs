@@ -15,10 +15,10 @@ internal sealed class RecordStore
     private const int SerialFromEnd = 20;
 
     private readonly List<byte> _data = [];
-    private readonly List<StoredRecord> _records = [];
+    private readonly List<EncodedRecord> _records = [];
     private int _serialAt = -1;
 
-    public StoredPart Add(AnswerPart part)
+    public EncodedPart Add(AnswerPart part)
     {
         int main = -1;
         ReadOnlySpan<byte> name = default;
@@ -35,10 +35,10 @@ internal sealed class RecordStore
         foreach (ResourceRecord glue in part.Glue) Add(glue, name, nameAt);
         int notes = _records.Count;
         foreach (ResourceRecord note in part.Notes) Add(note, name, nameAt);
-        return new StoredPart(main, first, Measure(first, notes), Measure(notes, _records.Count));
+        return new EncodedPart(main, first, Measure(first, notes), Measure(notes, _records.Count));
     }
 
-    public (byte[] Data, StoredRecord[] Records, int SerialAt) End() => ([.. _data], [.. _records], _serialAt);
+    public (byte[] Data, EncodedRecord[] Records, int SerialAt) End() => ([.. _data], [.. _records], _serialAt);
 
     /// <param name="name">An uncompressed name that precedes the record and can be a compression target; empty for none.</param>
     /// <param name="nameAt">The offset of that name.</param>
@@ -61,7 +61,7 @@ internal sealed class RecordStore
         _data.AddRange(head);
         _data.AddRange(record.Data);
         if (record.Type == RecordType.Soa) _serialAt = _data.Count - SerialFromEnd;
-        _records.Add(new StoredRecord(labelsAt, labels, tailAt, tailLength, bodyAt, _data.Count - bodyAt));
+        _records.Add(new EncodedRecord(labelsAt, labels, tailAt, tailLength, bodyAt, _data.Count - bodyAt));
     }
 
     /// <summary>
@@ -79,10 +79,10 @@ internal sealed class RecordStore
         return owner.Length;
     }
 
-    private StoredExtras Measure(int first, int end)
+    private EncodedExtras Measure(int first, int end)
     {
         int bytes = 0, tails = 0, names = 0;
-        foreach (StoredRecord record in CollectionsMarshal.AsSpan(_records)[first..end])
+        foreach (EncodedRecord record in CollectionsMarshal.AsSpan(_records)[first..end])
         {
             bytes += record.LabelsLength + record.BodyLength;
             if (record.HasQuestionName) names++;
@@ -90,6 +90,6 @@ internal sealed class RecordStore
             if (record.HasQuestionName || record.TailAt >= 0) bytes += DnsName.PointerBytes;
         }
 
-        return new StoredExtras(end - first, bytes, tails, names);
+        return new EncodedExtras(end - first, bytes, tails, names);
     }
 }

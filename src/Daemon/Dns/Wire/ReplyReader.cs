@@ -8,7 +8,7 @@ internal static class ReplyReader
     /// <summary>
     /// Returns whether a message is the response to a query: the ID must match, and so must the question if it is echoed.
     /// </summary>
-    public static bool Answers(ReadOnlySpan<byte> message, in DnsQuery query)
+    public static bool IsResponseTo(ReadOnlySpan<byte> message, in DnsQuery query)
     {
         if (message.Length < DnsHeader.Bytes || DnsHeader.Id(message) != query.Id) return false;
         if ((DnsHeader.Flags(message) & DnsHeader.Response) == 0) return false;
@@ -31,7 +31,7 @@ internal static class ReplyReader
         }
 
         var records = new List<ResourceRecord>();
-        for (int answer = DnsHeader.Count(message, 1); answer > 0; answer--)
+        for (int response = DnsHeader.Count(message, 1); response > 0; response--)
         {
             if (!RecordReader.TryRead(message, ref at, out RecordReader record)) return null;
             byte[]? data = Data(message, record);

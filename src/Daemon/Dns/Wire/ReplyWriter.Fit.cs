@@ -18,24 +18,24 @@ internal sealed partial class ReplyWriter
 
     /// <summary>Sums the sizes of parts exactly as they will be written.</summary>
     /// <param name="head">The number of bytes before the first record.</param>
-    private readonly ref struct Fit(ReplyWriter writer, StoredAnswer answer, AnswerForm form, int nameLength, int head)
+    private readonly ref struct Fit(ReplyWriter writer, EncodedResponse response, ResponseOptions options, int nameLength, int head)
     {
         /// <summary>The extra bytes that the query name takes compared with a compression pointer.</summary>
-        private readonly int _written = form.IsCompressed ? 0 : nameLength - DnsName.PointerBytes;
+        private readonly int _written = options.IsCompressed ? 0 : nameLength - DnsName.PointerBytes;
 
         /// <summary>Returns the given selection, or null if it exceeds the size limit.</summary>
         public Choice? Whole(int answers, int authority, Extras extras)
         {
             Choice choice = Sum(answers, authority, extras);
-            return choice.Bytes > form.BytesMax ? null : choice;
+            return choice.Bytes > options.BytesMax ? null : choice;
         }
 
         /// <summary>Returns the given selection with its size, ignoring the size limit.</summary>
         public Choice Sum(int answers, int authority, Extras extras)
         {
             int mains = head, others = 0;
-            for (int i = 0; i < answers; i++) Add(answer.Answers, i, extras, ref mains, ref others);
-            for (int i = 0; i < authority; i++) Add(answer.Authority, i, extras, ref mains, ref others);
+            for (int i = 0; i < answers; i++) Add(response.Answers, i, extras, ref mains, ref others);
+            for (int i = 0; i < authority; i++) Add(response.Authority, i, extras, ref mains, ref others);
             return new Choice(answers, authority, extras, mains + others);
         }
 
@@ -46,39 +46,39 @@ internal sealed partial class ReplyWriter
             var best = new Choice(0, 0, Extras.Glue, 0);
             for (int i = 0; i < answers; i++)
             {
-                Add(answer.Answers, i, Extras.Glue, ref mains, ref others);
-                if (mains + others > form.BytesMax) break;
+                Add(response.Answers, i, Extras.Glue, ref mains, ref others);
+                if (mains + others > options.BytesMax) break;
                 best = best with { Answers = i + 1, Bytes = mains + others };
             }
 
             return best.Answers > 0 ? best : Sum(1, 0, Extras.None);
         }
 
-        private void Add(in StoredSection section, int place, Extras extras, ref int mains, ref int others)
+        private void Add(in EncodedSection section, int index, Extras extras, ref int mains, ref int others)
         {
-            ref readonly StoredPart part = ref answer.Parts[writer.PartAt(section, place)];
+            ref readonly EncodedPart part = ref response.Parts[writer.PartAt(section, index)];
             if (part.Main >= 0)
             {
-                ref readonly StoredRecord main = ref answer.Records[part.Main];
+                ref readonly EncodedRecord main = ref response.Records[part.Main];
                 mains += main.LabelsLength + main.BodyLength + (main.HasQuestionName ? DnsName.PointerBytes + _written : 0);
             }
 
             // Must match the condition under which name suffixes are written as pointers.
-            bool reaches = form.IsCompressed && mains <= DnsName.PointerReach;
+            bool reaches = options.IsCompressed && mains <= DnsName.PointerReach;
             if (extras != Extras.None) others += Bytes(part.Glue, reaches);
             if (extras == Extras.All) others += Bytes(part.Notes, reaches);
         }
 
-        private int Bytes(in StoredExtras extras, bool reaches) =>
+        private int Bytes(in EncodedExtras extras, bool reaches) =>
             extras.Bytes + (extras.QuestionNames * _written) + (reaches ? 0 : extras.Tails);
     }
 
     /// <summary>The write cursor of a response.</summary>
-    private ref struct Output(Span<byte> target, int length, ReadOnlySpan<byte> name, AnswerForm form)
+    private ref struct Output(Span<byte> target, int length, ReadOnlySpan<byte> name, ResponseOptions options)
     {
         private readonly Span<byte> _target = target;
         private readonly ReadOnlySpan<byte> _name = name;
-        private readonly AnswerForm _form = form;
+        private readonly ResponseOptions _form = options;
 
         public int Length { get; set; } = length;
 

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Dns.Wire;
 internal sealed partial class ReplyWriter(ulong seed)
 {
     /// <summary>The minimum capacity of the per-part arrays, which grow on demand.</summary>
-    private const int RoomMin = 64;
+    private const int FreeBytesMin = 64;
 
     private ulong _state = seed;
 
@@ -20,32 +20,32 @@ internal sealed partial class ReplyWriter(ulong seed)
     private int[] _starts = [];
 
     /// <summary>The number of answers written to the last response, and the number it would have had without truncation.</summary>
-    public (int Kept, int Total) Last { get; private set; }
+    public (int Retained, int Total) Last { get; private set; }
 
     /// <summary>Writes the response to a query.</summary>
     /// <returns>The response length in bytes; 0 if it does not fit in <paramref name="target"/>.</returns>
-    public int Write(StoredAnswer answer, in DnsQuery query, in AnswerForm form, Span<byte> target)
+    public int Write(EncodedResponse response, in DnsQuery query, in ResponseOptions options, Span<byte> target)
     {
-        Edns edns = answer.HasEdns ? query.Edns : default;
+        Edns edns = response.HasEdns ? query.Edns : default;
         int head = DnsHeader.Bytes + query.Question.Length;
-        Choice choice = Choose(answer, form with { BytesMax = form.BytesMax - edns.ReplyBytes }, query.NameLength, head);
-        Last = (choice.Answers, answer.Answers.Chosen);
+        Choice choice = Choose(response, options with { BytesMax = options.BytesMax - edns.ReplyBytes }, query.NameLength, head);
+        Last = (choice.Answers, response.Answers.Chosen);
         if (choice.Bytes + edns.ReplyBytes > target.Length) return 0;
-        Prepare(answer);
+        Prepare(response);
         query.Question.CopyTo(target[DnsHeader.Bytes..]);
-        var output = new Output(target, head, query.Name, form);
-        int answers = WriteMains(answer, answer.Answers, choice.Answers, ref output);
-        int authority = WriteMains(answer, answer.Authority, choice.Authority, ref output);
-        int additional = WriteExtras(answer, answer.Answers, choice.Answers, choice.Extras, ref output)
-            + WriteExtras(answer, answer.Authority, choice.Authority, choice.Extras, ref output);
+        var output = new Output(target, head, query.Name, options);
+        int answers = WriteMains(response, response.Answers, choice.Answers, ref output);
+        int authority = WriteMains(response, response.Authority, choice.Authority, ref output);
+        int additional = WriteExtras(response, response.Answers, choice.Answers, choice.Extras, ref output)
+            + WriteExtras(response, response.Authority, choice.Authority, choice.Extras, ref output);
         if (edns.IsThere)
         {
-            edns.WriteReply(target[output.Length..], answer.IsForSubnet && answer.Code == ResponseCode.NoError);
+            edns.WriteReply(target[output.Length..], response.IsForSubnet && response.Code == ResponseCode.NoError);
             output.Length += edns.ReplyBytes;
             additional++;
         }
 
-        DnsHeader.Write(target, query.Id, Flags(answer, query.Flags, form), 1, answers, authority, additional);
+        DnsHeader.Write(target, query.Id, Flags(response, query.Flags, options), 1, answers, authority, additional);
         return output.Length;
     }
 
@@ -53,10 +53,10 @@ internal sealed partial class ReplyWriter(ulong seed)
     /// <param name="status">Malformed or unsupported.</param>
     public static int WriteError(ReadOnlySpan<byte> message, QueryStatus status, Span<byte> target)
     {
-        const int Kept = DnsHeader.RecursionDesired | DnsHeader.CheckingDisabled;
-        int asked = DnsHeader.Flags(message);
-        int flags = DnsHeader.Response | (asked & Kept) | (status == QueryStatus.Unsupported
-            ? (asked & DnsHeader.OpcodeMask) | (int)ResponseCode.NotImplemented
+        const int Retained = DnsHeader.RecursionDesired | DnsHeader.CheckingDisabled;
+        int queryFlags = DnsHeader.Flags(message);
+        int flags = DnsHeader.Response | (queryFlags & Retained) | (status == QueryStatus.Unsupported
+            ? (queryFlags & DnsHeader.OpcodeMask) | (int)ResponseCode.NotImplemented
             : (int)ResponseCode.FormatError);
         DnsHeader.Write(target, DnsHeader.Id(message), flags, 0, 0, 0, 0);
         return DnsHeader.Bytes;
@@ -75,14 +75,14 @@ internal sealed partial class ReplyWriter(ulong seed)
         return ednsAt + query.Edns.ReplyBytes;
     }
 
-    private int Flags(StoredAnswer answer, int asked, in AnswerForm form)
+    private int Flags(EncodedResponse response, int queryFlags, in ResponseOptions options)
     {
-        int flags = DnsHeader.Response | (asked & DnsHeader.OpcodeMask) | (int)answer.Code;
-        if (DnsHeader.Opcode(asked) == DnsHeader.OpcodeQuery)
-            flags |= asked & (DnsHeader.RecursionDesired | DnsHeader.CheckingDisabled);
-        if (answer.IsAuthoritative) flags |= DnsHeader.Authoritative;
-        if (form.IsRecursive || answer.IsRecursive) flags |= DnsHeader.RecursionAvailable;
-        if (form.MarksTruncated && Last.Kept < Last.Total) flags |= DnsHeader.Truncated;
+        int flags = DnsHeader.Response | (queryFlags & DnsHeader.OpcodeMask) | (int)response.Code;
+        if (DnsHeader.Opcode(queryFlags) == DnsHeader.OpcodeQuery)
+            flags |= queryFlags & (DnsHeader.RecursionDesired | DnsHeader.CheckingDisabled);
+        if (response.IsAuthoritative) flags |= DnsHeader.Authoritative;
+        if (options.IsRecursive || response.IsRecursive) flags |= DnsHeader.RecursionAvailable;
+        if (options.MarksTruncated && Last.Retained < Last.Total) flags |= DnsHeader.Truncated;
         return flags;
     }
 
@@ -90,35 +90,35 @@ internal sealed partial class ReplyWriter(ulong seed)
     /// Selects the records that fit. Drops the optional additional records first, then the authority section, then answers from the end.
     /// One answer is always kept, because a client may be able to read it despite its advertised limit.
     /// </summary>
-    private Choice Choose(StoredAnswer answer, in AnswerForm form, int nameLength, int head)
+    private Choice Choose(EncodedResponse response, in ResponseOptions options, int nameLength, int head)
     {
-        int total = answer.Answers.Chosen;
-        int answers = Math.Min(total, form.AnswersMax);
-        int authority = answer.Authority.Chosen;
+        int total = response.Answers.Chosen;
+        int answers = Math.Min(total, options.AnswersMax);
+        int authority = response.Authority.Chosen;
         // Shuffle before measuring, because the parts differ in size.
-        Shuffle(answer.Answers, answers);
-        Shuffle(answer.Authority, authority);
-        var fit = new Fit(this, answer, form, nameLength, head);
+        Shuffle(response.Answers, answers);
+        Shuffle(response.Authority, authority);
+        var fit = new Fit(this, response, options, nameLength, head);
         if (answers == total && fit.Whole(answers, authority, Extras.All) is { } all) return all;
         if (fit.Whole(answers, authority, Extras.Glue) is { } glued) return glued;
         return answers <= 1 ? fit.Sum(answers, authority, Extras.None) : fit.Most(answers);
     }
 
     /// <returns>The number of records written.</returns>
-    private int WriteMains(StoredAnswer answer, in StoredSection section, int count, ref Output output)
+    private int WriteMains(EncodedResponse response, in EncodedSection section, int count, ref Output output)
     {
         int written = 0;
         for (int i = 0; i < count; i++)
         {
             int part = PartAt(section, i);
-            int main = answer.Parts[part].Main;
+            int main = response.Parts[part].Main;
             if (main < 0) continue;
-            ref readonly StoredRecord record = ref answer.Records[main];
+            ref readonly EncodedRecord record = ref response.Records[main];
             if (record.HasQuestionName) output.AddQuestionName();
-            else output.Add(answer.Data.AsSpan(record.LabelsAt, record.LabelsLength));
+            else output.Add(response.Data.AsSpan(record.LabelsAt, record.LabelsLength));
             _starts[part] = output.Length;
-            output.Add(answer.Data.AsSpan(record.BodyAt, record.BodyLength));
-            int serial = answer.SerialAt - record.BodyAt;
+            output.Add(response.Data.AsSpan(record.BodyAt, record.BodyLength));
+            int serial = response.SerialAt - record.BodyAt;
             if (serial >= 0 && serial < record.BodyLength) output.SetNow(_starts[part] + serial);
             written++;
         }
@@ -127,29 +127,29 @@ internal sealed partial class ReplyWriter(ulong seed)
     }
 
     /// <returns>The number of records written.</returns>
-    private int WriteExtras(StoredAnswer answer, in StoredSection section, int count, Extras extras, ref Output output)
+    private int WriteExtras(EncodedResponse response, in EncodedSection section, int count, Extras extras, ref Output output)
     {
         int written = 0;
         if (extras == Extras.None) return written;
         for (int i = 0; i < count; i++)
         {
             int index = PartAt(section, i);
-            ref readonly StoredPart part = ref answer.Parts[index];
+            ref readonly EncodedPart part = ref response.Parts[index];
             int end = part.FirstExtra + part.Glue.Count + (extras == Extras.All ? part.Notes.Count : 0);
             for (int extra = part.FirstExtra; extra < end; extra++)
             {
-                ref readonly StoredRecord record = ref answer.Records[extra];
+                ref readonly EncodedRecord record = ref response.Records[extra];
                 if (record.HasQuestionName) output.AddQuestionName();
-                else output.Add(answer.Data.AsSpan(record.LabelsAt, record.LabelsLength));
+                else output.Add(response.Data.AsSpan(record.LabelsAt, record.LabelsLength));
                 if (record.TailAt >= 0)
                 {
-                    ref readonly StoredRecord main = ref answer.Records[part.Main];
+                    ref readonly EncodedRecord main = ref response.Records[part.Main];
                     int at = _starts[index] + record.TailAt - main.BodyAt;
                     if (output.Reaches(_starts[index] + main.BodyLength)) output.AddPointer(at);
-                    else output.Add(answer.Data.AsSpan(record.TailAt, record.TailLength));
+                    else output.Add(response.Data.AsSpan(record.TailAt, record.TailLength));
                 }
 
-                output.Add(answer.Data.AsSpan(record.BodyAt, record.BodyLength));
+                output.Add(response.Data.AsSpan(record.BodyAt, record.BodyLength));
                 written++;
             }
         }
@@ -157,24 +157,24 @@ internal sealed partial class ReplyWriter(ulong seed)
         return written;
     }
 
-    private int PartAt(in StoredSection section, int place) => section.First + (section.IsShuffled ? _order[place] : place);
+    private int PartAt(in EncodedSection section, int index) => section.First + (section.IsShuffled ? _order[index] : index);
 
-    private void Prepare(StoredAnswer answer)
+    private void Prepare(EncodedResponse response)
     {
-        if (_starts.Length < answer.Parts.Length) _starts = new int[Math.Max(RoomMin, answer.Parts.Length)];
+        if (_starts.Length < response.Parts.Length) _starts = new int[Math.Max(FreeBytesMin, response.Parts.Length)];
     }
 
     /// <summary>
     /// Fills the first <paramref name="wanted"/> positions with a uniformly random selection of parts (partial Fisher-Yates shuffle).
     /// A part never leaves its group.
     /// </summary>
-    private void Shuffle(in StoredSection section, int wanted)
+    private void Shuffle(in EncodedSection section, int wanted)
     {
         if (!section.IsShuffled) return;
         IReadOnlyList<int> ends = section.GroupEnds ?? [];
         if (_ordered != section.Count || ends.Count > 0)
         {
-            if (_order.Length < section.Count) _order = new int[Math.Max(RoomMin, section.Count)];
+            if (_order.Length < section.Count) _order = new int[Math.Max(FreeBytesMin, section.Count)];
             for (int i = 0; i < section.Count; i++) _order[i] = i;
             _ordered = section.Count;
         }

@@ -67,7 +67,7 @@ internal static class BootstrapStats
             .. PatternTags("consul.upstream.", s_upstreamTags, @"^(?:tcp|http)\.upstream\.(", @"\.)"),
             .. PatternTags("consul.", settings.HasPartitionTags ? s_partitionTags : [], before: "", after: ""),
             .. PatternTags("consul.", settings.OmitDeprecatedTags ? [] : s_clusterTags, @"^cluster\.(", @"\.consul\.)"),
-            .. source.Where(tag => tag.Value.Length > 0 && !user.Any(given => given.Name == tag.Name)).Select(FixedTag),
+            .. source.Where(tag => tag.Value.Length > 0 && !user.Any(userTag => userTag.Name == tag.Name)).Select(FixedTag),
         ];
         return new JsonObject { ["stats_tags"] = tags, ["use_all_default_tags"] = true };
     }

@@ -72,7 +72,7 @@ internal static class Clusters
     /// <summary>Omits a size that is not configured, unless Envoy would reject its default.</summary>
     private static JsonObject CreateRingSizes(RingHashConfig ring)
     {
-        (ulong minimum, ulong maximum) = RingSizes.Of(ring);
+        (ulong minimum, ulong maximum) = RingSizes.Create(ring);
         return new JsonObject
         {
             ["minimum_ring_size"] = ring.MinimumRingSize > 0 || minimum < RingSizes.DefaultMinimum ? minimum : null,

@@ -19,11 +19,11 @@ internal static class DynamicUpdates
     {
         // Gateways inherit the option from proxy-defaults, so it is no mistake there.
         if (proxy.Service.Kind != ServiceKinds.ConnectProxy || !proxy.Config.Flag(Key)) return false;
-        string? obstacle = proxy.Version.Minor < OldestMinor ? $"needs Envoy 1.{OldestMinor}"
+        string? blocker = proxy.Version.Minor < OldestMinor ? $"needs Envoy 1.{OldestMinor}"
             : proxy.Config.Text(EscapeHatch.PublicListenerKey).Length > 0 ? $"cannot be combined with {EscapeHatch.PublicListenerKey}"
             : null;
-        if (obstacle is not null) proxy.Warn($"ignoring {Key}, which {obstacle}");
-        return obstacle is null;
+        if (blocker is not null) proxy.Warn($"ignoring {Key}, which {blocker}");
+        return blocker is null;
     }
 
     /// <summary>

@@ -9,7 +9,7 @@ internal readonly record struct RingSizes(ulong Minimum, ulong Maximum)
     public const ulong Limit = 8 * 1024 * 1024;
 
     /// <summary>Applies the defaults to sizes of zero, and lowers the sizes that would be rejected.</summary>
-    public static RingSizes Of(RingHashConfig ring)
+    public static RingSizes Create(RingHashConfig ring)
     {
         ulong maximum = ring.MaximumRingSize is > 0 and < Limit ? ring.MaximumRingSize : Limit;
         return new(Math.Min(ring.MinimumRingSize > 0 ? ring.MinimumRingSize : DefaultMinimum, maximum), maximum);

@@ -56,7 +56,7 @@ internal sealed record ProxylessQuery(ResourceType Type, string Name) : DerivedQ
     /// <summary>Clients fail every call unless the minimum, which has a default, is at most the maximum, and both are in range.</summary>
     private static JsonObject CreateRingConfig(RingHashConfig ring)
     {
-        (ulong minimum, ulong maximum) = RingSizes.Of(ring);
+        (ulong minimum, ulong maximum) = RingSizes.Create(ring);
         return new JsonObject { ["minimum_ring_size"] = minimum, ["maximum_ring_size"] = maximum };
     }
 

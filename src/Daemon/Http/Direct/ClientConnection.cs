@@ -83,7 +83,7 @@ internal abstract class ClientConnection(Socket socket) : ConnectionContext
         {
             socket.Shutdown(SocketShutdown.Both);
         }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
         {
             // The connection is already closed.
         }

@@ -30,12 +30,12 @@ internal sealed class DecryptedSource(PipeReader input, CancellationTokenSource 
         return new ValueTask(this, _arrival.Version);
     }
 
-    public bool TryReceive(Span<byte> room, out int count)
+    public bool TryReceive(Span<byte> buffer, out int count)
     {
         ReadResult read = _read.GetResult();
-        count = (int)Math.Min(read.Buffer.Length, room.Length);
+        count = (int)Math.Min(read.Buffer.Length, buffer.Length);
         ReadOnlySequence<byte> taken = read.Buffer.Slice(0, count);
-        taken.CopyTo(room);
+        taken.CopyTo(buffer);
         input.AdvanceTo(taken.End);
         return count > 0 || read.IsCompleted || read.IsCanceled;
     }

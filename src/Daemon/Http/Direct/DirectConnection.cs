@@ -54,7 +54,7 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         var input = new Http1Reader(unread.Input, _inner.ConnectionClosed);
         var transport = new FairTransport(input, unread.Output, Socket);
         Features.Set(input);
-        Features.Set(transport.Refusals);
+        Features.Set(transport.Rejections);
         return transport;
     }
 }

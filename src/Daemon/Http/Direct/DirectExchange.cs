@@ -15,12 +15,12 @@ internal sealed class DirectExchange
     : IFeatureCollection, IHostContextContainer<HttpExchange>, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature,
     IHttpRequestLifetimeFeature, IHttpConnectionFeature, IRequestBodyPipeFeature
 {
-    private readonly ResponseHead _answer = new();
+    private readonly ResponseHead _response = new();
     private DirectSession _session = null!;
     private ReadOnlySequence<byte> _bodyBytes;
     private PipeReader? _body;
     private Stream? _bodyStream;
-    private Stream? _answerStream;
+    private Stream? _responseStream;
 
     public RequestHead Request { get; } = new();
 
@@ -30,7 +30,7 @@ internal sealed class DirectExchange
     public HttpExchange? HostContext { get; set; }
 
     /// <inheritdoc cref="HttpExchange.ConnectionLost"/>
-    public CancellationToken ConnectionLost => _session.Output.Gone;
+    public CancellationToken ConnectionLost => _session.Output.Aborted;
 
     bool IFeatureCollection.IsReadOnly => true;
 
@@ -56,15 +56,15 @@ internal sealed class DirectExchange
 
     public PipeReader Reader => _body ??= PipeReader.Create(_bodyBytes);
 
-    int IHttpResponseFeature.StatusCode { get => _answer.Status; set => _answer.Status = value; }
+    int IHttpResponseFeature.StatusCode { get => _response.Status; set => _response.Status = value; }
 
-    string? IHttpResponseFeature.ReasonPhrase { get => _answer.Reason; set => _answer.Reason = value; }
+    string? IHttpResponseFeature.ReasonPhrase { get => _response.Reason; set => _response.Reason = value; }
 
-    IHeaderDictionary IHttpResponseFeature.Headers { get => _answer; set => throw Fixed(); }
+    IHeaderDictionary IHttpResponseFeature.Headers { get => _response; set => throw Fixed(); }
 
     Stream IHttpResponseFeature.Body { get => Stream; set => throw Fixed(); }
 
-    public Stream Stream => _answerStream ??= _session.Output.AsStream(leaveOpen: true);
+    public Stream Stream => _responseStream ??= _session.Output.AsStream(leaveOpen: true);
 
     public PipeWriter Writer => _session.Output;
 
@@ -91,7 +91,7 @@ internal sealed class DirectExchange
     {
         _session = session;
         _bodyBytes = body.IsEmpty ? ReadOnlySequence<byte>.Empty : new ReadOnlySequence<byte>(body);
-        _answer.Reset();
+        _response.Reset();
         HasStarted = false;
     }
 
@@ -100,7 +100,7 @@ internal sealed class DirectExchange
     {
         _body = null;
         _bodyStream = null;
-        _answerStream = null;
+        _responseStream = null;
         _bodyBytes = default;
     }
 
@@ -113,8 +113,8 @@ internal sealed class DirectExchange
         if (HasStarted) return Task.CompletedTask;
         HasStarted = true;
         // Handlers only ever set this header to "close".
-        if (_answer.Remove(HeaderNames.Connection)) _session.Stop();
-        _session.Output.Begin(_answer, closes: !_session.GoesOn);
+        if (_response.Remove(HeaderNames.Connection)) _session.Stop();
+        _session.Output.Begin(_response, closes: !_session.KeepsAlive);
         return Task.CompletedTask;
     }
 

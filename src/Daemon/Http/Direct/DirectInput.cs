@@ -41,7 +41,7 @@ internal sealed class DirectInput
     }
 
     /// <summary>Returns the span to receive into. The caller must call <see cref="Add"/> immediately afterwards.</summary>
-    public Span<byte> GetRoom()
+    public Span<byte> GetBuffer()
     {
         if (Count == 0 && _expectsLarge) Reserve(HeadMax - 1);
         return Array.AsSpan(_end);
@@ -58,7 +58,7 @@ internal sealed class DirectInput
     /// Makes room for the rest of the headers. Returns false if the request cannot be served directly: its headers are too long, or arrive
     /// in fragments as if typed by hand.
     /// </summary>
-    public bool TryMakeRoomForHead()
+    public bool TryFreeSpaceForHead()
     {
         if (Count == 0) return true;
         if (_end < Array.Length || Count >= HeadMax) return false;

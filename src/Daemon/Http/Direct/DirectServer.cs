@@ -42,15 +42,15 @@ internal sealed class DirectServer(
             if (await AdmitAsync(connection))
             {
                 bool needsKestrel = _pollers.Length == 0 || connection is HttpsConnection { IsHttp2: true };
-                if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
+                if (!needsKestrel && (session = TryAdd(connection)) is not null && !await session.RespondToAllAsync())
                     (needsKestrel, connection.Unread) = (true, session.Unread.ToArray());
                 else if (session is not null) await session.StreamAsync();
                 if (needsKestrel && webServer.TryWrite(connection)) return;
             }
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
-            if (!CloseReason.IsLoss(fault)) HttpLog.ConnectionFailed(logger, fault, connection.RemoteEndPoint);
+            if (!CloseReason.IsLoss(ex)) HttpLog.ConnectionFailed(logger, ex, connection.RemoteEndPoint);
         }
         finally
         {
@@ -83,7 +83,7 @@ internal sealed class DirectServer(
     {
         bool isAdmitted = connection.TryEnter(limiter);
         if (connection is HttpsConnection https && !await handshakes.RunAsync(https, PickPoller(), isAdmitted)) return false;
-        if (!isAdmitted) await HttpConnectionLimiter.RefuseAsync(connection);
+        if (!isAdmitted) await HttpConnectionLimiter.RejectAsync(connection);
         return isAdmitted;
     }
 

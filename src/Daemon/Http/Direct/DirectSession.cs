@@ -52,7 +52,7 @@ internal sealed class DirectSession
     public ReadOnlyMemory<byte> Unread => _input.Unread;
 
     /// <summary>Whether another request may follow the current one.</summary>
-    public bool GoesOn => Head.KeepsAlive && !_isStopping;
+    public bool KeepsAlive => Head.KeepsAlive && !_isStopping;
 
     /// <summary>Whether a request may be sent a shared response without rendering its own.</summary>
     public bool MayShare => !_isStopping && !_application.ReportsEachRequest;
@@ -64,7 +64,7 @@ internal sealed class DirectSession
     /// <returns>True if the connection takes no more requests; false if the next request needs Kestrel.</returns>
     /// <exception cref="SocketException">The client reset the connection.</exception>
     /// <exception cref="IOException">The client reset an HTTPS connection, or sent an invalid TLS record.</exception>
-    public async Task<bool> AnswerAllAsync()
+    public async Task<bool> RespondToAllAsync()
     {
         ParkedQuery? parked = null;
         for (int turns = 0; !_isAborted;)
@@ -73,9 +73,9 @@ internal sealed class DirectSession
             if (kind == HeadKind.Plain && _input.Count >= Head.WholeLength)
             {
                 HttpExchange context = Begin(parked);
-                Task answered = _application.ProcessRequestAsync(context);
-                if (!answered.IsCompletedSuccessfully) await answered;
-                bool goesOn = GoesOn;
+                Task responded = _application.ProcessRequestAsync(context);
+                if (!responded.IsCompletedSuccessfully) await responded;
+                bool keepsAlive = KeepsAlive;
                 parked = End(context, parked);
                 if (parked is not null)
                 {
@@ -86,9 +86,9 @@ internal sealed class DirectSession
                 }
 
                 if (_isAborted || _stream is not null) return true;
-                if (goesOn && _output.UnflushedBytes < UnsentMax) continue;
+                if (keepsAlive && _output.UnflushedBytes < UnsentMax) continue;
                 await ResponseBatch.SendAsync(_output);
-                if (!await FlushAsync() || !goesOn || _isStopping) return true;
+                if (!await FlushAsync() || !keepsAlive || _isStopping) return true;
                 continue;
             }
 
@@ -96,12 +96,12 @@ internal sealed class DirectSession
             if (!await FlushAsync()) return true;
             if (kind == HeadKind.Special) return false;
             if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);
-            else if (!_input.TryMakeRoomForHead()) return false;
+            else if (!_input.TryFreeSpaceForHead()) return false;
             if (!TryBecomeIdle()) return true;
             ValueTask arrival = _source.WaitAsync();
             turns = arrival.IsCompleted ? turns + 1 : 0;
             await arrival;
-            bool hasReceived = _source.TryReceive(_input.GetRoom(), out int count);
+            bool hasReceived = _source.TryReceive(_input.GetBuffer(), out int count);
             if (hasReceived && count == 0) return true;
             _input.Add(count);
             if (turns < TurnMax) continue;
@@ -112,7 +112,7 @@ internal sealed class DirectSession
         return true;
     }
 
-    /// <summary>Writes the streamed body that <see cref="AnswerAllAsync"/> has left, if any, without holding an exchange.</summary>
+    /// <summary>Writes the streamed body that <see cref="RespondToAllAsync"/> has left, if any, without holding an exchange.</summary>
     public async Task StreamAsync()
     {
         if (_stream is null) return;
@@ -135,7 +135,7 @@ internal sealed class DirectSession
     {
         _isAborted = true;
         _connection.Abort();
-        _output.MarkGone();
+        _output.MarkAborted();
         _source.OnAborted();
     }
 
@@ -146,10 +146,10 @@ internal sealed class DirectSession
 
     /// <summary>Completes a parked request that was sent a shared response.</summary>
     /// <param name="start">The timestamp at which the request started.</param>
-    public void EndShared(SharedResponse answer, long start)
+    public void EndShared(SharedResponse response, long start)
     {
-        answer.Route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
-        Consume(answer.RequestLength);
+        response.Route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
+        Consume(response.RequestLength);
     }
 
     /// <summary>Releases all buffers. The session must not be used afterwards.</summary>
@@ -184,8 +184,8 @@ internal sealed class DirectSession
         if (parked is null && _stream is null)
         {
             _output.End();
-            if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Route: { } route })
-                WakeBatch.Answer?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
+            if (woken is not null && KeepsAlive && !_isAborted && context is { ErrorText: null, Route: { } route })
+                WakeBatch.Response?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastResponse);
         }
 
         _application.DisposeContext(context, null);
@@ -211,7 +211,7 @@ internal sealed class DirectSession
 
     private ValueTask<bool> FlushAsync()
     {
-        if (_output.UnflushedBytes == 0) return new ValueTask<bool>(!_output.IsGone);
+        if (_output.UnflushedBytes == 0) return new ValueTask<bool>(!_output.IsAborted);
         ValueTask<FlushResult> flushed = _output.FlushAsync();
         return flushed.IsCompletedSuccessfully ? new ValueTask<bool>(!flushed.Result.IsCompleted) : WaitAsync(flushed);
 

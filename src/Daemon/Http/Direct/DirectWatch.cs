@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Http.Direct;
 internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INotifyCompletion
 {
     private Action? _continuation;
-    private bool _isAnswered;
+    private bool _hasResponded;
 
     public bool IsCompleted => false;
 
@@ -22,27 +22,27 @@ internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INo
         call.OnEnded(Wake);
     }
 
-    public ParkedQuery? GetResult() => _isAnswered ? null : call;
+    public ParkedQuery? GetResult() => _hasResponded ? null : call;
 
     /// <summary>Returns whether this query would render the same bytes as the shared response.</summary>
-    public bool Fits(SharedResponse answer) => session.MayShare && answer.IsFor(call, session.Unread.Span);
+    public bool Fits(SharedResponse response) => session.MayShare && response.IsFor(call, session.Unread.Span);
 
     /// <summary>Sends a shared response for which <see cref="Fits"/> returned true.</summary>
-    public void Send(SharedResponse answer) => session.Output.Repeat(answer.Bytes);
+    public void Send(SharedResponse response) => session.Output.Repeat(response.Bytes);
 
     /// <summary>Completes the request after the shared response has been sent.</summary>
-    public void End(SharedResponse answer)
+    public void End(SharedResponse response)
     {
-        session.EndShared(answer, call.Start);
-        _isAnswered = true;
+        session.EndShared(response, call.Start);
+        _hasResponded = true;
     }
 
     /// <summary>Resumes the session on the calling thread.</summary>
-    public void GoOn() => _continuation!();
+    public void Resume() => _continuation!();
 
     private void Wake()
     {
         call.TakeResult();
-        if (!WakeBatch.TryAdd(this)) GoOn();
+        if (!WakeBatch.TryAdd(this)) Resume();
     }
 }

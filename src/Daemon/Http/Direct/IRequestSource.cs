@@ -11,7 +11,7 @@ internal interface IRequestSource : IDisposable
 
     /// <summary>Receives the available data. Returns false if there is none, and throws if the connection is broken.</summary>
     /// <param name="count">Bytes received; 0 at the end of the input.</param>
-    bool TryReceive(Span<byte> room, out int count);
+    bool TryReceive(Span<byte> buffer, out int count);
 
     /// <summary>Clears the callbacks registered on <see cref="Ended"/>, because a connection outlives its requests.</summary>
     void ForgetListeners();

@@ -148,11 +148,11 @@ internal sealed class RequestHead : HeaderLines
         value = blanks < 0 ? default : value[blanks..].TrimEnd(" \t"u8);
         if (!IsPlain(name, value)) return false;
         if (_count == _lines.Length) Array.Resize(ref _lines, 2 * _count);
-        ref Line kept = ref _lines[_count++];
-        kept.Start = (ushort)start;
-        kept.NameLength = (ushort)colon;
-        kept.ValueStart = (ushort)(start + colon + 1 + Math.Max(blanks, 0));
-        kept.ValueLength = (ushort)value.Length;
+        ref Line stored = ref _lines[_count++];
+        stored.Start = (ushort)start;
+        stored.NameLength = (ushort)colon;
+        stored.ValueStart = (ushort)(start + colon + 1 + Math.Max(blanks, 0));
+        stored.ValueLength = (ushort)value.Length;
         return true;
     }
 

@@ -15,7 +15,7 @@ internal sealed class ResponseBatch : IThreadPoolWorkItem
     [ThreadStatic]
     private static ResponseBatch? _ofThread;
 
-    private readonly List<(ResponseWriter Output, Action GoOn)> _due = [];
+    private readonly List<(ResponseWriter Output, Action Resume)> _due = [];
     private bool _isSending;
 
     /// <summary>
@@ -24,10 +24,10 @@ internal sealed class ResponseBatch : IThreadPoolWorkItem
     public static Turn SendAsync(ResponseWriter output)
     {
         if (!output.HoldsLittle) return default;
-        ResponseBatch answers = _ofThread ??= new ResponseBatch();
-        if (answers._isSending || !WorkBatch.TryDefer(answers)) return default;
-        if (answers._due.Count == CountMax) answers.Execute();
-        return new Turn(answers, output);
+        ResponseBatch responses = _ofThread ??= new ResponseBatch();
+        if (responses._isSending || !WorkBatch.TryDefer(responses)) return default;
+        if (responses._due.Count == CountMax) responses.Execute();
+        return new Turn(responses, output);
     }
 
     public void Execute()
@@ -40,13 +40,13 @@ internal sealed class ResponseBatch : IThreadPoolWorkItem
     }
 
     /// <summary>Must be awaited immediately.</summary>
-    public readonly struct Turn(ResponseBatch? answers, ResponseWriter output) : INotifyCompletion
+    public readonly struct Turn(ResponseBatch? responses, ResponseWriter output) : INotifyCompletion
     {
-        public bool IsCompleted => answers is null;
+        public bool IsCompleted => responses is null;
 
         public Turn GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => answers!._due.Add((output, continuation));
+        public void OnCompleted(Action continuation) => responses!._due.Add((output, continuation));
 
         public void GetResult()
         {

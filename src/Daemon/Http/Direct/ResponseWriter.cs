@@ -36,24 +36,24 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     private ArraySegment<byte> _uncopied;
 
     // The offset of the last response; -1 unless the response is fully buffered.
-    private int _answer = -1;
+    private int _responseStart = -1;
 
     // The offset of the current chunk of a chunked body, or -1.
     private int _piece = -1;
     private bool _isInPieces;
-    private volatile bool _isGone;
-    private CancellationTokenSource? _gone;
+    private volatile bool _isAborted;
+    private CancellationTokenSource? _aborted;
 
     /// <summary>Whether the client has disconnected. Further output is discarded.</summary>
-    public bool IsGone => _isGone;
+    public bool IsAborted => _isAborted;
 
-    /// <summary>Canceled when <see cref="IsGone"/> becomes true. Allocated on demand.</summary>
-    public CancellationToken Gone
+    /// <summary>Canceled when <see cref="IsAborted"/> becomes true. Allocated on demand.</summary>
+    public CancellationToken Aborted
     {
         get
         {
-            if (_gone is null) Interlocked.CompareExchange(ref _gone, new CancellationTokenSource(), null);
-            return _isGone ? new CancellationToken(canceled: true) : _gone.Token;
+            if (_aborted is null) Interlocked.CompareExchange(ref _aborted, new CancellationTokenSource(), null);
+            return _isAborted ? new CancellationToken(canceled: true) : _aborted.Token;
         }
     }
 
@@ -65,21 +65,21 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     public bool HoldsLittle => _length is > 0 and < UncopiedMin;
 
     /// <summary>Records that the connection is lost. Thread safe.</summary>
-    public void MarkGone()
+    public void MarkAborted()
     {
-        _isGone = true;
+        _isAborted = true;
         Interlocked.MemoryBarrier();
-        _ = _gone?.CancelAsync();
+        _ = _aborted?.CancelAsync();
     }
 
     /// <summary>The bytes of the last response; empty unless the response is fully buffered.</summary>
-    public ReadOnlySpan<byte> LastAnswer => _answer < 0 ? default : _array.AsSpan(_answer.._length);
+    public ReadOnlySpan<byte> LastResponse => _responseStart < 0 ? default : _array.AsSpan(_responseStart.._length);
 
     /// <summary>Starts a response by writing its head.</summary>
     public void Begin(ResponseHead head, bool closes)
     {
         Reserve(head.SizeMax());
-        _answer = _length;
+        _responseStart = _length;
         _length += head.Write(_array.AsSpan(_length), closes);
         _isInPieces = head.ContentLength is null;
     }
@@ -100,7 +100,8 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     public void WriteShared(ReadOnlyMemory<byte> body)
     {
         SendUncopied();
-        if (tls is null && !_isInPieces && body.Length >= UncopiedMin && MemoryMarshal.TryGetArray(body, out _uncopied)) _answer = -1;
+        if (tls is null && !_isInPieces && body.Length >= UncopiedMin && MemoryMarshal.TryGetArray(body, out _uncopied))
+            _responseStart = -1;
         else Gather(body.Span);
     }
 
@@ -109,7 +110,7 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     {
         ArraySegment<byte> body = _uncopied;
         _uncopied = default;
-        if (IsGone) return;
+        if (IsAborted) return;
         int sent = body.Count == 0 ? SendNow(_array.AsSpan(0, _length)) : SendGatheredAnd(body);
         int gathered = Math.Min(sent, _length);
         _array.AsSpan(gathered.._length).CopyTo(_array);
@@ -119,10 +120,10 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     }
 
     /// <summary>Sends as much of a complete response as the socket accepts without blocking, and buffers the rest.</summary>
-    public void Repeat(ReadOnlySpan<byte> answer)
+    public void Repeat(ReadOnlySpan<byte> response)
     {
-        int sent = _length == 0 && !IsGone ? SendNow(answer) : 0;
-        Gather(answer[sent..]);
+        int sent = _length == 0 && !IsAborted ? SendNow(response) : 0;
+        Gather(response[sent..]);
     }
 
     public override void Advance(int bytes)
@@ -147,15 +148,15 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
     {
         EndPiece();
         SendUncopied();
-        if (_length == 0) return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsGone));
-        if (!IsGone)
+        if (_length == 0) return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsAborted));
+        if (!IsAborted)
         {
             int sent = SendNow(_array.AsSpan(0, _length));
-            if (!IsGone && sent < _length) return SendRestAsync(sent, cancellationToken);
+            if (!IsAborted && sent < _length) return SendRestAsync(sent, cancellationToken);
         }
 
         Release();
-        return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsGone));
+        return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsAborted));
     }
 
     public override void CancelPendingFlush()
@@ -201,8 +202,8 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
 
     private int Noted(int sent, SocketError error)
     {
-        _answer = -1;
-        if (error is not (SocketError.Success or SocketError.WouldBlock)) MarkGone();
+        _responseStart = -1;
+        if (error is not (SocketError.Success or SocketError.WouldBlock)) MarkAborted();
         return sent;
     }
 
@@ -219,18 +220,18 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
             while (sent < _length)
                 sent += await socket.SendAsync(_array.AsMemory(sent, _length - sent), SocketFlags.None, cancellation);
         }
-        catch (Exception gone) when (gone is SocketException or IOException or ObjectDisposedException)
+        catch (Exception ex) when (ex is SocketException or IOException or ObjectDisposedException)
         {
-            MarkGone();
+            MarkAborted();
         }
         finally
         {
             // A partial send cannot be retried.
-            if (sent < _length) MarkGone();
+            if (sent < _length) MarkAborted();
             Release();
         }
 
-        return new FlushResult(isCanceled: false, IsGone);
+        return new FlushResult(isCanceled: false, IsAborted);
     }
 
     private void SendUncopied()
@@ -289,7 +290,7 @@ internal sealed class ResponseWriter(Socket socket, Stream? tls = null) : PipeWr
         _length = 0;
         _uncopied = default;
         _piece = -1;
-        _answer = -1;
+        _responseStart = -1;
         if (_array.Length == 0) return;
         BufferPool.Shared.Return(_array);
         _array = [];

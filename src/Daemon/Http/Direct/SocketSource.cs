@@ -8,11 +8,11 @@ internal sealed class SocketSource(Socket socket, SocketPoller poller) : IReques
 {
     private readonly PolledSocket _polled = poller.Add(socket);
 
-    public CancellationToken Ended => _polled.Gone;
+    public CancellationToken Ended => _polled.Aborted;
 
     public ValueTask WaitAsync() => _polled.WaitAsync();
 
-    public bool TryReceive(Span<byte> room, out int count) => _polled.TryReceive(room, out count);
+    public bool TryReceive(Span<byte> buffer, out int count) => _polled.TryReceive(buffer, out count);
 
     public void ForgetListeners() => _polled.ForgetListeners();
 
@@ -22,7 +22,7 @@ internal sealed class SocketSource(Socket socket, SocketPoller poller) : IReques
         {
             socket.Shutdown(SocketShutdown.Receive);
         }
-        catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
+        catch (Exception ex) when (ex is SocketException or ObjectDisposedException)
         {
             // The connection is already closed.
         }

@@ -14,10 +14,10 @@ internal sealed class WakeBatch : IThreadPoolWorkItem
     private static WakeBatch? _ofThread;
 
     private readonly List<DirectWatch> _watches = [];
-    private readonly SharedResponse _answer = new();
+    private readonly SharedResponse _response = new();
 
     /// <summary>Where a query stores its response for sharing; null if the batch has no other queries.</summary>
-    public static SharedResponse? Answer => _ofThread is { _watches.Count: > 1 } woken ? woken._answer : null;
+    public static SharedResponse? Response => _ofThread is { _watches.Count: > 1 } woken ? woken._response : null;
 
     /// <summary>Returns false if the thread is not in a batch.</summary>
     public static bool TryAdd(DirectWatch watch)
@@ -32,20 +32,20 @@ internal sealed class WakeBatch : IThreadPoolWorkItem
     {
         for (int next = 0; next < _watches.Count;)
         {
-            _watches[next++].GoOn();
+            _watches[next++].Resume();
             int first = next;
-            while (next < _watches.Count && _watches[next].Fits(_answer)) next++;
+            while (next < _watches.Count && _watches[next].Fits(_response)) next++;
             Share(CollectionsMarshal.AsSpan(_watches)[first..next]);
         }
 
         _watches.Clear();
-        _answer.Forget();
+        _response.Forget();
     }
 
     private void Share(ReadOnlySpan<DirectWatch> watches)
     {
-        foreach (DirectWatch watch in watches) watch.Send(_answer);
-        foreach (DirectWatch watch in watches) watch.End(_answer);
-        foreach (DirectWatch watch in watches) watch.GoOn();
+        foreach (DirectWatch watch in watches) watch.Send(_response);
+        foreach (DirectWatch watch in watches) watch.End(_response);
+        foreach (DirectWatch watch in watches) watch.Resume();
     }
 }

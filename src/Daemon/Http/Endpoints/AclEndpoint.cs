@@ -32,10 +32,10 @@ internal static class AclEndpoint
     {
         var enabled = new RouteTable();
         Map(enabled, services, OpenAccess.Instance, primary: "");
-        foreach (Route route in enabled.Routes) routes.Add(route.Pattern, route.Methods, Refuse, route.Traits);
+        foreach (Route route in enabled.Routes) routes.Add(route.Pattern, route.Methods, Reject, route.Traits);
     }
 
-    private static ValueTask Refuse(HttpExchange exchange)
+    private static ValueTask Reject(HttpExchange exchange)
     {
         exchange.Text(StatusCodes.Status401Unauthorized, AccessErrors.Disabled);
         return default;

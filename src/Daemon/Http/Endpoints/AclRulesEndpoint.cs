@@ -19,8 +19,8 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
 {
     private const int QuestionsMax = 64;
 
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<AclAnswer>> s_writeAnswers =
-        JsonLists.Writer<AclAnswer>(RecordJson.Write);
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<AccessCheckResult>> s_writeResults =
+        JsonLists.Writer<AccessCheckResult>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
@@ -32,16 +32,16 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
     private async ValueTask TranslateAsync(HttpExchange exchange)
     {
         ResolvedToken caller = await tokens.ResolveAsync(exchange.Token());
-        string? refused = caller.Error ?? (caller.Authorizer.MayRead(AccessResource.Acl) ? null : AccessErrors.PermissionDenied);
-        if (refused is not null)
+        string? rejection = caller.Error ?? (caller.Authorizer.MayRead(AccessResource.Acl) ? null : AccessErrors.PermissionDenied);
+        if (rejection is not null)
         {
-            exchange.Error(refused);
+            exchange.Error(rejection);
             return;
         }
 
         string rules = Encoding.UTF8.GetString((await exchange.ReadBodyAsync()).Span);
-        if (!RuleTranslator.TryTranslate(rules, out string translated, out string fault)) exchange.BadRequest(fault);
-        else Answer(exchange, translated);
+        if (!RuleTranslator.TryTranslate(rules, out string translated, out string error)) exchange.BadRequest(error);
+        else Respond(exchange, translated);
     }
 
     private async ValueTask TranslateTokenAsync(HttpExchange exchange)
@@ -55,12 +55,12 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
         if (result.Error is { } error) exchange.Error(error);
         else if (result.Value.Token is not { } token) exchange.Error(AccessErrors.NotFound);
         else if (token.Rules.Length == 0) exchange.Error("The specified token does not have any rules set");
-        else if (!RuleTranslator.TryTranslate(token.Rules, out string translated, out string fault))
-            exchange.Error("Failed to parse legacy rules: " + fault);
-        else Answer(exchange, translated);
+        else if (!RuleTranslator.TryTranslate(token.Rules, out string translated, out string problem))
+            exchange.Error("Failed to parse legacy rules: " + problem);
+        else Respond(exchange, translated);
     }
 
-    private static void Answer(HttpExchange exchange, string rules)
+    private static void Respond(HttpExchange exchange, string rules)
     {
         if (rules.Length == 0) exchange.Empty();
         else exchange.Text(StatusCodes.Status200OK, rules);
@@ -68,36 +68,36 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
 
     private async ValueTask AuthorizeAsync(HttpExchange exchange)
     {
-        if (!TryRead(await exchange.ReadBodyAsync(), out IReadOnlyList<AclQuestion> questions, out string error))
+        if (!TryRead(await exchange.ReadBodyAsync(), out IReadOnlyList<AccessCheck> checks, out string error))
         {
             exchange.BadRequest("Failed to decode request body: " + error);
             return;
         }
 
-        if (questions.Count > QuestionsMax)
+        if (checks.Count > QuestionsMax)
         {
             exchange.BadRequest($"Refusing to process more than {QuestionsMax} authorizations at once");
             return;
         }
 
-        IReadOnlyList<AclAnswer> answers = [];
+        IReadOnlyList<AccessCheckResult> results = [];
         string datacenter = exchange.Datacenter();
         bool isElsewhere = datacenter.Length > 0 && datacenter != exchange.Options.Datacenter;
-        if (questions.Count > 0 && isElsewhere)
+        if (checks.Count > 0 && isElsewhere)
         {
             // Only the target datacenter's servers can resolve its local tokens.
-            var request = new AclQuestionsRequest
+            var request = new AccessChecksRequest
             {
                 Datacenter = datacenter,
                 Token = exchange.Token(),
                 AllowStale = true,
-                Requests = questions,
+                Requests = checks,
             };
-            exchange.Respond(await services.CallAsync(AclTokenMethods.Authorize, request), s_writeAnswers);
+            exchange.Respond(await services.CallAsync(AclTokenMethods.Authorize, request), s_writeResults);
             return;
         }
 
-        if (questions.Count > 0)
+        if (checks.Count > 0)
         {
             ResolvedToken caller = await tokens.ResolveAsync(exchange.Token());
             if (caller.Error is { } unknown)
@@ -106,19 +106,19 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
                 return;
             }
 
-            if (AclQuestions.Answer(caller.Authorizer, questions, out answers) is { } fault)
+            if (AccessChecks.Evaluate(caller.Authorizer, checks, out results) is { } problem)
             {
-                exchange.BadRequest(fault);
+                exchange.BadRequest(problem);
                 return;
             }
         }
 
-        exchange.Json(answers, s_writeAnswers);
+        exchange.Json(results, s_writeResults);
     }
 
-    private static bool TryRead(ReadOnlyMemory<byte> body, out IReadOnlyList<AclQuestion> questions, out string error)
+    private static bool TryRead(ReadOnlyMemory<byte> body, out IReadOnlyList<AccessCheck> checks, out string error)
     {
-        questions = [];
+        checks = [];
         if (!JsonInput.TryParse(body, out JsonElement root, out error)) return false;
         if (root.ValueKind is not (JsonValueKind.Array or JsonValueKind.Null))
         {
@@ -126,17 +126,17 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
             return false;
         }
 
-        var read = new List<AclQuestion>();
+        var read = new List<AccessCheck>();
         foreach (JsonElement item in root.ValueKind == JsonValueKind.Null ? [] : root.EnumerateArray().ToArray())
         {
             var fields = new JsonFields(item, "structs.ACLAuthorizationRequest");
-            read.Add(RecordInput.AclQuestion(fields));
-            if (fields.Finish() is not { } fault) continue;
-            error = fault;
+            read.Add(RecordInput.AccessCheck(fields));
+            if (fields.Finish() is not { } problem) continue;
+            error = problem;
             return false;
         }
 
-        questions = read;
+        checks = read;
         return true;
     }
 }

@@ -15,7 +15,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     : AclObjectEndpoint(services, "/v1/acl/token", "/v1/acl/tokens", "token")
 {
     private const string Clone = "/clone";
-    private const string DecodeFault = "Token decoding failed";
+    private const string DecodeError = "Token decoding failed";
     private const string TypeName = "structs.ACLToken";
 
     private readonly ReadRoute<TokenGetRequest, TokenResponse> _read = ReadRoute.Create(
@@ -101,9 +101,9 @@ internal sealed class AclTokenEndpoint(RpcServices services)
 
             JsonFields fields = new JsonFields(root, "structs.ACLInitialTokenBootstrapRequest").Lenient();
             request.BootstrapSecret = fields.String("BootstrapSecret");
-            if (fields.Finish() is { } fault)
+            if (fields.Finish() is { } problem)
             {
-                exchange.BadRequest("Request decode failed: " + fault);
+                exchange.BadRequest("Request decode failed: " + problem);
                 return;
             }
         }
@@ -112,7 +112,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         if (AclTokenMethods.IsBootstrapDone(result.Error ?? ""))
             exchange.Error($"{AccessErrors.PermissionDenied}: {result.Error}");
         else if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json(new BootstrapAnswer { Id = result.Value.SecretId, Token = result.Value }, RecordJson.Write);
+        else exchange.Json(new BootstrapResponse { Id = result.Value.SecretId, Token = result.Value }, RecordJson.Write);
     }
 
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
@@ -124,7 +124,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         }
 
         if (exchange.RejectsNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken);
         if (!isRead || RejectsTemplatedPolicies(exchange, token.TemplatedPolicies)) return;
         if (id is not null && token.AccessorId.Length > 0 && token.AccessorId != id)
         {
@@ -140,7 +140,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private async ValueTask CloneAsync(HttpExchange exchange, string accessor)
     {
         if (exchange.RejectsNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeError, TypeName, RecordInput.AclToken);
         if (!isRead) return;
         TokenSetRequest request = Request(exchange, token with { AccessorId = accessor }, create: false);
         exchange.RespondAcl(await Services.WriteAsync(exchange, AclTokenMethods.Clone, request), RecordJson.Write);

@@ -11,23 +11,23 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The agent's local checks: <c>/v1/agent/check…</c>.</summary>
-internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization rights)
+internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization authorization)
 {
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/checks", "GET", rights.Asks(ListAsync));
+        routes.Add("/v1/agent/checks", "GET", authorization.WithAuthorizer(ListAsync));
         routes.Add(
-            "/v1/agent/check/register", "PUT", rights.Asks(RegisterAsync),
+            "/v1/agent/check/register", "PUT", authorization.WithAuthorizer(RegisterAsync),
             new() { BodyPermission = [AccessResource.Node, AccessResource.Service] });
         routes.Add(
-            "/v1/agent/check/deregister/", "PUT", rights.Asks(DeregisterAsync),
+            "/v1/agent/check/deregister/", "PUT", authorization.WithAuthorizer(DeregisterAsync),
             new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("deregister", "check") });
         var update = new RouteTraits { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("update", "check") };
         routes.Add("/v1/agent/check/pass/", "PUT", Reports(CheckStatus.Passing), update);
         routes.Add("/v1/agent/check/warn/", "PUT", Reports(CheckStatus.Warning), update);
         routes.Add("/v1/agent/check/fail/", "PUT", Reports(CheckStatus.Critical), update);
         routes.Add(
-            "/v1/agent/check/update/", "PUT", rights.Asks(UpdateAsync),
+            "/v1/agent/check/update/", "PUT", authorization.WithAuthorizer(UpdateAsync),
             update with { BodyPermission = [AccessResource.Node, AccessResource.Service] });
     }
 
@@ -81,37 +81,37 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
             return;
         }
 
-        string? fault = check!.Name.Length == 0 ? "Missing check name"
+        string? problem = check!.Name.Length == 0 ? "Missing check name"
             : check.Status.Length > 0 && !AgentRequests.IsStatus(check.Status) ? "Bad check status"
-            : AgentRequests.CheckFault(check);
-        if (fault is not null)
+            : AgentRequests.ValidateCheck(check);
+        if (problem is not null)
         {
-            exchange.Text(StatusCodes.Status400BadRequest, fault);
+            exchange.Text(StatusCodes.Status400BadRequest, problem);
             return;
         }
 
         string checkId = check.CheckId.Length > 0 ? check.CheckId : check.Name;
         exchange.Audit?.Add("register", "check", checkId);
-        string? refusal = await agent.Changes.RunAsync(() =>
-            LocalEntryAuthorization.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
+        string? rejection = await agent.Changes.RunAsync(() =>
+            LocalEntryAuthorization.AuthorizeCheck(caller, checkId, check.ServiceId, agent.State)
             ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));
-        if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        if (exchange.Options.ApiVersion.ReportsUnknownLocalIds && refusal == LocalAgent.DescribeMissingService(check.ServiceId))
-            exchange.NotFound(refusal);
-        else exchange.Finish(refusal);
+        if (rejection is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        if (exchange.Options.ApiVersion.ReportsUnknownLocalIds && rejection == LocalAgent.DescribeMissingService(check.ServiceId))
+            exchange.NotFound(rejection);
+        else exchange.Finish(rejection);
     }
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RejectsNamespace() || await exchange.RejectsUnknownCheckAsync(agent)) return;
-        string? fault = await agent.Changes.RunAsync(
-            () => LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
+        string? error = await agent.Changes.RunAsync(
+            () => LocalEntryAuthorization.AuthorizeCheckChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveCheck(exchange.Argument));
-        if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(fault);
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        exchange.Finish(error);
     }
 
-    private HttpHandler Reports(string status) => rights.Asks((exchange, caller) =>
+    private HttpHandler Reports(string status) => authorization.WithAuthorizer((exchange, caller) =>
         exchange.RejectsNamespace() ? default : SetAsync(exchange, caller, status, exchange.Query.Get("note") ?? ""));
 
     private async ValueTask UpdateAsync(HttpExchange exchange, Authorizer caller)
@@ -138,10 +138,10 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
         // A new status runs the health watchers and starts a catalog write. A heartbeat that repeats the status does neither.
         if (agent.State.Check(exchange.Argument)?.Status != status) await ConnectionThread.LeaveAsync();
         if (await exchange.RejectsUnknownCheckAsync(agent)) return;
-        string? fault = LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
+        string? error = LocalEntryAuthorization.AuthorizeCheckChange(caller, exchange.Argument, agent.State)
             ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
-        if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(fault);
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        exchange.Finish(error);
     }
 
     private static CheckUpdate Decode(JsonFields fields) => new(fields.String("Status"), fields.String("Output"));

@@ -9,16 +9,16 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Registers the endpoints under <c>/v1/agent/</c>.</summary>
 internal sealed class AgentEndpoint(
     LocalAgent agent, TokenStore tokens, IAgentControl control, Func<AgentConfig> config, MetricsRegistry metrics, AgentLogging logging,
-    AgentAuthorization rights, TimeProvider time)
+    AgentAuthorization authorization, TimeProvider time)
 {
     public void Map(RouteTable routes)
     {
         string datacenter = config().Node.Datacenter;
-        new AgentNodeEndpoint(agent, control, config, rights).Map(routes);
-        new AgentTokenEndpoint(tokens, () => config().Acl.Enabled, rights, logging.CreateLogger("agent")).Map(routes);
-        new AgentServicesEndpoint(agent, datacenter, time, rights).Map(routes);
-        new AgentChecksEndpoint(agent, rights).Map(routes);
-        new AgentHealthEndpoint(agent, datacenter, rights).Map(routes);
-        new AgentTelemetryEndpoint(metrics, logging, rights, time, logging.CreateLogger("agent")).Map(routes);
+        new AgentNodeEndpoint(agent, control, config, authorization).Map(routes);
+        new AgentTokenEndpoint(tokens, () => config().Acl.Enabled, authorization, logging.CreateLogger("agent")).Map(routes);
+        new AgentServicesEndpoint(agent, datacenter, time, authorization).Map(routes);
+        new AgentChecksEndpoint(agent, authorization).Map(routes);
+        new AgentHealthEndpoint(agent, datacenter, authorization).Map(routes);
+        new AgentTelemetryEndpoint(metrics, logging, authorization, time, logging.CreateLogger("agent")).Map(routes);
     }
 }

@@ -8,14 +8,16 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Reports the health of the agent's local services as an HTTP status code, for load balancers.</summary>
-internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, AgentAuthorization rights)
+internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, AgentAuthorization authorization)
 {
     private const string PlainText = "text/plain";
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/health/service/id/", "GET", rights.Asks(ReadByIdAsync), new() { Argument = PathArgument.CatalogId });
-        routes.Add("/v1/agent/health/service/name/", "GET", rights.Asks(ReadByNameAsync), new() { Argument = PathArgument.Service });
+        routes.Add("/v1/agent/health/service/id/", "GET", authorization.WithAuthorizer(ReadByIdAsync),
+            new() { Argument = PathArgument.CatalogId });
+        routes.Add("/v1/agent/health/service/name/", "GET", authorization.WithAuthorizer(ReadByNameAsync),
+            new() { Argument = PathArgument.Service });
     }
 
     private ValueTask ReadByIdAsync(HttpExchange exchange, Authorizer caller)
@@ -39,7 +41,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         }
 
         if (!caller.MayRead(AccessResource.Service, service.Service)) return DenyAsync(exchange, service.Service);
-        ServiceHealth health = HealthOf(
+        ServiceHealth health = GetHealth(
             service, [.. agent.State.Checks().Where(check => check.ServiceId.Length == 0 || check.ServiceId == service.Id)]);
         exchange.SetHeader("X-Consul-Reason", health.Status);
         if (WantsText(exchange)) exchange.Text(health.Code, health.Status, PlainText);
@@ -48,7 +50,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
     }
 
     private async ValueTask DenyAsync(HttpExchange exchange, string service) =>
-        exchange.Error(await rights.ExplainServiceDenialAsync(exchange.Token(), service));
+        exchange.Error(await authorization.ExplainServiceDenialAsync(exchange.Token(), service));
 
     private async ValueTask ReadByNameAsync(HttpExchange exchange, Authorizer caller)
     {
@@ -68,7 +70,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
 
         NodeService[] services = [.. agent.State.Services().Where(service => service.Service == name)];
         if (services.Length >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        ServiceHealth[] all = HealthOf(services);
+        ServiceHealth[] all = GetHealth(services);
         int code = all.Length == 0 ? StatusCodes.Status404NotFound : all.Max(static health => health.Code);
         string reason = all.FirstOrDefault(health => health.Code == code)?.Status ?? $"ServiceName {name} Not Found";
         exchange.SetHeader("X-Consul-Reason", reason);
@@ -91,17 +93,17 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         || exchange.RequestHeaders.Accept.ToString().StartsWith(PlainText, StringComparison.Ordinal);
 
     /// <summary>Computes the health of each instance in a single pass over the agent's checks.</summary>
-    private ServiceHealth[] HealthOf(NodeService[] services)
+    private ServiceHealth[] GetHealth(NodeService[] services)
     {
         if (services.Length == 0) return [];
         ILookup<string, HealthCheck> checks = agent.State.Checks().ToLookup(static check => check.ServiceId, StringComparer.Ordinal);
         HealthCheck[] ofNode = [.. checks[""]];
-        return [.. services.Select(service => HealthOf(service, [.. ofNode, .. checks[service.Id]]))];
+        return [.. services.Select(service => GetHealth(service, [.. ofNode, .. checks[service.Id]]))];
     }
 
     /// <param name="service">The instance.</param>
     /// <param name="checks">The node checks and the instance's service checks.</param>
-    private static ServiceHealth HealthOf(NodeService service, HealthCheck[] checks)
+    private static ServiceHealth GetHealth(NodeService service, HealthCheck[] checks)
     {
         string status = Aggregate(checks);
         int code = status switch

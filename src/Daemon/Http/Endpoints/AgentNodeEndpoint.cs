@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Endpoints for the agent itself: <c>/v1/agent/self</c>, members, maintenance and lifecycle.</summary>
 /// <param name="config">Returns the current configuration, which a reload replaces.</param>
-internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control, Func<AgentConfig> config, AgentAuthorization rights)
+internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control, Func<AgentConfig> config, AgentAuthorization authorization)
 {
     private const string AllSegments = "_all";
 
@@ -26,18 +26,18 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/self", "GET", rights.Reads(AccessResource.Agent, SelfAsync));
-        routes.Add("/v1/agent/members", "GET", rights.Asks(MembersAsync));
-        routes.Add("/v1/agent/maintenance", "PUT", rights.Writes(AccessResource.Node, MaintainAsync));
-        routes.Add("/v1/agent/reload", "PUT", rights.Writes(AccessResource.Agent, ReloadAsync));
-        routes.Add("/v1/agent/leave", "PUT", rights.Writes(AccessResource.Agent, LeaveAsync));
+        routes.Add("/v1/agent/self", "GET", authorization.Reads(AccessResource.Agent, SelfAsync));
+        routes.Add("/v1/agent/members", "GET", authorization.WithAuthorizer(MembersAsync));
+        routes.Add("/v1/agent/maintenance", "PUT", authorization.Writes(AccessResource.Node, MaintainAsync));
+        routes.Add("/v1/agent/reload", "PUT", authorization.Writes(AccessResource.Agent, ReloadAsync));
+        routes.Add("/v1/agent/leave", "PUT", authorization.Writes(AccessResource.Agent, LeaveAsync));
         routes.Add(
-            "/v1/agent/join/", "PUT", rights.Writes(AccessResource.Agent, JoinAsync),
+            "/v1/agent/join/", "PUT", authorization.Writes(AccessResource.Agent, JoinAsync),
             new() { Audit = static (log, exchange) => log.Add("join", "address", Secrets.RedactJoinAddress(exchange.Argument)) });
         routes.Add(
-            "/v1/agent/force-leave/", "PUT", rights.Writes(AccessResource.Operator, ForceLeaveAsync),
+            "/v1/agent/force-leave/", "PUT", authorization.Writes(AccessResource.Operator, ForceLeaveAsync),
             new() { Argument = PathArgument.Node, Audit = HttpAudit.NameArgument("force-leave", "node") });
-        routes.Add("/v1/agent/host", "GET", rights.Reads(AccessResource.Operator, HostAsync));
+        routes.Add("/v1/agent/host", "GET", authorization.Reads(AccessResource.Operator, HostAsync));
         routes.Add("/v1/agent/version", "GET", VersionAsync, new() { BlockedWith = [] });
     }
 
@@ -45,9 +45,9 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     {
         await ConnectionThread.LeaveAsync();
         IReadOnlyList<StatGroup> stats = await AgentStats.AllAsync(agent, control, config().ApiVersion);
-        CoordinatePoint? place = config().Node.DisableCoordinates ? null : await control.PlaceAsync();
+        CoordinatePoint? coordinate = config().Node.DisableCoordinates ? null : await control.GetCoordinateAsync();
         AgentConfig current = config();
-        exchange.Json((agent, control, stats, place, config: current, debugConfig: _debugConfig), static (writer, value) =>
+        exchange.Json((agent, control, stats, coordinate, config: current, debugConfig: _debugConfig), static (writer, value) =>
         {
             AgentConfig config = value.config;
             writer.WriteStartObject();
@@ -64,7 +64,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             writer.WritePropertyName("DebugConfig");
             value.debugConfig.Write(writer, config, ReportedPorts(config, value.control.GrpcPorts));
             writer.WritePropertyName("Coord");
-            if (value.place is { } place) RecordJson.Write(writer, place);
+            if (value.coordinate is { } point) RecordJson.Write(writer, point);
             else writer.WriteNullValue();
             writer.WritePropertyName("Member");
             Write(writer, value.control.Lan.Local);
@@ -138,9 +138,9 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         }
 
         string filter = exchange.Query.Get("filter") ?? "";
-        if (!FilterExpression.TryCompile(filter, ListSelectors.Member, out Predicate<Member>? test, out string fault))
+        if (!FilterExpression.TryCompile(filter, ListSelectors.Member, out Predicate<Member>? test, out string error))
         {
-            exchange.Error(fault);
+            exchange.Error(error);
             return;
         }
 
@@ -158,11 +158,11 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     private async ValueTask MaintainAsync(HttpExchange exchange)
     {
         if (!exchange.TryReadEnable(out bool enable)) return;
-        string? fault = await agent.Changes.RunAsync(() => enable
+        string? error = await agent.Changes.RunAsync(() => enable
             ? agent.EnableNodeMaintenance(exchange.Query.Get("reason") ?? "", exchange.Token())
             : agent.DisableNodeMaintenance());
-        if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(fault);
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        exchange.Finish(error);
     }
 
     private async ValueTask ReloadAsync(HttpExchange exchange)

@@ -8,10 +8,10 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal static class AgentRequests
 {
     /// <summary>Completes a write request with the error, or with an empty response if there is none.</summary>
-    public static void Finish(this HttpExchange exchange, string? fault)
+    public static void Finish(this HttpExchange exchange, string? error)
     {
-        if (fault is null) exchange.Empty();
-        else exchange.Error(fault);
+        if (error is null) exchange.Empty();
+        else exchange.Error(error);
     }
 
     /// <summary>Parses <c>?enable</c> for the maintenance endpoints. Returns false if an error response has been set.</summary>
@@ -38,8 +38,8 @@ internal static class AgentRequests
     }
 
     /// <summary>Validates a check definition in a registration. Returns the error, or null.</summary>
-    public static string? CheckFault(CheckType check) =>
-        Checks.CheckKinds.Validate(check) is { } fault ? $"Invalid check: {fault}" : null;
+    public static string? ValidateCheck(CheckType check) =>
+        Checks.CheckKinds.Validate(check) is { } error ? $"Invalid check: {error}" : null;
 
     public static bool IsStatus(string status) => status is "passing" or "warning" or "critical";
 }

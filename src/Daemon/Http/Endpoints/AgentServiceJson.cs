@@ -9,5 +9,5 @@ internal static class AgentServiceJson
 {
     /// <param name="contentHash">Omitted from the output if empty.</param>
     public static void Write(Utf8JsonWriter writer, NodeService service, string datacenter, string contentHash = "") =>
-        RecordJson.Write(writer, AgentService.Of(service, datacenter, contentHash), JsonForm.Api);
+        RecordJson.Write(writer, AgentService.From(service, datacenter, contentHash), JsonForm.Api);
 }

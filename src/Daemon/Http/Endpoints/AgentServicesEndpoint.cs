@@ -14,22 +14,23 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The agent's local services: <c>/v1/agent/service…</c>.</summary>
-internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization rights)
+internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization authorization)
 {
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/services", "GET", rights.Asks(ListAsync));
+        routes.Add("/v1/agent/services", "GET", authorization.WithAuthorizer(ListAsync));
         routes.Add(
-            "/v1/agent/service/", "GET", rights.Asks(new AgentServiceRead(agent, datacenter, time, rights).CreateHandler()),
+            "/v1/agent/service/", "GET",
+            authorization.WithAuthorizer(new AgentServiceRead(agent, datacenter, time, authorization).CreateHandler()),
             new() { Argument = PathArgument.CatalogId });
         routes.Add(
-            "/v1/agent/service/register", "PUT", rights.Asks(RegisterAsync),
+            "/v1/agent/service/register", "PUT", authorization.WithAuthorizer(RegisterAsync),
             new() { BodyPermission = [AccessResource.Node, AccessResource.Service] });
         routes.Add(
-            "/v1/agent/service/deregister/", "PUT", rights.Asks(DeregisterAsync),
+            "/v1/agent/service/deregister/", "PUT", authorization.WithAuthorizer(DeregisterAsync),
             new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("deregister", "service") });
         routes.Add(
-            "/v1/agent/service/maintenance/", "PUT", rights.Asks(MaintainAsync),
+            "/v1/agent/service/maintenance/", "PUT", authorization.WithAuthorizer(MaintainAsync),
             new() { Argument = PathArgument.CatalogId, Audit = HttpAudit.NameArgument("maintenance", "service") });
     }
 
@@ -78,54 +79,54 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         }
 
         exchange.Audit?.Add("register", "service", definition.Id.Length > 0 ? definition.Id : definition.Name);
-        if (Fault(definition) is { } fault)
+        if (Validate(definition) is { } problem)
         {
-            exchange.Text(StatusCodes.Status400BadRequest, fault);
+            exchange.Text(StatusCodes.Status400BadRequest, problem);
             return;
         }
 
-        if (await RefuseAsync(exchange, definition, caller) is { } missing)
+        if (await AuthorizeAsync(exchange, definition, caller) is { } missing)
         {
             exchange.Error(missing);
             return;
         }
 
-        if (await agent.AskSettingsAsync(definition, exchange.Token()) is { } unknown)
+        if (await agent.FetchSettingsAsync(definition, exchange.Token()) is { } unknown)
         {
             exchange.Error(unknown);
             return;
         }
 
         bool replace = exchange.Query.Get("replace-existing-checks") is "" or "true";
-        DefinitionFault? refusal = await agent.Changes.RunAsync(
+        DefinitionError? rejection = await agent.Changes.RunAsync(
             () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));
-        if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        if (refusal is { IsOfSidecar: true }) exchange.BadRequestOrLegacyError($"Invalid SidecarService: {refusal.Text}");
-        else exchange.Finish(refusal?.Text);
+        if (rejection is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        if (rejection is { IsOfSidecar: true }) exchange.BadRequestOrLegacyError($"Invalid SidecarService: {rejection.Text}");
+        else exchange.Finish(rejection?.Text);
     }
 
     /// <summary>
     /// Checks that the caller may register the service, and that the sidecar's token may register the sidecar. Returns the error, or null.
     /// </summary>
-    private async ValueTask<string?> RefuseAsync(HttpExchange exchange, ServiceDefinition definition, Authorizer caller)
+    private async ValueTask<string?> AuthorizeAsync(HttpExchange exchange, ServiceDefinition definition, Authorizer caller)
     {
-        if (!rights.AreAsked) return null;
+        if (!authorization.IsEnabled) return null;
         NodeService service = ServiceConversion.ToService(definition);
         if (service.Id.Length == 0) service = service with { Id = service.Service };
-        if (LocalEntryAuthorization.RefuseService(caller, service, agent.State) is { } refused) return refused;
-        if (SidecarRegistration.WhoOf(definition, exchange.Token()) is not var (sidecar, token)) return null;
-        ResolvedToken its = await rights.OfAsync(token);
-        return its.Error ?? LocalEntryAuthorization.RefuseService(its.Authorizer, sidecar, agent.State);
+        if (LocalEntryAuthorization.AuthorizeService(caller, service, agent.State) is { } rejection) return rejection;
+        if (SidecarRegistration.GetIdentity(definition, exchange.Token()) is not var (sidecar, token)) return null;
+        ResolvedToken its = await authorization.ResolveAsync(token);
+        return its.Error ?? LocalEntryAuthorization.AuthorizeService(its.Authorizer, sidecar, agent.State);
     }
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RejectsNamespace() || await exchange.RejectsUnknownServiceAsync(agent)) return;
-        string? fault = await agent.Changes.RunAsync(
-            () => LocalEntryAuthorization.RefuseServiceChange(caller, exchange.Argument, agent.State)
+        string? error = await agent.Changes.RunAsync(
+            () => LocalEntryAuthorization.AuthorizeServiceChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveService(exchange.Argument));
-        if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(fault);
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        exchange.Finish(error);
     }
 
     private async ValueTask MaintainAsync(HttpExchange exchange, Authorizer caller)
@@ -139,9 +140,9 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
 
         if (!exchange.TryReadEnable(out bool enable) || exchange.RejectsNamespace()) return;
         if (await exchange.RejectsUnknownServiceAsync(agent)) return;
-        if (LocalEntryAuthorization.RefuseServiceChange(caller, id, agent.State) is { } refused)
+        if (LocalEntryAuthorization.AuthorizeServiceChange(caller, id, agent.State) is { } rejection)
         {
-            exchange.Error(refused);
+            exchange.Error(rejection);
             return;
         }
 
@@ -151,11 +152,11 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
             return;
         }
 
-        string? fault = await agent.Changes.RunAsync(() => enable
+        string? error = await agent.Changes.RunAsync(() => enable
             ? agent.EnableServiceMaintenance(id, exchange.Query.Get("reason") ?? "", exchange.Token())
             : agent.DisableServiceMaintenance(id));
-        if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        exchange.Finish(fault);
+        if (error is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
+        exchange.Finish(error);
     }
 
     private static bool TryDecode(ReadOnlyMemory<byte> body, out ServiceDefinition? definition, out string error)
@@ -168,16 +169,16 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         return error.Length == 0;
     }
 
-    private static string? Fault(ServiceDefinition definition)
+    private static string? Validate(ServiceDefinition definition)
     {
         if (definition.Name.Length == 0) return "Missing service name";
-        if (ServiceAddress.Fault(definition.Address) is { } address) return address;
-        if (DefinitionRules.WeightsFault(definition.Weights) is { } weights) return $"Invalid Weights: {weights}";
+        if (ServiceAddress.Validate(definition.Address) is { } address) return address;
+        if (DefinitionRules.FindWeightsError(definition.Weights) is { } weights) return $"Invalid Weights: {weights}";
         if (ServiceMeta.Check(definition.Kind, definition.Meta) is { } meta) return $"Invalid Service Meta: {meta}";
         if (ServiceKindRules.Check(ServiceConversion.ToServiceWithSidecar(definition)) is { } mesh) return mesh;
         foreach (CheckType check in definition.AllChecks)
         {
-            if (AgentRequests.CheckFault(check) is { } fault) return fault;
+            if (AgentRequests.ValidateCheck(check) is { } error) return error;
             if (check.Status.Length > 0 && !AgentRequests.IsStatus(check.Status))
             {
                 return "Status for checks must 'passing', 'warning', 'critical'";

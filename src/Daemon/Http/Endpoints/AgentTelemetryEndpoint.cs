@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Agent telemetry: <c>/v1/agent/metrics</c>, its stream, and the log stream <c>/v1/agent/monitor</c>.</summary>
 internal sealed class AgentTelemetryEndpoint(
-    MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, TimeProvider time, ILogger logger)
+    MetricsRegistry metrics, AgentLogging logging, AgentAuthorization authorization, TimeProvider time, ILogger logger)
 {
     private const string PrometheusDisabled = "Prometheus is not enabled since its retention time is not positive. "
         + "Add telemetry { prometheus_retention_time = \"60s\" disable_hostname = true } to the agent's configuration and restart it.";
@@ -23,11 +23,11 @@ internal sealed class AgentTelemetryEndpoint(
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/agent/metrics", "GET", rights.Reads(AccessResource.Agent, MetricsAsync));
+        routes.Add("/v1/agent/metrics", "GET", authorization.Reads(AccessResource.Agent, MetricsAsync));
         routes.Add(
-            "/v1/agent/metrics/stream", "GET", rights.Reads(AccessResource.Agent, StreamMetricsAsync),
+            "/v1/agent/metrics/stream", "GET", authorization.Reads(AccessResource.Agent, StreamMetricsAsync),
             new() { BlockedWith = ["/v1/agent/metrics"] });
-        routes.Add("/v1/agent/monitor", "GET", rights.Reads(AccessResource.Agent, MonitorAsync));
+        routes.Add("/v1/agent/monitor", "GET", authorization.Reads(AccessResource.Agent, MonitorAsync));
     }
 
     private ValueTask MetricsAsync(HttpExchange exchange)
@@ -59,20 +59,20 @@ internal sealed class AgentTelemetryEndpoint(
     /// <summary>Sends one line of JSON for each interval that completes, until the client disconnects or loses its permission.</summary>
     private async ValueTask StreamMetricsAsync(HttpExchange exchange)
     {
-        CancellationToken gone = exchange.Aborted;
+        CancellationToken aborted = exchange.Aborted;
         long sent = metrics.CurrentInterval;
         try
         {
             exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, HttpExchange.JsonContentType);
-            await stream.FlushAsync(gone);
+            await stream.FlushAsync(aborted);
             using var timer = new PeriodicTimer(s_reauthorizeInterval, time);
-            while (await timer.WaitForNextTickAsync(gone) && await IsStillAuthorizedAsync(exchange))
+            while (await timer.WaitForNextTickAsync(aborted) && await IsStillAuthorizedAsync(exchange))
             {
                 if (metrics.CurrentInterval == sent) continue;
                 sent = metrics.CurrentInterval;
-                await stream.WriteAsync(FormatLine(metrics.LastInterval()), gone);
-                await stream.FlushAsync(gone);
+                await stream.WriteAsync(FormatLine(metrics.LastInterval()), aborted);
+                await stream.FlushAsync(aborted);
             }
         }
         catch (Exception ex) when (ex is OperationCanceledException or IOException)
@@ -91,8 +91,8 @@ internal sealed class AgentTelemetryEndpoint(
 
     private async ValueTask<bool> IsStillAuthorizedAsync(HttpExchange exchange)
     {
-        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange.Token(), earlier: Authorizer.AllowAll);
-        return error is null && current.MayRead(AccessResource.Agent, rights.Node);
+        (string? error, Authorizer current) = await authorization.ReauthorizeAsync(exchange.Token(), earlier: Authorizer.AllowAll);
+        return error is null && current.MayRead(AccessResource.Agent, authorization.Node);
     }
 
     private async ValueTask MonitorAsync(HttpExchange exchange)
@@ -104,15 +104,15 @@ internal sealed class AgentTelemetryEndpoint(
             return;
         }
 
-        CancellationToken gone = exchange.Aborted;
+        CancellationToken aborted = exchange.Aborted;
         using LogSubscription subscription = logging.Subscribe(level, exchange.Query.Has("logjson"));
         try
         {
             exchange.DisableProxyBuffering();
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, contentType: null);
-            await stream.FlushAsync(gone);
+            await stream.FlushAsync(aborted);
             long authorizedAt = time.GetTimestamp();
-            while (await subscription.Lines.WaitToReadAsync(gone))
+            while (await subscription.Lines.WaitToReadAsync(aborted))
             {
                 if (time.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
                 {
@@ -120,11 +120,11 @@ internal sealed class AgentTelemetryEndpoint(
                     authorizedAt = time.GetTimestamp();
                 }
 
-                while (subscription.Lines.TryRead(out byte[]? line)) await stream.WriteAsync(line, gone);
-                await stream.FlushAsync(gone);
+                while (subscription.Lines.TryRead(out byte[]? line)) await stream.WriteAsync(line, aborted);
+                await stream.FlushAsync(aborted);
             }
         }
-        catch (Exception fault) when (fault is OperationCanceledException or IOException)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException)
         {
             // The client disconnected.
         }

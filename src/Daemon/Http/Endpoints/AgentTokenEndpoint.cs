@@ -12,10 +12,10 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/agent/token/</c>: updates the agent's ACL tokens at runtime.</summary>
 /// <param name="isControlled">Returns whether ACLs are enabled. Tokens cannot be set otherwise.</param>
-internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentAuthorization rights, ILogger logger)
+internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentAuthorization authorization, ILogger logger)
 {
     public void Map(RouteTable routes) => routes.Add(
-        "/v1/agent/token/", "PUT", rights.Writes(AccessResource.Agent, SetAsync),
+        "/v1/agent/token/", "PUT", authorization.Writes(AccessResource.Agent, SetAsync),
         new() { Argument = PathArgument.Secret, Audit = AuditKind });
 
     /// <summary>A rejected request may have the secret in place of the token's kind.</summary>
@@ -43,9 +43,9 @@ internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControl
         }
         else
         {
-            string? fault = await tokens.SetAsync(kind, token);
-            if (fault is null) TokenLog.Updated(logger, name);
-            exchange.Finish(fault);
+            string? problem = await tokens.SetAsync(kind, token);
+            if (problem is null) TokenLog.Updated(logger, name);
+            exchange.Finish(problem);
         }
     }
 

@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>
 /// <c>/v1/agent/top</c>: counts requests for a few seconds. The report contains no secrets, and only names that the caller may read.
 /// </summary>
-internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization rights)
+internal sealed class AgentTopEndpoint(RequestSampler sampler, AgentAuthorization authorization)
 {
     private const int SecondsMax = 60;
     private const int RowsMax = 100;
@@ -20,7 +20,7 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
     public void Map(RouteTable routes)
     {
         routes.Add(
-            "/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)),
+            "/v1/agent/top", "GET", authorization.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)),
             new() { Parameters = KnownParameters.Local.With("seconds"), BlockedWith = ["/v1/agent/monitor"] });
     }
 
@@ -34,43 +34,45 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
             return;
         }
 
-        if (await watch.LookAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted) is not { } look)
+        if (await sampler.SampleAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted) is not { } sample)
         {
             exchange.Text(StatusCodes.Status429TooManyRequests, "Too many clients are already sampling requests");
             return;
         }
 
         // Authorizes again, because the token may have been revoked or narrowed while the requests were counted.
-        HttpHandler report = rights.Asks((_, viewer) => ReportAsync(exchange, look, seconds, new TopPaths(routes, viewer)));
-        await rights.Reads(AccessResource.Operator, report)(exchange);
+        HttpHandler report = authorization.WithAuthorizer(
+            (_, viewer) => ReportAsync(exchange, sample, seconds, new TopPaths(routes, viewer)));
+        await authorization.Reads(AccessResource.Operator, report)(exchange);
     }
 
-    private async ValueTask ReportAsync(HttpExchange exchange, RequestLook look, int seconds, TopPaths visible)
+    private async ValueTask ReportAsync(HttpExchange exchange, RequestSample sample, int seconds, TopPaths visible)
     {
-        (IReadOnlyList<Tally.Use> clients, IReadOnlyList<Tally.Use> secrets, IReadOnlyList<Tally.Use> paths) =
-            look.Top(RowsMax, visible.Redact);
+        (IReadOnlyList<TopCounter.UsageCounter> clients, IReadOnlyList<TopCounter.UsageCounter> secrets,
+            IReadOnlyList<TopCounter.UsageCounter> paths) =
+            sample.Top(RowsMax, visible.Redact);
         var tokens = new List<TopRow>();
-        if (rights.AreAsked) foreach (Tally.Use use in secrets) tokens.Add(Row(await NameAsync(use.Name), use));
+        if (authorization.IsEnabled) foreach (TopCounter.UsageCounter use in secrets) tokens.Add(Row(await NameAsync(use.Name), use));
         var backlogs = new List<TopBacklog>();
         foreach (Backlog<Requester> backlog in exchange.Options.Overload?.GetBacklogs().Take(RowsMax) ?? [])
         {
-            string token = rights.AreAsked ? await NameAsync(backlog.Key.Secret) : "";
+            string token = authorization.IsEnabled ? await NameAsync(backlog.Key.Secret) : "";
             double delay = Math.Round(backlog.Delay.TotalMilliseconds, 3);
             backlogs.Add(new TopBacklog(backlog.Key.ToString(), token, backlog.Waiting, delay, backlog.Rejected, backlog.IsThrottled));
         }
 
-        exchange.Json(new TopReport(seconds, look.Requests, Rows(clients), tokens, Rows(paths), backlogs), RecordJson.Write);
+        exchange.Json(new TopReport(seconds, sample.Requests, Rows(clients), tokens, Rows(paths), backlogs), RecordJson.Write);
     }
 
     /// <summary>Returns the accessor ID for a token secret, or a placeholder if the token has none.</summary>
     private async ValueTask<string> NameAsync(string secret)
     {
         if (secret.Length == 0) return "anonymous";
-        ResolvedToken token = await rights.OfAsync(secret);
+        ResolvedToken token = await authorization.ResolveAsync(secret);
         return token.AccessorId.Length > 0 ? token.AccessorId : token.Error is null ? "agent" : "unknown";
     }
 
-    private static TopRow[] Rows(IReadOnlyList<Tally.Use> uses) => [.. uses.Select(static use => Row(use.Name, use))];
+    private static TopRow[] Rows(IReadOnlyList<TopCounter.UsageCounter> uses) => [.. uses.Select(static use => Row(use.Name, use))];
 
-    private static TopRow Row(string name, Tally.Use use) => new(name, use.Requests, Math.Round(use.Milliseconds, 3));
+    private static TopRow Row(string name, TopCounter.UsageCounter use) => new(name, use.Requests, Math.Round(use.Milliseconds, 3));
 }

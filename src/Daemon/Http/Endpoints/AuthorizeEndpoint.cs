@@ -15,7 +15,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// uses its cached intentions; an intention with L7 permissions or a JWT requirement is treated as a deny.
 /// </summary>
 /// <param name="allowsByDefault">The default intention policy; null if the ACL default policy decides.</param>
-internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights, bool? allowsByDefault = null)
+internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization authorization, bool? allowsByDefault = null)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/agent/connect/authorize", "POST", AuthorizeAsync, new() { SkipsAudit = true });
 
@@ -24,14 +24,14 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         if (exchange.RejectsNamespace()) return;
         (bool isRead, Question question) = await exchange.DecodeAsync("Request decode failed", "structs.ConnectAuthorizeRequest", Read);
         if (!isRead) return;
-        (SpiffeService? caller, string? fault) = CallerOf(question);
+        (SpiffeService? caller, string? problem) = GetCaller(question);
         if (caller is null)
         {
-            exchange.BadRequest(fault!);
+            exchange.BadRequest(problem!);
             return;
         }
 
-        ResolvedToken bearer = await rights.OfAsync(exchange.Token());
+        ResolvedToken bearer = await authorization.ResolveAsync(exchange.Token());
         if (bearer.Error is not null || !bearer.Authorizer.MayWrite(AccessResource.Service, question.Target))
         {
             exchange.Error(bearer.Error ?? AccessErrors.PermissionDenied);
@@ -68,7 +68,7 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         return new Question(fields.String("Target"), fields.String("ClientCertURI"));
     }
 
-    private static (SpiffeService? Caller, string? Fault) CallerOf(Question question)
+    private static (SpiffeService? Caller, string? Error) GetCaller(Question question)
     {
         if (question.Target.Length == 0) return (null, "Target service must be specified");
         if (!SpiffeId.TryParse(question.CallerUri, out SpiffeId? caller, out _))
@@ -82,19 +82,19 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         if (IntentionDecision.Find(intentions, caller, destination: null) is { } found)
         {
             string layer = IntentionDecision.IsPerRequest(found) ? "L7" : "L4";
-            return (IntentionDecision.Of(found, defaultAllow: false).Allowed, $"Matched {layer} intention: {found}");
+            return (IntentionDecision.From(found, defaultAllow: false).Allowed, $"Matched {layer} intention: {found}");
         }
 
-        bool isAllowed = allowsByDefault ?? (!rights.AreAsked || bearer.AllowsByDefault);
-        if (rights.AreAsked || version.AttributesDefaultToAcls) return (isAllowed, "Default behavior configured by ACLs");
+        bool isAllowed = allowsByDefault ?? (!authorization.IsEnabled || bearer.AllowsByDefault);
+        if (authorization.IsEnabled || version.AttributesDefaultToAcls) return (isAllowed, "Default behavior configured by ACLs");
         return (isAllowed, isAllowed ? "ACLs disabled, access is allowed by default" : "Denied by default_intention_policy");
     }
 
-    private static void Write(Utf8JsonWriter writer, (bool IsAuthorized, string Reason) answer)
+    private static void Write(Utf8JsonWriter writer, (bool IsAuthorized, string Reason) response)
     {
         writer.WriteStartObject();
-        writer.WriteBoolean("Authorized"u8, answer.IsAuthorized);
-        writer.WriteString("Reason"u8, answer.Reason);
+        writer.WriteBoolean("Authorized"u8, response.IsAuthorized);
+        writer.WriteString("Reason"u8, response.Reason);
         writer.WriteEndObject();
     }
 

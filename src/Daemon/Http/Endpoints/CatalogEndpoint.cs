@@ -86,7 +86,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             traits: new() { Argument = PathArgument.Node, Counter = "catalog_node_services" },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, request, found) =>
-                response.JsonAsync(NodeServices.Of(Translated(response, request.Datacenter, found)), RecordJson.Write));
+                response.JsonAsync(NodeServices.Create(Translated(response, request.Datacenter, found)), RecordJson.Write));
         routes.Read(
             "/v1/catalog/node-services/", services.Fetch(CatalogMethods.NodeServiceList), ReadStyle.Discovery,
             traits: new() { Argument = PathArgument.Node, Counter = "catalog_node_service_list" },

@@ -30,7 +30,7 @@ internal static class CatalogInput
             SkipNodeUpdate = fields.Bool("SkipNodeUpdate"),
         };
         Ignore(fields);
-        error = Fault(fields);
+        error = GetError(fields);
         return error.Length == 0;
     }
 
@@ -48,15 +48,15 @@ internal static class CatalogInput
         };
         _ = fields.String("Address");
         Ignore(fields);
-        error = Fault(fields);
+        error = GetError(fields);
         return error.Length == 0;
     }
 
     /// <summary>
     /// Returns the decoding error, or an empty string. Adds the Enterprise hint to the error for an unknown <c>Namespace</c> field.
     /// </summary>
-    internal static string Fault(JsonFields fields) =>
-        fields.Finish() is not { } fault ? "" : fault == UnknownNamespace ? fault + HttpExchange.EnterpriseSuffix : fault;
+    internal static string GetError(JsonFields fields) =>
+        fields.Finish() is not { } error ? "" : error == UnknownNamespace ? error + HttpExchange.EnterpriseSuffix : error;
 
     /// <summary>Accepts and ignores these fields: the token comes from the HTTP request, and the indexes from the Raft log.</summary>
     private static void Ignore(JsonFields fields)

@@ -73,7 +73,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         RpcResult<bool> result = await services.WriteAsync(exchange, ConfigEntryMethods.Apply, Request(exchange, op, entry));
         if (result is { Error: null, Value: true } && InactiveSettings.Describe(ConfigEntryRules.Normalize(entry)) is { } inactive)
             exchange.Warn(inactive);
-        if (result.Error is { } refused) RespondError(exchange, refused);
+        if (result.Error is { } rejection) RespondError(exchange, rejection);
         else exchange.JsonBool(result.Value);
     }
 

@@ -28,7 +28,7 @@ internal static class ConfigEntryInput
         bool isShallow = TryConvert(root, MaxDepth, out object? value);
         written = value as ConfigObject ?? (value is null ? new ConfigObject() : null);
         if (!isShallow) error = $"nested more than {MaxDepth} levels deep";
-        else if (written is null) error = $"'' expected a map, got '{GoValueText.KindOf(value!)}'";
+        else if (written is null) error = $"'' expected a map, got '{GoValueText.GetKind(value!)}'";
         return error.Length == 0;
     }
 

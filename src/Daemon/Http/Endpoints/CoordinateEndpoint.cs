@@ -21,7 +21,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
     {
         var nodes = ReadRoute.Create(
             services.Fetch(CoordinateMethods.ListNodes), ReadStyle.Global,
-            render: static (response, _, found) => response.JsonAsync(OfSegment(response.Query, found), s_writeList));
+            render: static (response, _, found) => response.JsonAsync(ForSegment(response.Query, found), s_writeList));
         var node = ReadRoute.Create(
             services.Fetch(CoordinateMethods.Node), ReadStyle.Global,
             parse: static (exchange, request) =>
@@ -30,7 +30,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
                 return true;
             },
             render: static (response, _, found) =>
-                response.JsonOrNotFoundAsync(OfSegment(response.Query, found) is { Count: > 0 } some ? some : null, s_writeList));
+                response.JsonOrNotFoundAsync(ForSegment(response.Query, found) is { Count: > 0 } some ? some : null, s_writeList));
         routes.Add("/v1/coordinate/datacenters", "GET", IfEnabled(DatacentersAsync));
         routes.Add("/v1/coordinate/nodes", "GET", IfEnabled(nodes.HandleAsync));
         routes.Add("/v1/coordinate/node/", "GET", IfEnabled(node.HandleAsync), new() { Argument = PathArgument.Node });
@@ -43,13 +43,13 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
     /// <summary>Updates a coordinate. A datacenter in the query string takes precedence over one in the body.</summary>
     private async ValueTask UpdateAsync(HttpExchange exchange)
     {
-        if (!CoordinateInput.TryRead(await exchange.ReadBodyAsync(), out CoordinateUpdateRequest request, out string fault))
+        if (!CoordinateInput.TryRead(await exchange.ReadBodyAsync(), out CoordinateUpdateRequest request, out string problem))
         {
-            exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + fault);
+            exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + problem);
             return;
         }
 
-        string datacenter = exchange.Datacenter() is { Length: > 0 } asked ? asked : request.Datacenter;
+        string datacenter = exchange.Datacenter() is { Length: > 0 } requested ? requested : request.Datacenter;
         RpcResult<bool> result = await services.CallAsync(CoordinateMethods.Update, request with
         {
             Datacenter = datacenter.Length == 0 ? exchange.Options.Datacenter : datacenter,
@@ -67,6 +67,6 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
     };
 
     /// <summary>Returns the coordinates in the requested segment, or all of them if no segment is given.</summary>
-    private static IReadOnlyList<Coordinate> OfSegment(QueryParameters query, IReadOnlyList<Coordinate> found) =>
+    private static IReadOnlyList<Coordinate> ForSegment(QueryParameters query, IReadOnlyList<Coordinate> found) =>
         query.Get("segment") is { } segment ? [.. found.Where(each => each.Segment == segment)] : found;
 }

@@ -86,7 +86,7 @@ internal static class DebugConfigJson
         new("ConsulRaftElectionTimeout", static c => RaftSettings.From(c).Timings.Election),
         new("ConsulRaftHeartbeatTimeout", static c => RaftSettings.From(c).Timings.Heartbeat),
         new("ConsulRaftLeaderLeaseTimeout", static c => RaftSettings.From(c).Timings.LeaderLease),
-        new("ConsulServerHealthInterval", static c => AutopilotIntervals.Of(c).Update),
+        new("ConsulServerHealthInterval", static c => AutopilotIntervals.Create(c).Update),
         new("DNSARecordLimit", static c => c.Dns.ARecordLimit),
         new("DNSAddrs", static c => c.Addresses.Dns.SelectMany(static a => (string[])[$"tcp://{a}", $"udp://{a}"])),
         new("DNSAllowStale", static c => c.Dns.AllowStale),

@@ -42,8 +42,8 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
     {
         if (ConfigEntryInput.TryReadObject(body, out ConfigObject? written, out string error))
         {
-            var faults = new EntryFaults();
-            MeshGatewayConfig gateway = EntryFields.Read(written, "", faults, fields =>
+            var errors = new EntryErrors();
+            MeshGatewayConfig gateway = EntryFields.Read(written, "", errors, fields =>
             {
                 request.OverrideProtocol = fields.Text("OverrideProtocol", "override_protocol");
                 request.OverrideConnectTimeoutNs = fields.DurationNs("OverrideConnectTimeout", "override_connect_timeout");
@@ -51,7 +51,7 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
                     ?? MeshGatewayConfig.None;
             });
             request.OverrideMeshGateway = gateway;
-            error = faults.ValueText ?? "";
+            error = errors.ValueText ?? "";
         }
 
         if (error.Length > 0)

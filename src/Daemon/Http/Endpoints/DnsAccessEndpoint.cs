@@ -14,7 +14,7 @@ internal sealed class DnsAccessEndpoint(TokenStore tokens, AgentAuthorization au
     private async ValueTask ReportAsync(HttpExchange exchange)
     {
         string secret = tokens.Dns;
-        ResolvedToken token = await authorization.OfAsync(secret);
+        ResolvedToken token = await authorization.ResolveAsync(secret);
         if (token.IsFromDownPolicy)
         {
             exchange.Error("cannot resolve the DNS token: the servers are unavailable");

@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/event/</c>: fires user events through a server, and lists the events that this agent has received.</summary>
-internal sealed class EventEndpoint(RpcServices services, UserEvents events, TimeProvider time, AgentAuthorization rights)
+internal sealed class EventEndpoint(RpcServices services, UserEvents events, TimeProvider time, AgentAuthorization authorization)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(600);
 
@@ -20,7 +20,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
     {
         routes.Add("/v1/event/fire/", "PUT", FireAsync, new() { Argument = PathArgument.Event, IsUnsafeToRetry = true });
         var list = new BlockingRead<EventQuery, UserEvent[]>(FetchAsync, RenderAsync);
-        routes.Add("/v1/event/list", "GET", rights.Asks((exchange, caller) =>
+        routes.Add("/v1/event/list", "GET", authorization.WithAuthorizer((exchange, caller) =>
         {
             var wait = new DcSpecificRequest { Token = exchange.Token() };
             return exchange.TryParseWait(wait)
@@ -62,7 +62,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
     private async ValueTask<RpcResult<UserEvent[]>> FetchAsync(EventQuery query)
     {
         UserEvent[] found = await FindAsync(query.Name, query.Caller, query.Wait);
-        (string? error, Authorizer current) = await rights.ReauthorizeAsync(query.Wait.Token, query.Caller);
+        (string? error, Authorizer current) = await authorization.ReauthorizeAsync(query.Wait.Token, query.Caller);
         if (error is not null) return RpcResult<UserEvent[]>.Fail(error);
         return found.Where(received => current.MayRead(AccessResource.Event, received.Content.Name)).ToArray();
     }

@@ -53,7 +53,7 @@ internal sealed partial class HealthEndpoint
         RpcResult<IReadOnlyList<CheckServiceNode>> selected = await FilterRunner.SelectAsync(state.Instances, query.Filter);
         await (selected.Error is { } error ? response.ErrorAsync(error) : RenderInstancesAsync(
             response,
-            query.Filter is null ? query.View.Name : query.View.Name + CacheKeys.NarrowingOf(request),
+            query.Filter is null ? query.View.Name : query.View.Name + CacheKeys.GetNarrowing(request),
             response.Translate(request.Datacenter, selected.Value, WanAddresses.Translate, isCached: true)));
     }
 

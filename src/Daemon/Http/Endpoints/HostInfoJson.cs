@@ -36,9 +36,9 @@ internal static class HostInfoJson
         {
             read()(writer);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            errors.Add(fault.Message);
+            errors.Add(ex.Message);
             writer.WriteNullValue();
         }
     }

@@ -9,12 +9,12 @@ internal static class HostPlatform
 {
     public static Action<Utf8JsonWriter> Read()
     {
-        IHostFacts host = CurrentPlatform.Host;
-        (SystemFacts system, long uptime, string id) = (host.ReadSystem(), host.ReadUptime(), host.ReadHostId() ?? "");
+        IHostInfo host = CurrentPlatform.Host;
+        (SystemInfo system, long uptime, string id) = (host.ReadSystem(), host.ReadUptime(), host.ReadHostId() ?? "");
         return writer => Write(writer, system, uptime, id);
     }
 
-    private static void Write(Utf8JsonWriter writer, SystemFacts system, long uptime, string id)
+    private static void Write(Utf8JsonWriter writer, SystemInfo system, long uptime, string id)
     {
         writer.WriteStartObject();
         writer.WriteString("hostname", system.HostName);
@@ -26,14 +26,14 @@ internal static class HostPlatform
         writer.WriteString("platformFamily", system.Family);
         writer.WriteString("platformVersion", system.Version);
         writer.WriteString("kernelVersion", system.KernelVersion);
-        writer.WriteString("kernelArch", ArchitectureOf(RuntimeInformation.OSArchitecture));
+        writer.WriteString("kernelArch", GetArchitecture(RuntimeInformation.OSArchitecture));
         writer.WriteString("virtualizationSystem", "");
         writer.WriteString("virtualizationRole", system.IsGuest ? "guest" : "");
         writer.WriteString("hostId", id);
         writer.WriteEndObject();
     }
 
-    private static string ArchitectureOf(Architecture architecture) => architecture switch
+    private static string GetArchitecture(Architecture architecture) => architecture switch
     {
         Architecture.X64 => "x86_64",
         Architecture.Arm64 => "aarch64",

@@ -8,16 +8,16 @@ internal static class HostProcessors
 {
     public static Action<Utf8JsonWriter> Read()
     {
-        IReadOnlyList<ProcessorFacts> processors = CurrentPlatform.Host.ReadProcessors();
+        IReadOnlyList<ProcessorInfo> processors = CurrentPlatform.Host.ReadProcessors();
         return writer =>
         {
             writer.WriteStartArray();
-            foreach (ProcessorFacts processor in processors) Write(writer, processor);
+            foreach (ProcessorInfo processor in processors) Write(writer, processor);
             writer.WriteEndArray();
         };
     }
 
-    private static void Write(Utf8JsonWriter writer, ProcessorFacts processor)
+    private static void Write(Utf8JsonWriter writer, ProcessorInfo processor)
     {
         writer.WriteStartObject();
         writer.WriteNumber("cpu", processor.Number);

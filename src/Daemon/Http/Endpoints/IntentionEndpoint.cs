@@ -79,42 +79,42 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace()) return;
-        (Intention asked, string fault) = await ReadBodyAsync(exchange);
-        if (fault.Length > 0)
+        (Intention intention, string error) = await ReadBodyAsync(exchange);
+        if (error.Length > 0)
         {
-            exchange.Error($"Failed to decode request body: {fault}");
+            exchange.Error($"Failed to decode request body: {error}");
             return;
         }
 
-        if ((Foreign("SourceNS", asked.SourceNamespace) ?? Foreign("DestinationNS", asked.DestinationNamespace)) is { } foreign)
+        if ((Foreign("SourceNS", intention.SourceNamespace) ?? Foreign("DestinationNS", intention.DestinationNamespace)) is { } foreign)
         {
             exchange.BadRequest(foreign);
             return;
         }
 
-        exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Create, asked), JsonParts.WriteId);
+        exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Create, intention), JsonParts.WriteId);
     }
 
     private async ValueTask UpdateAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace()) return;
         string id = exchange.Argument;
-        (Intention asked, string fault) = await ReadBodyAsync(exchange);
-        if (fault.Length > 0) exchange.BadRequest($"{DecodeFailed}: {fault}");
-        else exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Update, asked with { Id = id }), JsonParts.WriteId);
+        (Intention intention, string error) = await ReadBodyAsync(exchange);
+        if (error.Length > 0) exchange.BadRequest($"{DecodeFailed}: {error}");
+        else exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Update, intention with { Id = id }), JsonParts.WriteId);
     }
 
     /// <param name="named">Supplies the source and destination names, which override the names in the body.</param>
     private async ValueTask UpsertAsync(HttpExchange exchange, Intention named)
     {
-        (Intention asked, string fault) = await ReadBodyAsync(exchange);
-        if (fault.Length > 0)
+        (Intention intention, string error) = await ReadBodyAsync(exchange);
+        if (error.Length > 0)
         {
-            exchange.BadRequest($"{DecodeFailed}: {fault}");
+            exchange.BadRequest($"{DecodeFailed}: {error}");
             return;
         }
 
-        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Upsert, asked with
+        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Upsert, intention with
         {
             Id = "",
             SourceNamespace = named.SourceNamespace,
@@ -125,8 +125,8 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         }));
     }
 
-    private async ValueTask DeleteAsync(HttpExchange exchange, Intention asked) =>
-        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Delete, asked));
+    private async ValueTask DeleteAsync(HttpExchange exchange, Intention intention) =>
+        Respond(exchange, await ApplyAsync(exchange, IntentionRequest.Delete, intention));
 
     private static void Respond(HttpExchange exchange, RpcResult<string> result)
     {
@@ -134,10 +134,10 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         else exchange.RespondTrue(result);
     }
 
-    private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.WriteAsync(
+    private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention intention) => services.WriteAsync(
         exchange,
         IntentionMethods.Apply,
-        new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = asked, Token = exchange.Token() });
+        new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = intention, Token = exchange.Token() });
 
     private static ValueTask RenderGetErrorAsync(ReadResponse response, string error)
     {
@@ -214,12 +214,12 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         return null;
     }
 
-    private static async ValueTask<(Intention Asked, string Fault)> ReadBodyAsync(HttpExchange exchange)
+    private static async ValueTask<(Intention Intention, string Error)> ReadBodyAsync(HttpExchange exchange)
     {
-        if (!JsonInput.TryParse(await exchange.ReadBodyAsync(), out JsonElement root, out string fault)) return (new Intention(), fault);
+        if (!JsonInput.TryParse(await exchange.ReadBodyAsync(), out JsonElement root, out string error)) return (new Intention(), error);
         var fields = new JsonFields(root, BodyType);
-        Intention asked = IntentionInput.Read(fields);
-        return (asked, fields.Finish() ?? "");
+        Intention intention = IntentionInput.Read(fields);
+        return (intention, fields.Finish() ?? "");
     }
 
     private static string? Foreign(string field, string name) =>

@@ -16,8 +16,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/internal/ui/</c>: data for the web UI, summarized by the agent.</summary>
 /// <param name="services">The RPC services that supply the data.</param>
 /// <param name="history">Null if the web UI is disabled.</param>
-/// <param name="rights">Authorizes access to the agent's own history.</param>
-internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization rights, TimeProvider time)
+/// <param name="authorization">Authorizes access to the agent's own history.</param>
+internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization authorization, TimeProvider time)
 {
     private const int DefaultKeys = 1000;
     private const int MostKeys = 10_000;
@@ -53,9 +53,10 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             parse: ParseKeyPage,
             render: static (response, _, page) => response.JsonAsync(page, WriteKeys));
         routes.Add(
-            "/v1/internal/ui/history", "GET", rights.Reads(AccessResource.Agent, History), new() { BlockedWith = ["/v1/agent/metrics"] });
+            "/v1/internal/ui/history", "GET", authorization.Reads(AccessResource.Agent, History),
+            new() { BlockedWith = ["/v1/agent/metrics"] });
         routes.Add(
-            "/v1/internal/ui/outages", "GET", rights.Asks(OutagesAsync),
+            "/v1/internal/ui/outages", "GET", authorization.WithAuthorizer(OutagesAsync),
             new() { BlockedWith = ["/v1/internal/ui/services", "/v1/internal/ui/nodes"] });
     }
 
@@ -117,7 +118,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
 
     private static NodeSummary SumUp(NodeInfo info)
     {
-        CheckCounts checks = CheckCounts.Of(info.Checks);
+        CheckCounts checks = CheckCounts.Create(info.Checks);
         return new NodeSummary(info.Node, info.Services.Count, checks.Passing, checks.Warning, checks.Critical);
     }
 

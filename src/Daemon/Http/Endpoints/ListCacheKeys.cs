@@ -23,7 +23,7 @@ internal static class ListCacheKeys
             if (request.MinQueryIndex == 0) return null;
         }
 
-        string narrowing = CacheKeys.NarrowingOf(request);
+        string narrowing = CacheKeys.GetNarrowing(request);
         return narrowing.Length + request.Token.Length + request.Datacenter.Length == 0
             ? request.ServiceName : string.Join('\n', request.ServiceName, request.Datacenter, request.Token, narrowing);
     }

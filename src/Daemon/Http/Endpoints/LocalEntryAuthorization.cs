@@ -14,48 +14,50 @@ internal static class LocalEntryAuthorization
     /// <summary>
     /// Checks that a service may be registered, possibly replacing another. A proxy also needs write permission on its destination service.
     /// </summary>
-    public static string? RefuseService(Authorizer rights, NodeService service, LocalState state)
+    public static string? AuthorizeService(Authorizer authorizer, NodeService service, LocalState state)
     {
-        if (!rights.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
-        if (state.Service(service.Id) is { } replaced && !rights.MayWrite(AccessResource.Service, replaced.Service))
+        if (!authorizer.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
+        if (state.Service(service.Id) is { } replaced && !authorizer.MayWrite(AccessResource.Service, replaced.Service))
             return MissingService(service.Service);
         string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
-        return destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination) ? null : MissingService(destination);
+        return destination.Length == 0 || authorizer.MayWrite(AccessResource.Service, destination) ? null : MissingService(destination);
     }
 
     /// <summary>Checks that a registered service may be changed or removed.</summary>
-    public static string? RefuseServiceChange(Authorizer rights, string id, LocalState state)
+    public static string? AuthorizeServiceChange(Authorizer authorizer, string id, LocalState state)
     {
-        if (rights == Authorizer.ManageAll) return null;
+        if (authorizer == Authorizer.ManageAll) return null;
         if (state.Service(id) is not { } service) return $"Unknown service {GoText.Quote(id)}";
-        return rights.MayWrite(AccessResource.Service, service.Service) ? null : MissingService(service.Service);
+        return authorizer.MayWrite(AccessResource.Service, service.Service) ? null : MissingService(service.Service);
     }
 
     /// <summary>
     /// Checks that a health check may be registered, possibly replacing another. A check for an unknown service is rejected elsewhere.
     /// </summary>
-    public static string? RefuseCheck(Authorizer rights, string checkId, string serviceId, LocalState state)
+    public static string? AuthorizeCheck(Authorizer authorizer, string checkId, string serviceId, LocalState state)
     {
-        if (rights == Authorizer.ManageAll) return null;
-        string? refused = serviceId.Length == 0 ? RefuseCheckOf("", rights, state)
-            : state.Service(serviceId) is { } service ? RefuseCheckOf(service.Service, rights, state) : null;
-        return refused ?? (state.Check(checkId) is { } replaced ? RefuseCheckOf(replaced.ServiceName, rights, state) : null);
+        if (authorizer == Authorizer.ManageAll) return null;
+        string? rejection = serviceId.Length == 0 ? AuthorizeServiceCheck("", authorizer, state)
+            : state.Service(serviceId) is { } service ? AuthorizeServiceCheck(service.Service, authorizer, state) : null;
+        return rejection ?? (state.Check(checkId) is { } replaced ? AuthorizeServiceCheck(replaced.ServiceName, authorizer, state) : null);
     }
 
     /// <summary>Checks that a registered health check may be changed or removed.</summary>
-    public static string? RefuseCheckChange(Authorizer rights, string id, LocalState state)
+    public static string? AuthorizeCheckChange(Authorizer authorizer, string id, LocalState state)
     {
-        if (rights == Authorizer.ManageAll) return null;
-        return state.Check(id) is { } check ? RefuseCheckOf(check.ServiceName, rights, state) : $"Unknown check {GoText.Quote(id)}";
+        if (authorizer == Authorizer.ManageAll) return null;
+        return state.Check(id) is { } check
+            ? AuthorizeServiceCheck(check.ServiceName, authorizer, state)
+            : $"Unknown check {GoText.Quote(id)}";
     }
 
-    public static bool MayRead(Authorizer rights, HealthCheck check, LocalState state) => check.ServiceName.Length > 0
-        ? rights.MayRead(AccessResource.Service, check.ServiceName) : rights.MayRead(AccessResource.Node, state.NodeName);
+    public static bool MayRead(Authorizer authorizer, HealthCheck check, LocalState state) => check.ServiceName.Length > 0
+        ? authorizer.MayRead(AccessResource.Service, check.ServiceName) : authorizer.MayRead(AccessResource.Node, state.NodeName);
 
-    private static string? RefuseCheckOf(string service, Authorizer rights, LocalState state)
+    private static string? AuthorizeServiceCheck(string service, Authorizer authorizer, LocalState state)
     {
-        if (service.Length > 0) return rights.MayWrite(AccessResource.Service, service) ? null : MissingService(service);
-        return rights.MayWrite(AccessResource.Node, state.NodeName) ? null : AccessErrors.Missing("node:write", state.NodeName);
+        if (service.Length > 0) return authorizer.MayWrite(AccessResource.Service, service) ? null : MissingService(service);
+        return authorizer.MayWrite(AccessResource.Node, state.NodeName) ? null : AccessErrors.Missing("node:write", state.NodeName);
     }
 
     private static string MissingService(string name) => AccessErrors.Missing("service:write", name);

@@ -29,7 +29,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
             "/v1/internal/ui/gateway-services-nodes/", services.FetchOrStale(MeshViewMethods.GatewayServiceDump), ReadStyle.Ui,
             traits: new() { Argument = PathArgument.Service },
             parse: DiscoveryParameters.ParseGateway,
-            render: (response, request, rows) => response.JsonListAsync(SumUp(rows, DatacenterOf(request)), s_writeServices));
+            render: (response, request, rows) => response.JsonListAsync(SumUp(rows, GetDatacenter(request)), s_writeServices));
         routes.Read(
             "/v1/internal/ui/gateway-intentions/", services.Fetch(MeshViewMethods.GatewayIntentions), ReadStyle.Ui,
             traits: new() { Argument = PathArgument.Service },
@@ -46,7 +46,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
             render: RenderTopologyAsync);
     }
 
-    private string DatacenterOf(QueryRequest request) => request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
+    private string GetDatacenter(QueryRequest request) => request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
 
     private bool ParseTopology(HttpExchange exchange, ServiceSpecificRequest request)
     {
@@ -61,7 +61,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
 
         (request.ServiceName, request.ServiceKind) = (exchange.Argument, kind);
         // Consul's servers compile discovery chains for the request's datacenter, and fail if it is empty.
-        request.Datacenter = DatacenterOf(request);
+        request.Datacenter = GetDatacenter(request);
         return true;
     }
 
@@ -71,7 +71,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
         var summary = new TopologySummary(
             found.MetricsProtocol,
             found.TransparentProxy,
-            [.. Explain(found.Upstreams, found.UpstreamSources, found.UpstreamDecisions), .. Routed(found, DatacenterOf(request))],
+            [.. Explain(found.Upstreams, found.UpstreamSources, found.UpstreamDecisions), .. Routed(found, GetDatacenter(request))],
             [.. Explain(found.Downstreams, found.DownstreamSources, found.DownstreamDecisions)],
             reply.FilteredByAcls);
         return response.JsonAsync(summary, RecordJson.Write);
@@ -79,7 +79,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
 
     private static IEnumerable<ServiceSummary> Explain(
         IReadOnlyList<CheckServiceNode> instances, SortedMap<string> sources, SortedMap<IntentionDecision> decisions) =>
-        ServiceSummaries.Alone(instances).Select(service => Explain(service, sources, decisions));
+        ServiceSummaries.SummarizeWithoutProxies(instances).Select(service => Explain(service, sources, decisions));
 
     /// <summary>Returns the upstreams that have no instances, but that config entries route to other services.</summary>
     private static IEnumerable<ServiceSummary> Routed(ServiceTopology found, string datacenter) => found.UpstreamSources
@@ -95,9 +95,9 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
         };
 
     /// <summary>Returns one summary for each service behind the gateway, including services without instances.</summary>
-    private ServiceSummary[] SumUp(IReadOnlyList<ServiceInfo> rows, string asked)
+    private ServiceSummary[] SumUp(IReadOnlyList<ServiceInfo> rows, string requested)
     {
-        Dictionary<string, ServiceSummary> found = ServiceSummaries.Alone(
+        Dictionary<string, ServiceSummary> found = ServiceSummaries.SummarizeWithoutProxies(
                 rows.Where(static row => row is { Node: not null, Service: not null })
                     .Select(static row => new CheckServiceNode(row.Node!, row.Service!, row.Checks ?? [])))
             .ToDictionary(static service => service.Name);
@@ -107,18 +107,18 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
                group link by link.Service into links
                orderby links.Key
                let service = found.GetValueOrDefault(links.Key) ?? new ServiceSummary { Name = links.Key }
-               let addresses = links.SelectMany(link => AddressesOf(link, asked)).Distinct().ToArray()
+               let addresses = links.SelectMany(link => GetAddresses(link, requested)).Distinct().ToArray()
                select addresses.Length == 0 ? service : service with { GatewayConfig = new GatewaySummary(0, addresses) },
         ];
     }
 
     /// <summary>Returns the addresses at which an ingress gateway accepts traffic for the service.</summary>
-    private IEnumerable<string> AddressesOf(GatewayService link, string asked)
+    private IEnumerable<string> GetAddresses(GatewayService link, string requested)
     {
         if (link.Port == 0) return [];
-        IEnumerable<string> hosts = link.Hosts is { Count: > 0 } given ? given
+        IEnumerable<string> hosts = link.Hosts is { Count: > 0 } specified ? specified
             : domains.Where(static domain => domain.Length > 0)
-                .Select(domain => $"{link.Service}.ingress.{asked}.{domain}".ToLowerInvariant());
+                .Select(domain => $"{link.Service}.ingress.{requested}.{domain}".ToLowerInvariant());
         return hosts.Select(host => $"{host.TrimEnd('.')}:{link.Port}");
     }
 }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/internal/ui/metrics-proxy/</c>: proxies the web UI's requests to the configured metrics backend.</summary>
-internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger logger)
+internal sealed class MetricsProxyEndpoint(AgentAuthorization authorization, ILogger logger)
 {
     /// <summary>Slightly longer than Prometheus's two-minute query timeout.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(130);
@@ -16,7 +16,7 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
     /// <summary>
     /// Headers that are not forwarded: the caller's token, hop-by-hop headers, and headers that affect the response encoding.
     /// </summary>
-    private static readonly string[] s_keptBack =
+    private static readonly string[] s_excludedHeaders =
         ["X-Consul-Token", "Accept-Encoding", "Connection", "Keep-Alive", "Proxy-Authorization", "Range", "TE", "Upgrade"];
 
     private readonly ProbeClient _web = new(new ProxySettings(Environment.GetEnvironmentVariable));
@@ -33,17 +33,17 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
         }
 
         // Only use a token from the headers: a "token" query parameter may be meant for the metrics backend.
-        ResolvedToken caller = await rights.OfAsync(exchange.HeaderToken());
+        ResolvedToken caller = await authorization.ResolveAsync(exchange.HeaderToken());
         if (caller.Error is not null || !caller.Authorizer.ReadsCatalog) exchange.Error(caller.Error ?? AccessErrors.PermissionDenied);
-        else if (TargetOf(exchange, config.BaseUrl) is not { } target) exchange.BadRequest("Invalid path.");
-        else if (IsAllowed(target, config)) await ForwardAsync(exchange, RequestOf(exchange, target, config));
+        else if (GetTarget(exchange, config.BaseUrl) is not { } target) exchange.BadRequest("Invalid path.");
+        else if (IsAllowed(target, config)) await ForwardAsync(exchange, CreateRequest(exchange, target, config));
         else exchange.Empty(StatusCodes.Status403Forbidden);
     }
 
     /// <summary>
     /// Builds the backend URL. The router has already resolved <c>.</c> and <c>..</c> segments, so the path cannot escape the base URL.
     /// </summary>
-    private static ProbeUrl? TargetOf(HttpExchange exchange, string baseUrl)
+    private static ProbeUrl? GetTarget(HttpExchange exchange, string baseUrl)
     {
         int question = exchange.RawTarget.IndexOf('?', StringComparison.Ordinal);
         string path = UrlPath.Escape(exchange.ArgumentBytes.Span.TrimEnd((byte)'/'));
@@ -51,9 +51,9 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
         return ProbeUrl.TryParse(text, out ProbeUrl target, out _) ? target : null;
     }
 
-    private static ProbeRequest RequestOf(HttpExchange exchange, ProbeUrl target, UiMetricsConfig config)
+    private static ProbeRequest CreateRequest(HttpExchange exchange, ProbeUrl target, UiMetricsConfig config)
     {
-        string[] leftOut = [.. s_keptBack, .. config.AddHeaders.Select(static header => header.Key)];
+        string[] leftOut = [.. s_excludedHeaders, .. config.AddHeaders.Select(static header => header.Key)];
         var request = new ProbeRequest(HttpMethods.Get, target)
         {
             Headers =
@@ -76,7 +76,7 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
     {
         string path = Uri.UnescapeDataString(target.Path);
         if (config.PathAllowlist.Count == 0 || config.PathAllowlist.Contains(path)) return true;
-        HttpLog.MetricsPathRefused(logger, path, config.PathAllowlist);
+        HttpLog.MetricsPathRejected(logger, path, config.PathAllowlist);
         return false;
     }
 
@@ -88,24 +88,24 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
         {
             using ProbeExchange other = await _web.SendAsync(
                 request, new ProbeTls("", false), followsRedirects: false, new Deadline(Timeout, time.Token));
-            ProbeResponse answer = other.Response;
+            ProbeResponse response = other.Response;
             // The response is served from the web UI's origin, so it must not be able to run scripts there.
             exchange.Headers.ContentSecurityPolicy = "sandbox";
             exchange.Headers.XContentTypeOptions = "nosniff";
-            if (answer.Location.Length > 0) exchange.SetHeader("Location", answer.Location);
-            if (answer.Body == Stream.Null)
+            if (response.Location.Length > 0) exchange.SetHeader("Location", response.Location);
+            if (response.Body == Stream.Null)
             {
-                exchange.Empty(answer.Code);
+                exchange.Empty(response.Code);
                 return;
             }
 
             await using Stream body = await exchange.BeginStreamAsync(
-                answer.Code, answer.ContentType.Length == 0 ? null : HeaderText.Clean(answer.ContentType));
-            await answer.Body.CopyToAsync(body, time.Token);
+                response.Code, response.ContentType.Length == 0 ? null : HeaderText.Clean(response.ContentType));
+            await response.Body.CopyToAsync(body, time.Token);
         }
-        catch (Exception fault) when (fault is IOException or InvalidDataException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or InvalidDataException or OperationCanceledException)
         {
-            string reason = (fault as ProbeException)?.InnerException?.Message ?? fault.Message;
+            string reason = (ex as ProbeException)?.InnerException?.Message ?? ex.Message;
             if (!exchange.Aborted.IsCancellationRequested) HttpLog.MetricsServerFailed(logger, request.Url.Host, reason);
             if (exchange.HasStarted) exchange.Abort();
             else exchange.Empty(StatusCodes.Status502BadGateway);

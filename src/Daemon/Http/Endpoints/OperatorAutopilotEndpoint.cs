@@ -38,9 +38,9 @@ internal sealed class OperatorAutopilotEndpoint(RpcServices services)
         var read = new DcSpecificRequest { Datacenter = exchange.Datacenter(), Token = exchange.Token() };
         RpcResult<AutopilotConfiguration> current = await services.CallAsync(OperatorMethods.AutopilotGetConfiguration, read);
         AutopilotConfiguration basis = current.Error is null ? current.Value : new();
-        if (!AutopilotInput.TryRead(await exchange.ReadBodyAsync(), basis, out AutopilotConfiguration configuration, out string fault))
+        if (!AutopilotInput.TryRead(await exchange.ReadBodyAsync(), basis, out AutopilotConfiguration configuration, out string problem))
         {
-            exchange.BadRequest("Error parsing autopilot config: " + fault);
+            exchange.BadRequest("Error parsing autopilot config: " + problem);
             return;
         }
 

@@ -38,7 +38,7 @@ internal sealed class OperatorKeyringEndpoint(RpcServices services)
             _ => KeyringOperations.List,
         };
         RpcResult<IReadOnlyList<KeyringResponse>> result = await services.CallAsync(InternalMethods.KeyringOperation, request);
-        if ((result.Error ?? FaultOf(result.Value)) is { } fault) exchange.Error(fault);
+        if ((result.Error ?? FindError(result.Value)) is { } problem) exchange.Error(problem);
         else if (isList) exchange.Json(result.Value, JsonLists.Writer<KeyringResponse>(RecordJson.Write));
         else exchange.Empty();
     }
@@ -77,19 +77,19 @@ internal sealed class OperatorKeyringEndpoint(RpcServices services)
     }
 
     /// <summary>Combines the errors of all gossip pools and their members into one message. Returns null if there are none.</summary>
-    private static string? FaultOf(IReadOnlyList<KeyringResponse> pools)
+    private static string? FindError(IReadOnlyList<KeyringResponse> pools)
     {
-        List<string> faults = [];
+        List<string> errors = [];
         foreach (KeyringResponse pool in pools)
         {
             if (pool.Error.Length == 0) continue;
-            faults.Add($"{(pool.Wan ? "WAN" : $"{pool.Datacenter} (LAN)")} error: {pool.Error}");
-            foreach ((string member, string message) in pool.Messages) faults.Add($"{member}: {message}");
+            errors.Add($"{(pool.Wan ? "WAN" : $"{pool.Datacenter} (LAN)")} error: {pool.Error}");
+            foreach ((string member, string message) in pool.Messages) errors.Add($"{member}: {message}");
         }
 
-        if (faults.Count == 0) return null;
-        var text = new StringBuilder(faults.Count == 1 ? "1 error occurred:" : $"{faults.Count} errors occurred:");
-        foreach (string fault in faults) text.Append("\n\t* ").Append(fault);
+        if (errors.Count == 0) return null;
+        var text = new StringBuilder(errors.Count == 1 ? "1 error occurred:" : $"{errors.Count} errors occurred:");
+        foreach (string error in errors) text.Append("\n\t* ").Append(error);
         return text.Append("\n\n").ToString();
     }
 }

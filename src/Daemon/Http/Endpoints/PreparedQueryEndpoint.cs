@@ -181,28 +181,28 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) =>
         new() { Datacenter = exchange.TargetDatacenter(), Op = operation, Query = query, Token = exchange.Token() };
 
-    private static void WriteFound(Utf8JsonWriter writer, Execution answer)
+    private static void WriteFound(Utf8JsonWriter writer, Execution response)
     {
-        PreparedQueryExecuteResponse found = answer.Found;
+        PreparedQueryExecuteResponse found = response.Found;
         writer.WriteStartObject();
         writer.WriteString("Service"u8, found.Service);
         writer.WritePropertyName("Nodes"u8);
-        if (answer.Rows is null) JsonParts.WriteItems(writer, found.Nodes ?? [], JsonForm.NullLists, RecordJson.Write);
-        else answer.Rows.WriteArray(writer, found.Nodes ?? []);
+        if (response.Rows is null) JsonParts.WriteItems(writer, found.Nodes ?? [], JsonForm.NullLists, RecordJson.Write);
+        else response.Rows.WriteArray(writer, found.Nodes ?? []);
         writer.WritePropertyName("DNS"u8);
         RecordJson.Write(writer, found.Dns);
         writer.WriteString("Datacenter"u8, found.Datacenter);
         writer.WriteNumber("Failovers"u8, found.Failovers);
-        QueryMetaJson.Write(writer, answer.Meta, answer.Consistency);
+        QueryMetaJson.Write(writer, response.Meta, response.Consistency);
         writer.WriteEndObject();
     }
 
-    private static void WriteExplained(Utf8JsonWriter writer, (PreparedQuery Query, QueryMeta Meta, string Consistency) answer)
+    private static void WriteExplained(Utf8JsonWriter writer, (PreparedQuery Query, QueryMeta Meta, string Consistency) response)
     {
         writer.WriteStartObject();
         writer.WritePropertyName("Query"u8);
-        RecordJson.Write(writer, answer.Query);
-        QueryMetaJson.Write(writer, answer.Meta, answer.Consistency);
+        RecordJson.Write(writer, response.Query);
+        QueryMetaJson.Write(writer, response.Meta, response.Consistency);
         writer.WriteEndObject();
     }
 

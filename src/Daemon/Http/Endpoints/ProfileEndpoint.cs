@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <c>/debug/pprof/</c>. For every HTTP method, requires <c>operator:read</c> if ACLs are enabled, and <c>enable_debug</c> otherwise.
 /// Serves the profiles that the process can collect itself, in Go's pprof format, and rejects the others with an explanation.
 /// </summary>
-internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorization rights)
+internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorization authorization)
 {
     private const int ProfileSecondsDefault = 30;
     private const int TraceSecondsDefault = 1;
@@ -36,10 +36,10 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorizati
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
         exchange.Headers.Vary = "Accept-Encoding";
-        if (rights.AreAsked)
+        if (authorization.IsEnabled)
         {
             // This endpoint does not reveal why access was denied.
-            if (!(await rights.OfAsync(exchange.Token())).Authorizer.MayRead(AccessResource.Operator))
+            if (!(await authorization.ResolveAsync(exchange.Token())).Authorizer.MayRead(AccessResource.Operator))
             {
                 exchange.Text(StatusCodes.Status403Forbidden, "");
                 return;
@@ -84,8 +84,8 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorizati
 
     private static async Task SendCpuAsync(HttpExchange exchange, int defaultSeconds)
     {
-        bool given = double.TryParse(exchange.Query.Get("seconds"), CultureInfo.InvariantCulture, out double seconds) && seconds > 0;
-        seconds = given ? Math.Min(seconds, SecondsMax) : defaultSeconds;
+        bool isSpecified = double.TryParse(exchange.Query.Get("seconds"), CultureInfo.InvariantCulture, out double seconds) && seconds > 0;
+        seconds = isSpecified ? Math.Min(seconds, SecondsMax) : defaultSeconds;
         try
         {
             Send(exchange, await ProcessProfiles.CpuAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted));

@@ -13,7 +13,7 @@ internal static class RulesWarnings
     {
         await ConnectionThread.LeaveAsync();
         bool readRestricts = exchange.Options.ApiVersion.RestrictsByMeshRead;
-        if (RulesReview.Of(rules, syntax, isStored: true, readRestricts).Warnings is { Count: > 0 } warnings)
+        if (RulesReview.Run(rules, syntax, isStored: true, readRestricts).Warnings is { Count: > 0 } warnings)
             exchange.Headers[RulesReview.Header] = warnings.Select(HeaderText.Clean).ToArray();
     }
 }

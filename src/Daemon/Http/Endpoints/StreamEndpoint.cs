@@ -125,7 +125,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
         request.AllowStale = true;
         string service = request.ServiceName;
         bool usesWanAddresses = request.Datacenter.Length > 0 && exchange.Options.Node.TranslateWanAddresses;
-        string subject = $"health {passing} {request.MaxStale} {service.Length} {service} {CacheKeys.NarrowingOf(request)}";
+        string subject = $"health {passing} {request.MaxStale} {service.Length} {service} {CacheKeys.GetNarrowing(request)}";
         await RespondAsync(exchange, streams, request, subject, new HealthFeed(CreateSource(request), service, filter, usesWanAddresses));
     }
 

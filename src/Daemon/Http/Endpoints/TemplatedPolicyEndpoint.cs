@@ -25,7 +25,7 @@ internal sealed class TemplatedPolicyEndpoint(ITokenResolver tokens)
     private async ValueTask ReadAsync(HttpExchange exchange)
     {
         if (!await AuthorizeAsync(exchange) || !exchange.RequireArgumentOrBadRequest("Missing templated policy Name")) return;
-        if (AclTemplate.Find(exchange.Argument) is { } template) exchange.Json(TemplateDescription.Of(template), RecordJson.Write);
+        if (AclTemplate.Find(exchange.Argument) is { } template) exchange.Json(TemplateDescription.Create(template), RecordJson.Write);
         else exchange.NotFound("Requested templated policy does not exist");
     }
 
@@ -52,7 +52,8 @@ internal sealed class TemplatedPolicyEndpoint(ITokenResolver tokens)
         if (exchange.RejectsNamespace()) return false;
         ResolvedToken caller = await tokens.ResolveAsync(exchange.Token());
         if (caller.Error is null && caller.Authorizer.MayRead(AccessResource.Acl)) return true;
-        exchange.Error(caller.Error ?? Denial.Of(caller, AccessResource.Acl, static (rights, resource) => rights.MayRead(resource)));
+        exchange.Error(
+            caller.Error ?? Denial.Evaluate(caller, AccessResource.Acl, static (authorizer, resource) => authorizer.MayRead(resource)));
         return false;
     }
 
@@ -72,7 +73,7 @@ internal sealed class TemplatedPolicyEndpoint(ITokenResolver tokens)
         foreach (AclTemplate template in templates)
         {
             writer.WritePropertyName(template.Name);
-            RecordJson.Write(writer, TemplateDescription.Of(template));
+            RecordJson.Write(writer, TemplateDescription.Create(template));
         }
 
         writer.WriteEndObject();

@@ -21,7 +21,7 @@ internal sealed class TopPaths(RouteTable routes, Authorizer viewer)
         (string pattern, PathArgument kind) = route is null ? ("", PathArgument.Hidden) : (route.Pattern, route.Traits.Argument);
         string argument = request[(pathStart + pattern.Length)..];
         // The ACL rules cannot be applied to a truncated name.
-        bool isComplete = request.Length < Tally.NameLengthMax;
+        bool isComplete = request.Length < TopCounter.NameLengthMax;
         if (argument.Length == 0 || (isComplete && MayRead(kind, argument))) return request;
         string action = kind == PathArgument.Query ? GetQueryAction(argument) : "";
         return request[..pathStart] + pattern + Secrets.Hidden + action;

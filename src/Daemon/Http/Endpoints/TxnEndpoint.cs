@@ -37,7 +37,7 @@ internal sealed class TxnEndpoint(RpcServices services)
         }
 
         var request = new TxnRequest { Datacenter = datacenter, Ops = input.Ops, Token = exchange.Token() };
-        Answer(exchange, await services.WriteAsync(exchange, TxnMethods.Apply, request), readOnly: false);
+        Respond(exchange, await services.WriteAsync(exchange, TxnMethods.Apply, request), readOnly: false);
     }
 
     private async ValueTask ReadAsync(HttpExchange exchange, TxnReadRequest request, string datacenter)
@@ -49,12 +49,12 @@ internal sealed class TxnEndpoint(RpcServices services)
             ? exchange.FetchQueuedAsync(_expensive, request, FetchAsync) : FetchAsync(request));
         if (result.Error is null) new ReadResponse(exchange, result.Meta).WithLeaderContact();
         exchange.RecordCost(_expensive, request);
-        Answer(exchange, result, readOnly: true);
+        Respond(exchange, result, readOnly: true);
     }
 
     private ValueTask<RpcResult<TxnResponse>> FetchAsync(TxnReadRequest request) => services.ReadAsync(TxnMethods.Read, request);
 
-    private static void Answer(HttpExchange exchange, in RpcResult<TxnResponse> result, bool readOnly)
+    private static void Respond(HttpExchange exchange, in RpcResult<TxnResponse> result, bool readOnly)
     {
         if (result.Error is { } error)
         {
@@ -66,15 +66,15 @@ internal sealed class TxnEndpoint(RpcServices services)
         exchange.Json(status, (result.Value, Meta: readOnly ? result.Meta : (QueryMeta?)null), Write);
     }
 
-    private static void Write(Utf8JsonWriter writer, (TxnResponse Response, QueryMeta? Meta) answer)
+    private static void Write(Utf8JsonWriter writer, (TxnResponse Response, QueryMeta? Meta) response)
     {
         writer.WriteStartObject();
-        bool failed = answer.Response.Errors is { Count: > 0 };
+        bool failed = response.Response.Errors is { Count: > 0 };
         writer.WritePropertyName("Results"u8);
-        JsonParts.WriteItems(writer, failed ? null : answer.Response.Results ?? [], JsonForm.NullLists, RecordJson.Write);
+        JsonParts.WriteItems(writer, failed ? null : response.Response.Results ?? [], JsonForm.NullLists, RecordJson.Write);
         writer.WritePropertyName("Errors"u8);
-        JsonParts.WriteItems(writer, failed ? answer.Response.Errors : null, JsonForm.NullLists, RecordJson.Write);
-        if (answer.Meta is { } meta) QueryMetaJson.Write(writer, meta, consistencyLevel: "");
+        JsonParts.WriteItems(writer, failed ? response.Response.Errors : null, JsonForm.NullLists, RecordJson.Write);
+        if (response.Meta is { } meta) QueryMetaJson.Write(writer, meta, consistencyLevel: "");
         writer.WriteEndObject();
     }
 }

@@ -40,13 +40,13 @@ internal sealed class TxnInput(long maxValueSize, string datacenter)
             {
                 var fields = new JsonFields(item, "api.TxnOp");
                 TxnOp op = ReadOp(fields);
-                if (fields.Finish() is { } fault) return Malformed(fault);
+                if (fields.Finish() is { } problem) return Malformed(problem);
                 decoded.Add(op);
             }
         }
 
         if (decoded.Count > MaxOperations)
-            return Refuse(StatusCodes.Status413PayloadTooLarge,
+            return Reject(StatusCodes.Status413PayloadTooLarge,
                 $"Transaction contains too many operations ({decoded.Count} > {MaxOperations})");
         foreach (TxnOp? op in decoded)
         {
@@ -54,7 +54,7 @@ internal sealed class TxnInput(long maxValueSize, string datacenter)
             if (op.Kv is { DirEnt: { Value.LongLength: var length } entry } && length > maxValueSize)
             {
                 string key = GoText.Quote(Encoding.UTF8.GetString(entry.Key));
-                return Refuse(StatusCodes.Status413PayloadTooLarge, $"Value for key {key} is too large ({length} > {maxValueSize} bytes)");
+                return Reject(StatusCodes.Status413PayloadTooLarge, $"Value for key {key} is too large ({length} > {maxValueSize} bytes)");
             }
 
             HasWrites |= IsWrite(op);
@@ -64,9 +64,9 @@ internal sealed class TxnInput(long maxValueSize, string datacenter)
         return true;
     }
 
-    private bool Malformed(string detail) => Refuse(StatusCodes.Status400BadRequest, "Failed to parse body: " + detail);
+    private bool Malformed(string detail) => Reject(StatusCodes.Status400BadRequest, "Failed to parse body: " + detail);
 
-    private bool Refuse(int status, string error)
+    private bool Reject(int status, string error)
     {
         (Status, Error) = (status, error);
         return false;

@@ -44,16 +44,16 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         bool isFrame = address == ProviderFrame.Address && exchange.Options.Ui.Metrics.NeedsFiles;
         if (_folder is null && _files.IsValueCreated && !isFrame)
         {
-            AnswerBuiltIn(exchange, address);
+            ServeBuiltIn(exchange, address);
             return;
         }
 
         // Leave the connection thread to read from disk or to load the assets on the first request.
         await _reads.RunAsync(() =>
         {
-            if (isFrame) AnswerProviderFrame(exchange);
-            else if (_folder is null) AnswerBuiltIn(exchange, address);
-            else AnswerFromFolder(exchange, _folder, address);
+            if (isFrame) ServeProviderFrame(exchange);
+            else if (_folder is null) ServeBuiltIn(exchange, address);
+            else ServeFromFolder(exchange, _folder, address);
         });
     }
 
@@ -63,7 +63,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         return default;
     }
 
-    private void AnswerBuiltIn(HttpExchange exchange, string address)
+    private void ServeBuiltIn(HttpExchange exchange, string address)
     {
         UiFiles files = _files.Value;
         // Response headers configured by the operator take precedence.
@@ -76,7 +76,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
 
         if (!address.StartsWith('~'))
         {
-            AnswerPage(exchange, files.Page, address);
+            ServePage(exchange, files.Page, address);
             return;
         }
 
@@ -93,31 +93,31 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         if (!IsKnown(exchange, file.ETag, isGzip)) exchange.Shared(file.ContentType, isGzip ? file.Gzip : file.Text, isGzip);
     }
 
-    private void AnswerProviderFrame(HttpExchange exchange)
+    private void ServeProviderFrame(HttpExchange exchange)
     {
         ProviderFrame frame = ProviderFrame.Read(_files.Value.ProviderHost, exchange.Options.Ui.Metrics.ProviderFiles);
         exchange.Headers.CacheControl = "no-cache";
         exchange.Headers.ContentSecurityPolicy = frame.Policy;
         exchange.Headers.XFrameOptions = "SAMEORIGIN";
-        exchange.Text(StatusCodes.Status200OK, frame.Page, UiFile.TypeOf(UiPage.FileName));
+        exchange.Text(StatusCodes.Status200OK, frame.Page, UiFile.GetType(UiPage.FileName));
     }
 
-    private void AnswerFromFolder(HttpExchange exchange, UiFolder folder, string address)
+    private void ServeFromFolder(HttpExchange exchange, UiFolder folder, string address)
     {
         exchange.Headers.CacheControl = "no-cache";
         if (folder.Read(address) is { } file && file.Name != UiPage.FileName)
-            exchange.Bytes(StatusCodes.Status200OK, UiFile.TypeOf(file.Name), file.Content);
+            exchange.Bytes(StatusCodes.Status200OK, UiFile.GetType(file.Name), file.Content);
         else if (!address.StartsWith('~') && folder.ReadPage() is { } page)
-            AnswerPage(exchange, page, address);
+            ServePage(exchange, page, address);
         else exchange.Empty(StatusCodes.Status404NotFound);
     }
 
-    private void AnswerPage(HttpExchange exchange, string page, string address)
+    private void ServePage(HttpExchange exchange, string page, string address)
     {
         exchange.Headers.CacheControl = "no-cache";
-        byte[] text = Encoding.UTF8.GetBytes(UiPage.Place(page, address, UiPage.WriteSettings(exchange.Options, hasAccessControl)));
-        if (!IsKnown(exchange, UiFile.TagOf(text), exchange.Compresses(text.Length)))
-            exchange.Bytes(StatusCodes.Status200OK, UiFile.TypeOf(UiPage.FileName), text);
+        byte[] text = Encoding.UTF8.GetBytes(UiPage.Render(page, address, UiPage.WriteSettings(exchange.Options, hasAccessControl)));
+        if (!IsKnown(exchange, UiFile.GetTag(text), exchange.Compresses(text.Length)))
+            exchange.Bytes(StatusCodes.Status200OK, UiFile.GetType(UiPage.FileName), text);
     }
 
     /// <summary>Sets the ETag. Returns true, after setting a 304 response, if the browser's cached copy matches.</summary>

@@ -72,8 +72,8 @@ internal sealed class UiServicesRead(RpcServices services, TimeProvider time)
 
         IReadOnlyList<CheckServiceNode> instances = listing.Dump!.Nodes ?? [];
         if (instances.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (response.Query.Has("summary")) await response.JsonAsync([.. ServiceSummaries.InBrief(instances)], s_writeBriefs);
-        else await response.JsonAsync([.. ServiceSummaries.Of(instances, listing.Dump.Gateways ?? [])], s_writeServices);
+        if (response.Query.Has("summary")) await response.JsonAsync([.. ServiceSummaries.SummarizeBriefly(instances)], s_writeBriefs);
+        else await response.JsonAsync([.. ServiceSummaries.Summarize(instances, listing.Dump.Gateways ?? [])], s_writeServices);
     }
 
     /// <summary>Either the servers' summaries or the dump.</summary>

@@ -22,7 +22,7 @@ internal static class WriteExchange
         {
             var fields = new JsonFields(root, typeName);
             value = decode(fields);
-            error = CatalogInput.Fault(fields);
+            error = CatalogInput.GetError(fields);
         }
 
         if (error.Length == 0) return (true, value);

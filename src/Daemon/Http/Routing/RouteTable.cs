@@ -11,8 +11,8 @@ internal delegate ValueTask HttpHandler(HttpExchange exchange);
 /// The routes of the HTTP API. A pattern without a trailing slash matches exactly; a pattern with one matches every path under it. The
 /// longest match wins. Populated at startup, then read by all connections.
 /// </summary>
-/// <param name="watch">Null to create a new request watch.</param>
-internal sealed class RouteTable(RequestWatch? watch = null)
+/// <param name="sampler">Null to create a new request watch.</param>
+internal sealed class RouteTable(RequestSampler? sampler = null)
 {
     private readonly List<Route> _all = [];
 
@@ -20,7 +20,7 @@ internal sealed class RouteTable(RequestWatch? watch = null)
     private Route[][] _byLength = [];
 
     /// <summary>Counts requests while a <c>/v1/agent/top</c> request is active.</summary>
-    public RequestWatch Watch { get; } = watch ?? new RequestWatch();
+    public RequestSampler Sampler { get; } = sampler ?? new RequestSampler();
 
     /// <summary>Null if auditing is disabled.</summary>
     public HttpAudit? Audit { get; set; }

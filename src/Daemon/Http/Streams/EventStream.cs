@@ -45,7 +45,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
     private int _unflushed;
     private int _secondsSinceFlush;
     private volatile bool _isFlushing;
-    private volatile bool _isClientGone;
+    private volatile bool _isClientDisconnected;
 
     public StreamTopic Topic => topic;
 
@@ -115,7 +115,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
     {
         // Some clients and proxies pass on the response headers only with the first bytes of the body.
         if (_batch is { Events.Length: 0 }) Write(output, EventEncoder.KeepAlive);
-        while (!_isClientGone)
+        while (!_isClientDisconnected)
         {
             Interlocked.Exchange(ref _state, Running);
             if (topic.IsEnded) return topic.Error;
@@ -133,7 +133,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
             else if (_batch is null)
             {
                 await FlushPendingAsync(output);
-                if (!_isClientGone) await ParkAsync();
+                if (!_isClientDisconnected) await ParkAsync();
             }
         }
 
@@ -157,7 +157,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
                 written += length;
                 if (_unflushed < FlushBytes) continue;
                 await FlushAsync(output);
-                if (_isClientGone) return;
+                if (_isClientDisconnected) return;
                 await ConnectionThread.LeaveAsync();
             }
 
@@ -206,7 +206,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
         _isFlushing = true;
         FlushResult result = await output.FlushAsync(_writeTimeout.Token);
         _isFlushing = false;
-        if (result.IsCompleted || result.IsCanceled) _isClientGone = true;
+        if (result.IsCompleted || result.IsCanceled) _isClientDisconnected = true;
     }
 
     /// <summary>Completes synchronously if <see cref="Wake"/> was called since the loop last checked for work.</summary>
@@ -218,7 +218,7 @@ internal sealed class EventStream(EventStreams hub, StreamTopic topic, StreamPos
 
     private void Disconnect()
     {
-        _isClientGone = true;
+        _isClientDisconnected = true;
         Wake();
     }
 }

@@ -54,7 +54,7 @@ internal sealed class AgentHistory : IDisposable
             long now = _time.GetTimestamp();
             double seconds = Math.Max(1, _time.GetElapsedTime(_last, now).TotalSeconds);
             _last = now;
-            RequestMeter.Figures requests = Requests.Take();
+            RequestMeter.LatencyStats requests = Requests.Take();
             if (_samples.Count == Most) _samples.Dequeue();
             _samples.Enqueue(new HistorySample
             {

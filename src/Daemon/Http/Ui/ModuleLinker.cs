@@ -63,7 +63,7 @@ internal static class ModuleLinker
     private static string Rewrite(string line, string path, List<string> exports)
     {
         if (line.StartsWith("import ", StringComparison.Ordinal)) return Import(line, path);
-        if (line.StartsWith("export ", StringComparison.Ordinal)) exports.Add(NameOf(line = line["export ".Length..], path));
+        if (line.StartsWith("export ", StringComparison.Ordinal)) exports.Add(GetName(line = line["export ".Length..], path));
         return line.Replace("import(", $"(async path => $use('{path}', path))(", StringComparison.Ordinal);
     }
 
@@ -75,7 +75,7 @@ internal static class ModuleLinker
         _ => throw new InvalidDataException($"{path}: unknown form of import: {line}"),
     };
 
-    private static string NameOf(string declaration, string path) =>
+    private static string GetName(string declaration, string path) =>
         Array.Find(s_exported, kind => declaration.StartsWith(kind, StringComparison.Ordinal)) is { } kind
             ? declaration[kind.Length..].Split([' ', '('], 2)[0]
             : throw new InvalidDataException($"{path}: unknown form of export: {declaration}");

@@ -87,7 +87,7 @@ internal sealed class OutageTracker(TimeProvider time, Func<ClusterState?> curre
     {
         List<HealthCheck> failing = state.FailingChecks();
         foreach (HealthCheck check in failing) yield return new Subject(check.ServiceName, check.Node, check.CheckId, check.Status);
-        foreach (ServiceBrief service in ServiceSummaries.InBrief(FindAffectedInstances(state, failing)))
+        foreach (ServiceBrief service in ServiceSummaries.SummarizeBriefly(FindAffectedInstances(state, failing)))
         {
             if (service.Failing is not { } instances) continue;
             bool isDown = instances.Critical > 0 && instances.Critical == service.InstanceCount;

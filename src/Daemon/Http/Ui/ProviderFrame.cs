@@ -22,9 +22,9 @@ internal sealed record ProviderFrame(string Page, string Policy)
     /// <param name="files">The provider files. They are reread on every request, so that edits take effect immediately.</param>
     public static ProviderFrame Read(string host, IEnumerable<string> files)
     {
-        IEnumerable<string> others = files.SelectMany(static file => new[] { Announcing(file), ScriptOf(file) });
+        IEnumerable<string> others = files.SelectMany(static file => new[] { Announcing(file), GetScript(file) });
         string[] scripts = [.. others.Prepend(host).Select(Embeddable)];
-        string hashes = string.Join(' ', scripts.Select(HashOf));
+        string hashes = string.Join(' ', scripts.Select(ComputeHash));
         return new ProviderFrame(
             $"<!doctype html><title>Metrics</title>{string.Concat(scripts.Select(static script => $"<script>{script}</script>"))}",
             $"sandbox allow-scripts; default-src 'none'; script-src {hashes}; form-action 'none'; frame-ancestors 'self'");
@@ -36,15 +36,15 @@ internal sealed record ProviderFrame(string Page, string Policy)
     private static string Literal(string text) => $"\"{JavaScriptEncoder.Default.Encode(text)}\"";
 
     /// <summary>Reads a script file. If the file is unreadable, returns a script that reports the error in the UI.</summary>
-    private static string ScriptOf(string file)
+    private static string GetScript(string file)
     {
         try
         {
             return File.ReadAllText(file);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return $"throw {Literal($"the agent cannot read it: {FileErrorText.Of(fault)}")};";
+            return $"throw {Literal($"the agent cannot read it: {FileErrorText.Describe(ex)}")};";
         }
     }
 
@@ -53,5 +53,6 @@ internal sealed record ProviderFrame(string Page, string Policy)
         .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n')
         .Replace("</script", @"<\/script", StringComparison.OrdinalIgnoreCase).Replace("<!--", @"\x3C!--", StringComparison.Ordinal);
 
-    private static string HashOf(string script) => $"'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(script)))}'";
+    private static string ComputeHash(string script) =>
+        $"'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(script)))}'";
 }

@@ -9,10 +9,10 @@ internal sealed record UiFile(string ContentType, byte[] Text, byte[] Gzip, stri
     private const int TagBytes = 6;
 
     /// <summary>Returns a short hash of the content.</summary>
-    public static string TagOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, TagBytes));
+    public static string GetTag(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, TagBytes));
 
     /// <summary>Returns the content type for a file name.</summary>
-    public static string TypeOf(string name) => Path.GetExtension(name).ToLowerInvariant() switch
+    public static string GetType(string name) => Path.GetExtension(name).ToLowerInvariant() switch
     {
         ".html" => "text/html; charset=utf-8",
         ".js" or ".mjs" => "text/javascript; charset=utf-8",

@@ -24,10 +24,10 @@ internal sealed class UiFiles
         foreach ((string name, string text) in areModules[false].Append(new(Script, ModuleLinker.Link(areModules[true], Script))))
         {
             byte[] content = Encoding.UTF8.GetBytes(text);
-            _files.Add(name, new UiFile(UiFile.TypeOf(name), content, Compress(content), UiFile.TagOf(content)));
+            _files.Add(name, new UiFile(UiFile.GetType(name), content, Compress(content), UiFile.GetTag(content)));
         }
 
-        Version = UiFile.TagOf(Encoding.UTF8.GetBytes(page + string.Concat(_files.Select(static file => file.Key + file.Value.ETag))));
+        Version = UiFile.GetTag(Encoding.UTF8.GetBytes(page + string.Concat(_files.Select(static file => file.Key + file.Value.ETag))));
         Page = UiPage.Prepare(page!, Version);
     }
 

@@ -25,7 +25,7 @@ internal static class UiPage
     /// <param name="page">The page returned by <c>Prepare</c>.</param>
     /// <param name="address">The request path, relative to the UI root.</param>
     /// <param name="settings">The JSON returned by <see cref="WriteSettings"/>.</param>
-    public static string Place(string page, string address, string settings)
+    public static string Render(string page, string address, string settings)
     {
         int levels = address.AsSpan().Count('/');
         string root = levels == 0 ? "./" : string.Concat(Enumerable.Repeat("../", levels));

@@ -67,7 +67,7 @@ public sealed record PolicyStub
 
     public ulong ModifyIndex { get; init; }
 
-    public static PolicyStub Of(AclPolicy policy) => new()
+    public static PolicyStub From(AclPolicy policy) => new()
     {
         Id = policy.Id,
         Name = policy.Name,

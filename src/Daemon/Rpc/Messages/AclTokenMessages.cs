@@ -176,7 +176,7 @@ public sealed record TokenStub
     [Field(OmitEmpty = true)]
     public bool Legacy { get; init; }
 
-    public static TokenStub Of(AclToken token) => new()
+    public static TokenStub From(AclToken token) => new()
     {
         AccessorId = token.AccessorId,
         SecretId = token.SecretId,
@@ -224,13 +224,13 @@ public sealed record TokenBatchResponse
 /// <summary>A request to check one permission.</summary>
 /// <param name="Segment">The resource name; empty for resources that have no names.</param>
 [ConsulStruct("ACLAuthorizationRequest")]
-public sealed record AclQuestion(string Resource, [property: Field(OmitEmpty = true)] string Segment, string Access);
+public sealed record AccessCheck(string Resource, [property: Field(OmitEmpty = true)] string Segment, string Access);
 
 [ConsulStruct("ACLAuthorizationResponse")]
-public sealed record AclAnswer(string Resource, [property: Field(OmitEmpty = true)] string Segment, string Access, bool Allow);
+public sealed record AccessCheckResult(string Resource, [property: Field(OmitEmpty = true)] string Segment, string Access, bool Allow);
 
 [ConsulStruct("RemoteACLAuthorizationRequest")]
-public sealed class AclQuestionsRequest : QueryRequest
+public sealed class AccessChecksRequest : QueryRequest
 {
-    public IReadOnlyList<AclQuestion>? Requests { get; set; }
+    public IReadOnlyList<AccessCheck>? Requests { get; set; }
 }

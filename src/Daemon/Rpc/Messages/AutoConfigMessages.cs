@@ -161,7 +161,7 @@ public sealed class AutoConfigRoots
     [Field(Number = 4)]
     public AutoConfigIndex? QueryMeta { get; init; }
 
-    public static AutoConfigRoots Of(IndexedCARoots roots, ulong index) => new()
+    public static AutoConfigRoots From(IndexedCARoots roots, ulong index) => new()
     {
         ActiveRootId = roots.ActiveRootId,
         TrustDomain = roots.TrustDomain,

@@ -21,7 +21,7 @@ public sealed record DatacenterIndexedCheckServiceNodes(SortedMap<IReadOnlyList<
     /// <summary>Applies ACL filtering. Datacenters with no visible gateways are omitted.</summary>
     internal static DatacenterIndexedCheckServiceNodes Shown(ReplyFilter filter, DatacenterIndexedCheckServiceNodes found)
     {
-        if (filter.Rights.ReadsCatalog || found.DatacenterNodes is not { } all) return found;
+        if (filter.Authorizer.ReadsCatalog || found.DatacenterNodes is not { } all) return found;
         return new(SortedMap<IReadOnlyList<FederationGateway>?>.Create(
             from datacenter in all
             let shown = (datacenter.Value ?? []).Where(gateway => MayRead(filter, gateway)).ToArray()

@@ -67,7 +67,7 @@ public sealed record AuthMethodStub
 
     public ulong ModifyIndex { get; init; }
 
-    public static AuthMethodStub Of(AclAuthMethod method) => new()
+    public static AuthMethodStub From(AclAuthMethod method) => new()
     {
         MaxTokenTtlNs = method.MaxTokenTtlNs,
         Name = method.Name,

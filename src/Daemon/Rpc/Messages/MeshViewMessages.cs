@@ -42,10 +42,10 @@ internal static class GatewayLinks
         link is null || (filter.Service(link.Gateway) && filter.Service(link.Service));
 
     /// <summary>Filters the links of one gateway. The caller is already known to have read permission on the gateway.</summary>
-    public static IReadOnlyList<GatewayService> OfOne(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
-        links, static (filter, link) => filter.Rights.MayRead(AccessResource.Service, link.Service), "service",
+    public static IReadOnlyList<GatewayService> ForOne(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
+        links, static (filter, link) => filter.Authorizer.MayRead(AccessResource.Service, link.Service), "service",
         static link => link.Service);
 
-    public static IReadOnlyList<GatewayService> OfAll(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
+    public static IReadOnlyList<GatewayService> ForAll(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
         links, static (filter, link) => MayRead(filter, link), "service", static link => link.Service);
 }

@@ -10,7 +10,7 @@ public sealed record NodeServiceList(Node? Node, IReadOnlyList<NodeService>? Ser
 
     internal static NodeServiceList Filter(ReplyFilter filter, NodeServiceList found)
     {
-        if (found.Node is null || filter.Rights.ReadsCatalog) return found;
+        if (found.Node is null || filter.Authorizer.ReadsCatalog) return found;
         if (!filter.Node(found.Node.Name)) return None;
         IReadOnlyList<NodeService>? services = found.Services is null ? null : filter.ServicesByName(found.Services);
         return ReferenceEquals(services, found.Services) ? found : found with { Services = services };
@@ -21,12 +21,13 @@ public sealed record NodeServiceList(Node? Node, IReadOnlyList<NodeService>? Ser
 [ConsulStruct]
 public sealed record NodeServices(Node? Node, SortedMap<NodeService>? Services)
 {
-    public static NodeServices? Of(NodeServiceList found) => found.Node is null ? null : new NodeServices(
+    public static NodeServices? Create(NodeServiceList found) => found.Node is null ? null : new NodeServices(
         found.Node,
         SortedMap<NodeService>.Create((found.Services ?? []).Select(static service => KeyValuePair.Create(service.Id, service))));
 
-    internal static NodeServices? Filter(ReplyFilter filter, NodeServices? found) => found?.Node is null || filter.Rights.ReadsCatalog
-        ? found : Of(NodeServiceList.Filter(filter, new NodeServiceList(found.Node, found.Services?.Select(static p => p.Value).ToList())));
+    internal static NodeServices? Filter(ReplyFilter filter, NodeServices? found) => found?.Node is null || filter.Authorizer.ReadsCatalog
+        ? found
+        : Create(NodeServiceList.Filter(filter, new NodeServiceList(found.Node, found.Services?.Select(static p => p.Value).ToList())));
 }
 
 /// <summary>The instances of all services, and the links from gateways to services. A list is null if nothing was found.</summary>
@@ -35,10 +36,10 @@ public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? N
 {
     internal static IndexedNodesWithGateways Shown(ReplyFilter filter, IndexedNodesWithGateways found)
     {
-        if (filter.Rights.ReadsCatalog) return found;
+        if (filter.Authorizer.ReadsCatalog) return found;
         return new(
             found.Nodes is null ? null : filter.Instances(found.Nodes),
-            found.Gateways is null ? null : GatewayLinks.OfAll(filter, found.Gateways));
+            found.Gateways is null ? null : GatewayLinks.ForAll(filter, found.Gateways));
     }
 }
 

@@ -127,7 +127,7 @@ public sealed record RaftRecoverRequest : IDatacenterRequest
 
 /// <summary>Notifies a surviving server of the recovered cluster's new ID.</summary>
 [ConsulStruct]
-public sealed record RaftGoOnRequest : IDatacenterRequest
+public sealed record RaftForceNewClusterRequest : IDatacenterRequest
 {
     public string Datacenter { get; init; } = "";
 

@@ -14,11 +14,11 @@ internal sealed record SnapshotRequest(
 [ConsulStruct(IsReply = true)]
 internal sealed record SnapshotResponse(string Error, [property: Field(OmitEmptyInMsgPack = true)] IReadOnlyList<string>? Skipped = null)
 {
-    public static RpcResult<SnapshotResponse> Of(in RpcResult<IReadOnlyList<string>> result) =>
+    public static RpcResult<SnapshotResponse> Create(in RpcResult<IReadOnlyList<string>> result) =>
         RpcResult<SnapshotResponse>.Ok(new SnapshotResponse(result.Error ?? "", result.Value), result.Meta);
 
     /// <summary>Converts a response to a result whose value lists what was skipped.</summary>
-    public static RpcResult<IReadOnlyList<string>> ResultOf(in RpcResult<SnapshotResponse> response) => response.Value.Error.Length > 0
+    public static RpcResult<IReadOnlyList<string>> GetResult(in RpcResult<SnapshotResponse> response) => response.Value.Error.Length > 0
         ? RpcResult<IReadOnlyList<string>>.Fail(response.Value.Error, response.Meta)
         : RpcResult<IReadOnlyList<string>>.Ok(response.Value.Skipped ?? [], response.Meta);
 }

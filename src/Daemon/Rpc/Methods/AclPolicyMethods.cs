@@ -12,7 +12,7 @@ internal static class AclPolicyMethods
         ReplyForm.Optional("Policy", AclPolicyCodec.Write, AclPolicyCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -22,7 +22,8 @@ internal static class AclPolicyMethods
         PolicySetRequestCodec.Write, PolicySetRequestCodec.Read, ReplyForm.Plain(AclPolicyCodec.Write, AclPolicyCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, _) => log.Add("set", "policy", request.Policy?.Name),
         IsOverloadExempt = true,
     };
@@ -32,7 +33,8 @@ internal static class AclPolicyMethods
         "ACL.PolicyDelete", RpcScheduling.ThreadPool, PolicyDeleteRequestCodec.Write, PolicyDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, name) => log.Add("delete", "policy", AuditObjects.Or(name, AuditObjects.Shorten(request.PolicyId))),
         IsOverloadExempt = true,
     };
@@ -43,7 +45,7 @@ internal static class AclPolicyMethods
         ReplyForm.List("Policies", PolicyStubCodec.Write, PolicyStubCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -53,7 +55,7 @@ internal static class AclPolicyMethods
         ReplyForm.List("Policies", AclPolicyCodec.Write, AclPolicyCodec.Read))
     {
         Access = new("acl:read") { Filter = AclAuthorization.Readable },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -64,7 +66,7 @@ internal static class AclPolicyMethods
         ReplyForm.List("Policies", AclPolicyCodec.Write, AclPolicyCodec.Read))
     {
         Access = new("those of the token itself") { IsByService = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 }

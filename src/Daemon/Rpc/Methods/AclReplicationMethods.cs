@@ -12,6 +12,6 @@ internal static class AclReplicationMethods
         ReplyForm.Plain(AclReplicationStatusCodec.Write, AclReplicationStatusCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
     };
 }

@@ -12,7 +12,7 @@ internal static class AclRoleMethods
         ReplyForm.Optional("Role", AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -22,7 +22,8 @@ internal static class AclRoleMethods
         RoleSetRequestCodec.Write, RoleSetRequestCodec.Read, ReplyForm.Plain(AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, _) => log.Add("set", "role", request.Role?.Name),
         IsOverloadExempt = true,
     };
@@ -32,7 +33,8 @@ internal static class AclRoleMethods
         "ACL.RoleDelete", RpcScheduling.ThreadPool, RoleDeleteRequestCodec.Write, RoleDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, name) => log.Add("delete", "role", AuditObjects.Or(name, AuditObjects.Shorten(request.RoleId))),
         IsOverloadExempt = true,
     };
@@ -43,7 +45,7 @@ internal static class AclRoleMethods
         ReplyForm.List("Roles", AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -53,7 +55,7 @@ internal static class AclRoleMethods
         ReplyForm.List("Roles", AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("acl:read") { Filter = AclAuthorization.Readable },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -64,7 +66,7 @@ internal static class AclRoleMethods
         ReplyForm.List("Roles", AclRoleCodec.Write, AclRoleCodec.Read))
     {
         Access = new("those of the token itself") { IsByService = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 }

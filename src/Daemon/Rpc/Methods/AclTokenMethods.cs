@@ -18,7 +18,7 @@ internal static class AclTokenMethods
         TokenBootstrapRequestCodec.Write, TokenBootstrapRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         Audit = static (log, _, token) => log.Add("bootstrap", "token", token?.AccessorId),
     };
 
@@ -33,7 +33,7 @@ internal static class AclTokenMethods
             Allows = AclAuthorization.MayRead,
             Filter = AclAuthorization.Redact,
         },
-        Place = PrimaryRouting.Tokens,
+        Redirect = PrimaryRouting.Tokens,
         IsOverloadExempt = true,
     };
 
@@ -43,7 +43,7 @@ internal static class AclTokenMethods
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PlaceOfSet,
+        Redirect = RedirectSet,
         Audit = static (log, request, token) =>
             log.Add("set", "token", token?.AccessorId ?? AuditObjects.Shorten(request.AclToken?.AccessorId)),
         IsOverloadExempt = true,
@@ -55,8 +55,8 @@ internal static class AclTokenMethods
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) =>
-            PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, token) =>
         {
             log.Add("clone", "token", token is null ? AuditObjects.Shorten(request.AclToken?.AccessorId) : request.AclToken.AccessorId);
@@ -70,8 +70,8 @@ internal static class AclTokenMethods
         "ACL.TokenDelete", RpcScheduling.ThreadPool, TokenDeleteRequestCodec.Write, TokenDeleteRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = static (request, here) =>
-            PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) =>
+            PrimaryRouting.ToRequestedDatacenter(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, accessor) =>
             log.Add("delete", "token", AuditObjects.Or(accessor, AuditObjects.Shorten(request.TokenId))),
         IsOverloadExempt = true,
@@ -83,7 +83,7 @@ internal static class AclTokenMethods
         ReplyForm.List("Tokens", TokenStubCodec.Write, TokenStubCodec.Read))
     {
         Access = new("acl:read, acl:write for secrets") { Allows = AclAuthorization.MayRead, Filter = AclAuthorization.Redact },
-        Place = PlaceOfList,
+        Redirect = RedirectList,
         IsOverloadExempt = true,
     };
 
@@ -93,24 +93,24 @@ internal static class AclTokenMethods
         TokenBatchResponseCodec.WriteReply, TokenBatchResponseCodec.ReadReply)
     {
         Access = new("acl:read, acl:write for secrets") { Filter = AclAuthorization.Redact },
-        Place = PrimaryRouting.Tokens,
+        Redirect = PrimaryRouting.Tokens,
         IsOverloadExempt = true,
     };
 
     /// <summary>Checks a list of permissions against the caller's token.</summary>
-    public static readonly ServiceMethod<AclQuestionsRequest, IReadOnlyList<AclAnswer>> Authorize = new(
+    public static readonly ServiceMethod<AccessChecksRequest, IReadOnlyList<AccessCheckResult>> Authorize = new(
         "ACL.Authorize", MethodRoute.Read, RpcScheduling.ThreadPool,
-        AclQuestionsRequestCodec.Write, AclQuestionsRequestCodec.Read,
-        ReplyForm.Plain<IReadOnlyList<AclAnswer>>(
-            static (writer, answers) => MsgPackCollections.WriteList(writer, answers, AclAnswerCodec.Write),
-            static (ref reader) => MsgPackCollections.ReadList(ref reader, AclAnswerCodec.Read) ?? []))
+        AccessChecksRequestCodec.Write, AccessChecksRequestCodec.Read,
+        ReplyForm.Plain<IReadOnlyList<AccessCheckResult>>(
+            static (writer, results) => MsgPackCollections.WriteList(writer, results, AccessCheckResultCodec.Write),
+            static (ref reader) => MsgPackCollections.ReadList(ref reader, AccessCheckResultCodec.Read) ?? []))
     {
         Access = new("those of the token itself") { IsByService = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
-    private static RpcResult<TokenSetRequest> PlaceOfSet(TokenSetRequest request, PrimaryRouting here)
+    private static RpcResult<TokenSetRequest> RedirectSet(TokenSetRequest request, PrimaryRouting here)
     {
         if (!here.IsEnabled) return RpcResult<TokenSetRequest>.Fail(AccessErrors.Disabled);
         if (!request.AclToken.Local) return request with { Datacenter = here.Primary };
@@ -118,7 +118,7 @@ internal static class AclTokenMethods
     }
 
     /// <summary>Routes a token list request. If this datacenter stores no tokens, only the primary's global tokens are listed.</summary>
-    private static RpcResult<TokenListRequest> PlaceOfList(TokenListRequest request, PrimaryRouting here)
+    private static RpcResult<TokenListRequest> RedirectList(TokenListRequest request, PrimaryRouting here)
     {
         if (here.IsEnabled && !here.KeepsTokens && request.Datacenter != here.Primary)
         {

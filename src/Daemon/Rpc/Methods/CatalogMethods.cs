@@ -86,7 +86,7 @@ internal static class CatalogMethods
         IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
-            Shows = static (rights, request) => !request.Connect || rights.MayRead(AccessResource.Service, request.ServiceName),
+            Shows = static (authorizer, request) => !request.Connect || authorizer.MayRead(AccessResource.Service, request.ServiceName),
             Nothing = Unset.List<ServiceInstance>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
@@ -98,7 +98,10 @@ internal static class CatalogMethods
         "Catalog.VirtualIPForService", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read, ReplyForm.Text)
     {
-        Access = new("service:read") { Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.ServiceName) },
+        Access = new("service:read")
+        {
+            Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.ServiceName),
+        },
     };
 
     /// <summary>Like <see cref="NodeServiceList"/>, but in the older format. Returns null for an unknown node.</summary>

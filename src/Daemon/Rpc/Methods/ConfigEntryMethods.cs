@@ -18,7 +18,7 @@ internal static class ConfigEntryMethods
         "ConfigEntry.Apply", RpcScheduling.ThreadPool, ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
     {
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
-        Place = InPrimary,
+        Redirect = InPrimary,
         Audit = static (log, request, applied) => AuditEntry(log, "set", request, applied),
     };
 
@@ -30,7 +30,7 @@ internal static class ConfigEntryMethods
             static (ref MsgPackReader reader) => ConfigEntryDeleteResponseCodec.Read(ref reader).Deleted))
     {
         Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
-        Place = InPrimary,
+        Redirect = InPrimary,
         Audit = static (log, request, applied) => AuditEntry(log, "delete", request, applied),
     };
 
@@ -41,8 +41,8 @@ internal static class ConfigEntryMethods
         Access = new("service:read or intention:read, by kind")
         {
             // Any caller may learn that a kind does not exist.
-            Allows = static (rights, request) =>
-                ConfigEntryAuthorization.MayRead(rights, request.Kind, request.Name) || !ConfigEntryKinds.All.Contains(request.Kind),
+            Allows = static (authorizer, request) =>
+                ConfigEntryAuthorization.MayRead(authorizer, request.Kind, request.Name) || !ConfigEntryKinds.All.Contains(request.Kind),
         },
     };
 
@@ -75,7 +75,7 @@ internal static class ConfigEntryMethods
     {
         Access = new("service:read")
         {
-            Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.Name),
+            Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.Name),
         },
     };
 

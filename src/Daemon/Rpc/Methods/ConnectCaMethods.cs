@@ -17,7 +17,7 @@ internal static class ConnectCaMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, IndexedCARootsCodec.WriteReply, IndexedCARootsCodec.ReadReply)
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
     /// <summary>Returns the CA configuration, including any configured private key.</summary>
@@ -26,15 +26,15 @@ internal static class ConnectCaMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.Plain(CAConfigurationCodec.Write, CAConfigurationCodec.Read))
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        Place = PrimaryRouting.Mesh,
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
+        Redirect = PrimaryRouting.Mesh,
     };
 
     public static readonly WriteMethod<CARequest, bool> ConfigurationSet = new(
         "ConnectCA.ConfigurationSet", RpcScheduling.ThreadPool, CARequestCodec.Write, CARequestCodec.Read, ReplyForm.Nil)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        Place = PrimaryRouting.Mesh,
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
+        Redirect = PrimaryRouting.Mesh,
         Audit = static (log, _, _) => log.Add("set", "ca-configuration", ""),
     };
 
@@ -43,7 +43,7 @@ internal static class ConnectCaMethods
         CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Plain(IssuedCertCodec.Write, IssuedCertCodec.Read))
     {
         Access = new("service:write or node:write") { IsByService = true },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
         Audit = static (log, _, issued) => log.Add("sign", "certificate", AuditObjects.Or(issued?.ServiceUri, issued?.AgentUri)),
     };
 
@@ -51,8 +51,8 @@ internal static class ConnectCaMethods
     public static readonly WriteMethod<CASignRequest, string> SignIntermediate = new(
         "ConnectCA.SignIntermediate", RpcScheduling.ThreadPool, CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Text)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        Place = PrimaryRouting.Mesh,
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
+        Redirect = PrimaryRouting.Mesh,
         Audit = static (log, _, _) => log.Add("sign", "intermediate-certificate", ""),
     };
 

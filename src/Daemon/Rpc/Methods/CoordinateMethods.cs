@@ -11,7 +11,7 @@ internal static class CoordinateMethods
     public static readonly WriteMethod<CoordinateUpdateRequest, bool> Update = new(
         "Coordinate.Update", RpcScheduling.Inline, CoordinateUpdateRequestCodec.Write, CoordinateUpdateRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("node:write") { Allows = static (rights, request) => rights.MayWrite(AccessResource.Node, request.Node) },
+        Access = new("node:write") { Allows = static (authorizer, request) => authorizer.MayWrite(AccessResource.Node, request.Node) },
         // Network coordinates are measurements that every agent keeps sending.
         Audit = null,
     };
@@ -41,6 +41,6 @@ internal static class CoordinateMethods
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
         ReplyForm.List("Coordinates", CoordinateCodec.Write, CoordinateCodec.Read))
     {
-        Access = new("node:read") { Allows = static (rights, request) => rights.MayRead(AccessResource.Node, request.Node) },
+        Access = new("node:read") { Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Node, request.Node) },
     };
 }

@@ -17,8 +17,8 @@ internal static class DiscoveryChainMethods
         DiscoveryChainRequestCodec.Write, DiscoveryChainRequestCodec.Read,
         ReplyForm.Optional("Chain", CompiledDiscoveryChainCodec.Write, CompiledDiscoveryChainCodec.Read))
     {
-        Access = new("service:read") { Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.Name) },
-        Place = PrimaryRouting.Mesh,
+        Access = new("service:read") { Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.Name) },
+        Redirect = PrimaryRouting.Mesh,
     };
 
     /// <summary>Returns whether the request or the config entries do not yield a chain.</summary>

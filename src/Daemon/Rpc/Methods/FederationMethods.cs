@@ -13,8 +13,8 @@ internal static class FederationMethods
         "FederationState.Apply", RpcScheduling.ThreadPool,
         FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, ReplyForm.Flag)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
-        Place = static (request, here) => request with { Datacenter = here.Primary },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
+        Redirect = static (request, here) => request with { Datacenter = here.Primary },
         Audit = static (log, request, _) => log.Add(request.Op, "federation-state", request.State?.Datacenter),
     };
 
@@ -23,7 +23,7 @@ internal static class FederationMethods
         FederationStateQueryCodec.Write, FederationStateQueryCodec.Read,
         ReplyForm.Optional<FederationState>("State", FederationStateCodec.Write, FederationStateCodec.Read))
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<FederationState>> List = new(
@@ -31,7 +31,7 @@ internal static class FederationMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.List("States", FederationStateCodec.Write, FederationStateCodec.Read))
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, DatacenterIndexedCheckServiceNodes> ListMeshGateways = new(

@@ -42,8 +42,8 @@ internal static class HealthMethods
         IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
-            Shows = static (rights, request) =>
-                !(request.Connect || request.Ingress) || rights.MayRead(AccessResource.Service, request.ServiceName),
+            Shows = static (authorizer, request) =>
+                !(request.Connect || request.Ingress) || authorizer.MayRead(AccessResource.Service, request.ServiceName),
             Nothing = Unset.List<CheckServiceNode>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
@@ -59,7 +59,7 @@ internal static class HealthMethods
         Access = new("node:read, service:read")
         {
             IsByService = true,
-            Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.ServiceName),
+            Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.ServiceName),
         },
     };
 }

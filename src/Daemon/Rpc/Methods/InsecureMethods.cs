@@ -12,7 +12,7 @@ internal static class InsecureMethods
     public const string NotAllowed = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
 
     private const string ConfigureName = "AutoConfig.InitialConfiguration";
-    private const int PatienceSeconds = 45;
+    private const int TimeoutSeconds = 45;
 
     /// <summary>The client stub that fetches a client agent's configuration, token and certificate.</summary>
     public static readonly RpcMethodCall<AutoConfigRequest, RpcResult<AutoConfigResponse>> Configure = new(
@@ -30,19 +30,19 @@ internal static class InsecureMethods
 
     /// <param name="services">Used to sign certificates and read the roots, forwarding to the leader if needed.</param>
     /// <param name="tls">Supplies the CA certificates that verify the servers.</param>
-    /// <param name="refusal">The error to return if auto-encrypt is not allowed; null if it is.</param>
+    /// <param name="rejection">The error to return if auto-encrypt is not allowed; null if it is.</param>
     /// <param name="configure">The auto-config handler; null if auto-config is disabled.</param>
     public static RpcRegistry Create(
-        RpcServices services, TlsContext tls, string? refusal,
+        RpcServices services, TlsContext tls, string? rejection,
         Func<AutoConfigRequest, ValueTask<RpcResult<AutoConfigResponse>>>? configure) => new RpcRegistry()
         .Add(new RpcMethod<CASignRequest, SignedResponse>(
             "AutoEncrypt.Sign",
             RpcScheduling.ThreadPool,
             CASignRequestCodec.Read,
-            (request, _) => refusal is null ? SignAsync(services, tls, request) : new(RpcResult<SignedResponse>.Fail(refusal)),
+            (request, _) => rejection is null ? SignAsync(services, tls, request) : new(RpcResult<SignedResponse>.Fail(rejection)),
             static (writer, reply) => SignedResponseCodec.Write(writer, reply.Value)))
         .Add(configure is null
-            ? new RefusedMethod(ConfigureName, "Auto Config is disabled")
+            ? new RejectedMethod(ConfigureName, "Auto Config is disabled")
             : new RpcMethod<AutoConfigRequest, AutoConfigResponse>(
                 ConfigureName,
                 RpcScheduling.ThreadPool,
@@ -55,8 +55,8 @@ internal static class InsecureMethods
         RpcPool pool, RpcServerAddress server, RpcMethodCall<TRequest, TReply> method, TRequest request, TimeProvider time,
         CancellationToken cancellation)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(PatienceSeconds), time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(TimeoutSeconds), time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         return await pool.CallInsecureAsync(server, method, request, limit.Token);
     }
 
@@ -80,19 +80,19 @@ internal static class InsecureMethods
     {
         RpcResult<IssuedCert> signed = await services.CallAsync(ConnectCaMethods.Sign, request);
         if (signed.Error is { } unsigned) return RpcResult<SignedResponse>.Fail(unsigned);
-        var asked = new DcSpecificRequest { Datacenter = request.Datacenter };
-        RpcResult<IndexedCARoots> roots = await services.CallAsync(ConnectCaMethods.Roots, asked);
+        var query = new DcSpecificRequest { Datacenter = request.Datacenter };
+        RpcResult<IndexedCARoots> roots = await services.CallAsync(ConnectCaMethods.Roots, query);
         if (roots.Error is { } unknown) return RpcResult<SignedResponse>.Fail(unknown);
         return new SignedResponse
         {
             IssuedCert = signed.Value,
             ConnectCaRoots = roots.Value,
-            ManualCaRoots = tls.OwnAuthorities,
+            ManualCaRoots = tls.LocalCaCertificates,
             VerifyServerHostname = tls.Settings.VerifyServerHostname,
         };
     }
 
-    private sealed class RefusedMethod(string name, string error) : RpcMethod(name, RpcScheduling.Inline)
+    private sealed class RejectedMethod(string name, string error) : RpcMethod(name, RpcScheduling.Inline)
     {
         public override ValueTask InvokeAsync(RpcCall call)
         {

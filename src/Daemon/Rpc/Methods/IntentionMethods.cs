@@ -17,7 +17,7 @@ internal static class IntentionMethods
         "Intention.Apply", RpcScheduling.ThreadPool, IntentionRequestCodec.Write, IntentionRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("intention:write") { IsByService = true },
-        Place = static (request, here) => PrimaryRouting.Mesh(request with { Datacenter = here.Primary }, here),
+        Redirect = static (request, here) => PrimaryRouting.Mesh(request with { Datacenter = here.Primary }, here),
         Audit = static (log, request, _) => log.AddIntention(request),
     };
 
@@ -28,7 +28,7 @@ internal static class IntentionMethods
         IndexedIntentionsCodec.WriteReply, IndexedIntentionsCodec.ReadReply)
     {
         Access = new("intention:read") { IsByService = true },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
     public static readonly ServiceMethod<IntentionListRequest, IndexedIntentions> List = new(
@@ -37,7 +37,7 @@ internal static class IntentionMethods
         IndexedIntentionsCodec.WriteReply, IndexedIntentionsCodec.ReadReply)
     {
         Access = new("intention:read") { Filter = IntentionAuthorization.Shown },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
     /// <summary>Returns the intentions that match the given services, highest precedence first.</summary>
@@ -48,10 +48,10 @@ internal static class IntentionMethods
     {
         Access = new("intention:read")
         {
-            Allows = static (rights, request) => (request.Match?.Entries ?? []).All(
-                entry => entry.Name.Length == 0 || rights.MayRead(AccessResource.Intention, entry.Name)),
+            Allows = static (authorizer, request) => (request.Match?.Entries ?? []).All(
+                entry => entry.Name.Length == 0 || authorizer.MayRead(AccessResource.Intention, entry.Name)),
         },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
     /// <summary>Checks whether one service may connect to another. An intention with L7 permissions is treated as a deny.</summary>
@@ -61,7 +61,7 @@ internal static class IntentionMethods
         ReplyForm.Plain(IntentionQueryCheckResponseCodec.Write, IntentionQueryCheckResponseCodec.Read))
     {
         Access = new("service:read") { IsByService = true },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
     public static bool IsNotFound(string error) => error.Contains(NotFound, StringComparison.Ordinal);

@@ -37,10 +37,10 @@ internal static class InternalMethods
     };
 
     /// <summary>Returns the service dump, summarized per service. Not in Consul.</summary>
-    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceSummaries = OfDump("Internal.ServiceSummaries");
+    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceSummaries = ForDump("Internal.ServiceSummaries");
 
     /// <summary>Returns a brief summary of each service. Not in Consul.</summary>
-    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceBriefs = OfDump("Internal.ServiceBriefs");
+    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceBriefs = ForDump("Internal.ServiceBriefs");
 
     /// <summary>Returns one page of the keys under a prefix, at a cost proportional to the page. Not in Consul.</summary>
     public static readonly ServiceMethod<KeyPageRequest, KeyPage> KeyPage = new(
@@ -55,7 +55,7 @@ internal static class InternalMethods
         "Internal.AssignManualServiceVIPs", RpcScheduling.ThreadPool, ManualVirtualIpsRequestCodec.Write, ManualVirtualIpsRequestCodec.Read,
         ReplyForm.Plain(ManualVirtualIpsResultCodec.Write, ManualVirtualIpsResultCodec.Read))
     {
-        Access = new("mesh:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Mesh) },
+        Access = new("mesh:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Mesh) },
         Check = static request => request.Validate(),
         Audit = static (log, request, _) => log.Add("set", "virtual-ip", request.Service),
     };
@@ -65,7 +65,7 @@ internal static class InternalMethods
         "Internal.EventFire", MethodRoute.Read, RpcScheduling.ThreadPool,
         EventFireRequestCodec.Write, EventFireRequestCodec.Read, ReplyForm.Metadata)
     {
-        Access = new("event:write") { Allows = static (rights, request) => rights.MayWrite(AccessResource.Event, request.Name) },
+        Access = new("event:write") { Allows = static (authorizer, request) => authorizer.MayWrite(AccessResource.Event, request.Name) },
         Audit = static (log, request, _) => log.Add("fire", "event", request.Name),
         RateClass = RequestClass.Write,
     };
@@ -90,7 +90,7 @@ internal static class InternalMethods
     /// <summary>Returns whether a keyring operation failed because some members did not respond.</summary>
     public static bool IsKeyringIncomplete(string error) => error.Contains("nodes reported success", StringComparison.Ordinal);
 
-    private static ServiceMethod<ServiceDumpRequest, PackedJson> OfDump(string name) => new(
+    private static ServiceMethod<ServiceDumpRequest, PackedJson> ForDump(string name) => new(
         name, MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
     {

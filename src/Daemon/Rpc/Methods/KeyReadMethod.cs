@@ -35,19 +35,19 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
         }
 
         ValueTask<RpcResult<DirEntry?>> running = handle(request);
-        if (!running.IsCompletedSuccessfully || !call.HasReplyRoom) return AnswerLaterAsync(call, request, running);
-        Answer(call, request, running.Result);
+        if (!running.IsCompletedSuccessfully || !call.HasReplyCapacity) return SendReplyLaterAsync(call, request, running);
+        SendReply(call, request, running.Result);
         return default;
     }
 
-    private async ValueTask AnswerLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<DirEntry?>> running)
+    private async ValueTask SendReplyLaterAsync(RpcCall call, KeyRequest request, ValueTask<RpcResult<DirEntry?>> running)
     {
         RpcResult<DirEntry?> result = await running;
-        if (!call.HasReplyRoom) await call.WhenReplyRoomAsync();
-        Answer(call, request, result);
+        if (!call.HasReplyCapacity) await call.WhenReplyCapacityAsync();
+        SendReply(call, request, result);
     }
 
-    private void Answer(RpcCall call, KeyRequest request, in RpcResult<DirEntry?> result)
+    private void SendReply(RpcCall call, KeyRequest request, in RpcResult<DirEntry?> result)
     {
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is { } error) call.Fail(error);

@@ -14,7 +14,7 @@ internal static class KvHistoryMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.List("Rules", KvHistoryRuleCodec.Write, KvHistoryRuleCodec.Read))
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
     };
 
     /// <summary>
@@ -26,7 +26,7 @@ internal static class KvHistoryMethods
     {
         Access = new("operator:write, key:write")
         {
-            Allows = static (rights, request) => rights.MayWrite(AccessResource.Operator) && rights.MayWriteKeys(request.Key),
+            Allows = static (authorizer, request) => authorizer.MayWrite(AccessResource.Operator) && authorizer.MayWriteKeys(request.Key),
         },
         Audit = static (log, request, _) => log.Add(request.Op, "history", Encoding.UTF8.GetString(request.Key)),
         IgnoresIdempotencyKey = static _ => true,
@@ -55,7 +55,8 @@ internal static class KvHistoryMethods
     {
         Access = new("key:write")
         {
-            Allows = static (rights, request) => request.Recurse ? rights.MayWriteKeys(request.Key) : rights.MayWriteKey(request.Key),
+            Allows = static (authorizer, request) =>
+                request.Recurse ? authorizer.MayWriteKeys(request.Key) : authorizer.MayWriteKey(request.Key),
         },
         Audit = AuditRollback,
         IgnoresIdempotencyKey = static request => request.DryRun,

@@ -13,7 +13,7 @@ internal static class KvReplicationMethods
     public static readonly ServiceMethod<KeyRequest, string> Lineage = new(
         "KVS.Lineage", MethodRoute.Read, RpcScheduling.Inline, KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Text)
     {
-        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
+        Access = new("key:read") { Allows = static (authorizer, request) => authorizer.MayReadKey(request.Key.Span) },
     };
 
     /// <summary>Returns the rules that write under a prefix, in this datacenter and upstream of it.</summary>
@@ -21,7 +21,7 @@ internal static class KvReplicationMethods
         "KVS.ReplicationUpstream", MethodRoute.Leader, RpcScheduling.ThreadPool,
         KvUpstreamRequestCodec.Write, KvUpstreamRequestCodec.Read, ReplyForm.Plain<KvUpstream>(KvUpstreamCodec.Write, KvUpstreamCodec.Read))
     {
-        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(Encoding.UTF8.GetBytes(request.Prefix)) },
+        Access = new("key:read") { Allows = static (authorizer, request) => authorizer.MayReadKey(Encoding.UTF8.GetBytes(request.Prefix)) },
     };
 
     /// <summary>Served by the leader, because only the leader replicates.</summary>
@@ -30,7 +30,7 @@ internal static class KvReplicationMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.List("Prefixes", KvReplicationStatusCodec.Write, KvReplicationStatusCodec.Read))
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
         RateClass = RequestClass.Exempt,
     };
 }

@@ -22,8 +22,8 @@ internal static class KvsMethods
     {
         Access = new("key:write")
         {
-            Allows = static (rights, request) => request.Op == KvsOp.DeleteTree
-                ? rights.MayWriteKeys(request.DirEnt.Key) : rights.MayWriteKey(request.DirEnt.Key),
+            Allows = static (authorizer, request) => request.Op == KvsOp.DeleteTree
+                ? authorizer.MayWriteKeys(request.DirEnt.Key) : authorizer.MayWriteKey(request.DirEnt.Key),
         },
         Audit = static (log, request, applied) =>
         {
@@ -38,8 +38,8 @@ internal static class KvsMethods
         "KVS.Get", MethodRoute.Read, RpcScheduling.Inline,
         KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Row("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
     {
-        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
-        Special = static answer => new KeyReadMethod("KVS.Get", answer),
+        Access = new("key:read") { Allows = static (authorizer, request) => authorizer.MayReadKey(request.Key.Span) },
+        Special = static handler => new KeyReadMethod("KVS.Get", handler),
         Conditional = ConditionalRead.Rows<DirEntry?, DirEntry>(
             static entry => HasLargeValue(entry) ? [entry!] : [], static (_, rows) => rows.Count == 0 ? null : rows[0],
             ReferenceEqualityComparer.Instance),
@@ -76,7 +76,7 @@ internal static class KvsMethods
         Access = new("key:read, key:list")
         {
             IsByService = true,
-            Allows = static (rights, request) => request.Recurse || rights.MayReadKey(request.Key.Span),
+            Allows = static (authorizer, request) => request.Recurse || authorizer.MayReadKey(request.Key.Span),
         },
     };
 

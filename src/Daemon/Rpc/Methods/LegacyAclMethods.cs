@@ -12,7 +12,7 @@ internal static class LegacyAclMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(LegacyAclCodec.Write, LegacyAclCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         Audit = static (log, _, _) => log.Add("bootstrap", "legacy-token", ""),
     };
 
@@ -21,7 +21,7 @@ internal static class LegacyAclMethods
         "ACL.Apply", RpcScheduling.ThreadPool, LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, ReplyForm.Text)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         Audit = static (log, request, _) => log.Add(request.Op, "legacy-token", request.Acl?.Name),
         IsOverloadExempt = true,
     };
@@ -32,7 +32,7 @@ internal static class LegacyAclMethods
         ReplyForm.Row("ACLs", LegacyAclCodec.Write, LegacyAclCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -42,7 +42,7 @@ internal static class LegacyAclMethods
         ReplyForm.List("ACLs", LegacyAclCodec.Write, LegacyAclCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 
@@ -52,7 +52,7 @@ internal static class LegacyAclMethods
         LegacyPolicyResponseCodec.WriteReply, LegacyPolicyResponseCodec.ReadReply)
     {
         Access = new("none") { IsOpen = true },
-        Place = PrimaryRouting.Asked,
+        Redirect = PrimaryRouting.ToRequestedDatacenter,
         IsOverloadExempt = true,
     };
 }

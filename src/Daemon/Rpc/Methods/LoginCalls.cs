@@ -16,7 +16,7 @@ internal static class LoginCalls
         ReplyForm.Optional("AuthMethod", AclAuthMethodCodec.Write, AclAuthMethodCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PlaceOf,
+        Redirect = Redirect,
         IsOverloadExempt = true,
     };
 
@@ -25,7 +25,7 @@ internal static class LoginCalls
         ReplyForm.Plain(AclAuthMethodCodec.Write, AclAuthMethodCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PlaceOf,
+        Redirect = Redirect,
         Audit = static (log, request, _) => log.Add("set", "auth-method", request.AuthMethod?.Name),
         IsOverloadExempt = true,
     };
@@ -36,7 +36,7 @@ internal static class LoginCalls
         AuthMethodDeleteRequestCodec.Write, AuthMethodDeleteRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PlaceOf,
+        Redirect = Redirect,
         Audit = static (log, request, _) => log.Add("delete", "auth-method", request.AuthMethodName),
         IsOverloadExempt = true,
     };
@@ -47,7 +47,7 @@ internal static class LoginCalls
         ReplyForm.List("AuthMethods", AuthMethodStubCodec.Write, AuthMethodStubCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PlaceOf,
+        Redirect = Redirect,
         IsOverloadExempt = true,
     };
 
@@ -57,7 +57,7 @@ internal static class LoginCalls
         ReplyForm.Optional("BindingRule", AclBindingRuleCodec.Write, AclBindingRuleCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PlaceOf,
+        Redirect = Redirect,
         IsOverloadExempt = true,
     };
 
@@ -66,7 +66,7 @@ internal static class LoginCalls
         ReplyForm.Plain(AclBindingRuleCodec.Write, AclBindingRuleCodec.Read))
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PlaceOf,
+        Redirect = Redirect,
         Audit = static (log, request, rule) => log.Add("set", "binding-rule", rule?.Id ?? AuditObjects.Shorten(request.BindingRule?.Id)),
         IsOverloadExempt = true,
     };
@@ -77,7 +77,7 @@ internal static class LoginCalls
         BindingRuleDeleteRequestCodec.Write, BindingRuleDeleteRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
-        Place = PlaceOf,
+        Redirect = Redirect,
         Audit = static (log, request, existed) =>
             log.Add("delete", "binding-rule", existed ? request.BindingRuleId : AuditObjects.Shorten(request.BindingRuleId)),
         IsOverloadExempt = true,
@@ -89,7 +89,7 @@ internal static class LoginCalls
         ReplyForm.List("BindingRules", AclBindingRuleCodec.Write, AclBindingRuleCodec.Read))
     {
         Access = new("acl:read") { Allows = AclAuthorization.MayRead },
-        Place = PlaceOf,
+        Redirect = Redirect,
         IsOverloadExempt = true,
     };
 
@@ -98,7 +98,7 @@ internal static class LoginCalls
         LoginRequestCodec.Write, LoginRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
     {
         Access = new("none") { IsOpen = true },
-        Place = static (request, here) => PlaceOf(request, here) is { Error: not null } refused ? refused
+        Redirect = static (request, here) => Redirect(request, here) is { Error: not null } rejected ? rejected
             : request.Auth is null ? RpcResult<LoginRequest>.Fail("Invalid Login request: Missing auth parameters")
             : request.Token.Length > 0 ? RpcResult<LoginRequest>.Fail("do not provide a token when logging in") : request,
         Audit = static (log, request, token) =>
@@ -114,7 +114,7 @@ internal static class LoginCalls
         "ACL.Logout", RpcScheduling.ThreadPool, LogoutRequestCodec.Write, LogoutRequestCodec.Read, ReplyForm.Flag)
     {
         Access = new("none") { IsOpen = true },
-        Place = static (request, here) => PlaceOf(request, here) is { Error: not null } refused ? refused
+        Redirect = static (request, here) => Redirect(request, here) is { Error: not null } rejected ? rejected
             : request.Token.Length == 0 ? RpcResult<LogoutRequest>.Fail(AccessErrors.NotFound) : request,
         Audit = static (log, _, _) => log.Add("logout", "token", ""),
         IsOverloadExempt = true,
@@ -123,7 +123,7 @@ internal static class LoginCalls
     /// <summary>
     /// Routes a login RPC. Auth methods and binding rules are local to each datacenter, and require that it can store tokens.
     /// </summary>
-    private static RpcResult<T> PlaceOf<T>(T request, PrimaryRouting here)
+    private static RpcResult<T> Redirect<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest =>
-        here.IsEnabled && !here.KeepsTokens ? RpcResult<T>.Fail(NeedsTokens) : PrimaryRouting.Asked(request, here);
+        here.IsEnabled && !here.KeepsTokens ? RpcResult<T>.Fail(NeedsTokens) : PrimaryRouting.ToRequestedDatacenter(request, here);
 }

@@ -15,7 +15,7 @@ internal static class MeshViewMethods
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.List("Services", GatewayServiceCodec.Write, GatewayServiceCodec.Read))
     {
-        Access = new("service:read") { Allows = MayRead, Filter = GatewayLinks.OfOne },
+        Access = new("service:read") { Allows = MayRead, Filter = GatewayLinks.ForOne },
     };
 
     /// <summary>Lists the services behind a gateway, with their instances.</summary>
@@ -35,8 +35,8 @@ internal static class MeshViewMethods
     {
         Access = new("service:read, intention:read")
         {
-            Allows = static (rights, request) =>
-                (request.Match?.Entries ?? []).All(entry => rights.MayRead(AccessResource.Service, entry.Name)),
+            Allows = static (authorizer, request) =>
+                (request.Match?.Entries ?? []).All(entry => authorizer.MayRead(AccessResource.Service, entry.Name)),
             Filter = IntentionAuthorization.Shown,
         },
     };
@@ -62,8 +62,8 @@ internal static class MeshViewMethods
         "Internal.PeeredUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Metadata)
     {
-        Access = new("service:write") { Allows = static (rights, _) => rights.MayWriteAny(AccessResource.Service) },
-        Place = PrimaryRouting.Mesh,
+        Access = new("service:write") { Allows = static (authorizer, _) => authorizer.MayWriteAny(AccessResource.Service) },
+        Redirect = PrimaryRouting.Mesh,
     };
 
     /// <summary>
@@ -102,9 +102,9 @@ internal static class MeshViewMethods
             Filter = static (filter, services) => filter.Keep(
                 services, static (filter, service) => filter.Service(service.Name), "service", static service => service.Name),
         },
-        Place = PrimaryRouting.Mesh,
+        Redirect = PrimaryRouting.Mesh,
     };
 
-    private static bool MayRead(Authorizer rights, ServiceSpecificRequest request) =>
-        rights.MayRead(AccessResource.Service, request.ServiceName);
+    private static bool MayRead(Authorizer authorizer, ServiceSpecificRequest request) =>
+        authorizer.MayRead(AccessResource.Service, request.ServiceName);
 }

@@ -15,7 +15,7 @@ internal static class OperatorMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.Plain(RaftConfigurationCodec.Write, RaftConfigurationCodec.Read))
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
         RateClass = RequestClass.Exempt,
     };
 
@@ -41,8 +41,8 @@ internal static class OperatorMethods
     {
         Access = new("operator:write")
         {
-            Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator),
-            Refusal = "Permission denied: Missing operator:write permissions",
+            Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator),
+            DeniedError = "Permission denied: Missing operator:write permissions",
         },
         Audit = static (log, request, applied) =>
         {
@@ -75,7 +75,7 @@ internal static class OperatorMethods
         "Operator.RaftTransferLeader", RpcScheduling.ThreadPool,
         RaftTransferLeaderRequestCodec.Write, RaftTransferLeaderRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         Audit = static (log, request, _) => log.Add("transfer-leader", "server", request.Id),
         RateClass = RequestClass.Exempt,
     };
@@ -85,7 +85,7 @@ internal static class OperatorMethods
         "Operator.RaftRaiseLevel", RpcScheduling.ThreadPool,
         RaftRaiseLevelRequestCodec.Write, RaftRaiseLevelRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         Audit = static (log, request, _) => log.Add("raise", "state-level", $"{request.Level}"),
         RateClass = RequestClass.Exempt,
     };
@@ -118,7 +118,7 @@ internal static class OperatorMethods
         "Operator.RaftRecover", MethodRoute.Datacenter, RpcScheduling.ThreadPool,
         RaftRecoverRequestCodec.Write, RaftRecoverRequestCodec.Read, ReplyForm.Text)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         IsServedWhileFenced = true,
         Audit = static (log, request, _) =>
         {
@@ -128,11 +128,11 @@ internal static class OperatorMethods
     };
 
     /// <summary>Sent to each surviving server by the server that coordinates a recovery.</summary>
-    public static readonly ServiceMethod<RaftGoOnRequest, bool> RaftGoOn = new(
+    public static readonly ServiceMethod<RaftForceNewClusterRequest, bool> RaftForceNewCluster = new(
         "Operator.RaftGoOn", MethodRoute.Anywhere, RpcScheduling.ThreadPool,
-        RaftGoOnRequestCodec.Write, RaftGoOnRequestCodec.Read, ReplyForm.Empty)
+        RaftForceNewClusterRequestCodec.Write, RaftForceNewClusterRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         IsServedWhileFenced = true,
         Audit = static (log, request, _) => log.Add("recover", "cluster", request.Cluster),
         RateClass = RequestClass.Exempt,
@@ -144,19 +144,19 @@ internal static class OperatorMethods
         "Operator.RaftRemovePeer" + by, RpcScheduling.Inline,
         RaftRemovePeerRequestCodec.Write, RaftRemovePeerRequestCodec.Read, ReplyForm.Empty)
     {
-        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Access = new("operator:write") { Allows = static (authorizer, _) => authorizer.MayWrite(AccessResource.Operator) },
         Audit = (log, request, _) => log.Add("remove", "server", getServer(request)),
         RateClass = RequestClass.Exempt,
     };
 
     private static MethodAccess<DcSpecificRequest, TReply> ReadOperator<TReply>() => new("operator:read")
     {
-        Allows = static (rights, _) => rights.MayRead(AccessResource.Operator),
+        Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator),
     };
 
     private static MethodAccess<DcSpecificRequest, TReply> ReadAutopilot<TReply>() => new("operator:read")
     {
-        Allows = static (rights, _) => rights.MayRead(AccessResource.Operator),
-        Refusal = "Permission denied: Missing operator:read permissions",
+        Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator),
+        DeniedError = "Permission denied: Missing operator:read permissions",
     };
 }

@@ -24,7 +24,7 @@ internal static class SessionMethods
         Access = new("session:read")
         {
             Filter = static (filter, session) =>
-                session is null || filter.Rights.MayRead(AccessResource.Session, session.Node) ? session : null,
+                session is null || filter.Authorizer.MayRead(AccessResource.Session, session.Node) ? session : null,
         },
     };
 

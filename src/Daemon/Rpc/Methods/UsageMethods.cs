@@ -10,13 +10,13 @@ internal static class UsageMethods
         "Operator.Usage", MethodRoute.Read, RpcScheduling.ThreadPool,
         OperatorUsageRequestCodec.Write, OperatorUsageRequestCodec.Read, UsageReportCodec.WriteReply, UsageReportCodec.ReadReply)
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
     };
 
     public static readonly ServiceMethod<DcSpecificRequest, CatalogSummary> CatalogOverview = new(
         "Internal.CatalogOverview", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, CatalogSummaryCodec.WriteReply, CatalogSummaryCodec.ReadReply)
     {
-        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+        Access = new("operator:read") { Allows = static (authorizer, _) => authorizer.MayRead(AccessResource.Operator) },
     };
 }

@@ -206,7 +206,7 @@ internal sealed class OverloadGuard
 
     private async Task LogAsync(Backlog<Requester> backlog)
     {
-        string accessor = await _tokens.AccessorOfAsync(backlog.Key.Secret);
+        string accessor = await _tokens.GetAccessorAsync(backlog.Key.Secret);
         long delay = (long)backlog.Delay.TotalMilliseconds;
         OverloadLog.ClientOverloads(_logger, backlog.Key, accessor, backlog.Waiting, delay, backlog.Rejected);
     }

@@ -21,16 +21,16 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
 
     private async ValueTask<RpcResult<AclToken>> BootstrapAsync(TokenBootstrapRequest request)
     {
-        if (!acl.Place.IsPrimary) return RpcResult<AclToken>.Fail(AccessErrors.Disabled);
-        if (CheckSecret(request.BootstrapSecret) is { } fault) return RpcResult<AclToken>.Fail(fault);
+        if (!acl.Routing.IsPrimary) return RpcResult<AclToken>.Fail(AccessErrors.Disabled);
+        if (CheckSecret(request.BootstrapSecret) is { } problem) return RpcResult<AclToken>.Fail(problem);
         ulong last = acl.State.AclBootstrapIndex;
-        ulong given = 0;
+        ulong specified = 0;
         if (last > 0)
         {
-            given = await reset.ReadAsync();
-            if (given == 0) return RpcResult<AclToken>.Fail($"{AclTokenMethods.BootstrapDone} (reset index: {last})");
-            if (given != last)
-                return RpcResult<AclToken>.Fail($"Invalid bootstrap reset index (specified {given}, reset index: {last})");
+            specified = await reset.ReadAsync();
+            if (specified == 0) return RpcResult<AclToken>.Fail($"{AclTokenMethods.BootstrapDone} (reset index: {last})");
+            if (specified != last)
+                return RpcResult<AclToken>.Fail($"Invalid bootstrap reset index (specified {specified}, reset index: {last})");
         }
 
         // Remove the file regardless of the outcome: after a snapshot restore, it would allow an unintended bootstrap.
@@ -38,7 +38,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
         string accessor = acl.NewTokenId();
         string secret = request.BootstrapSecret.Length > 0 ? request.BootstrapSecret : acl.NewTokenId();
         AclToken token = ManagementToken(accessor, secret, "Bootstrap Token (Global Management)", acl.Now);
-        if (await acl.ApplyAsync(new AclBootstrapRequest(token, given)) is { } error)
+        if (await acl.ApplyAsync(new AclBootstrapRequest(token, specified)) is { } error)
             return RpcResult<AclToken>.Fail(error);
         AclLog.Bootstrapped(logger);
         return acl.State.AclTokenByAccessor(token.AccessorId, null).Value ?? token;
@@ -56,7 +56,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
             CreateTime = now,
             Type = AclToken.Management,
         };
-        return token with { Hash = AclHash.Of(token) };
+        return token with { Hash = AclHash.Compute(token) };
     }
 
     private string? CheckSecret(string secret)
@@ -70,16 +70,16 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
 
     private async ValueTask<RpcResult<LegacyAcl>> BootstrapLegacyAsync(DcSpecificRequest request)
     {
-        if (!acl.Place.IsPrimary) return RpcResult<LegacyAcl>.Fail(AccessErrors.Disabled);
+        if (!acl.Routing.IsPrimary) return RpcResult<LegacyAcl>.Fail(AccessErrors.Disabled);
         if (acl.State.AclBootstrapIndex > 0) return RpcResult<LegacyAcl>.Fail(AclTokenMethods.BootstrapDone);
         var command = new LegacyAclRequest
         {
-            Datacenter = acl.Place.Primary,
+            Datacenter = acl.Routing.Primary,
             Op = LegacyAclRequest.BootstrapNow,
             Acl = new LegacyAcl { Id = acl.NewTokenId(), Name = "Bootstrap Token", Type = AclToken.Management },
         };
         ProposalResult result = await acl.Commands.ProposeAsync(command);
-        if (ProposalError.Of(result) is { } error) return RpcResult<LegacyAcl>.Fail(error);
+        if (ProposalError.Describe(result) is { } error) return RpcResult<LegacyAcl>.Fail(error);
         AclLog.Bootstrapped(logger);
         return result.Value as LegacyAcl ?? new LegacyAcl();
     }

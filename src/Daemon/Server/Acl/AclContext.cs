@@ -17,11 +17,11 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
     /// <summary>Generates random IDs.</summary>
     public Func<string> RandomId { get; init; } = static () => Guid.NewGuid().ToString();
 
-    public PrimaryRouting Place => Server.Acl;
+    public PrimaryRouting Routing => Server.Acl;
 
     public ClusterState State => Server.Store.Current;
 
-    public GoTime Now => GoTime.Of(Server.Time.GetUtcNow().UtcDateTime);
+    public GoTime Now => GoTime.From(Server.Time.GetUtcNow().UtcDateTime);
 
     /// <summary>Returns a timing metric for a write RPC.</summary>
     public IMetricSeries Series(string name) => Server.Metrics.Series(MetricKind.Sample, name);
@@ -47,13 +47,13 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
 
     /// <summary>Applies a command through Raft. Returns the error, or null on success.</summary>
     public async ValueTask<string?> ApplyAsync<T>(T request, WriteAttempt attempt = default)
-        where T : class, ICommandRequest => ProposalError.Of(await Commands.ProposeAsync(request, attempt));
+        where T : class, ICommandRequest => ProposalError.Describe(await Commands.ProposeAsync(request, attempt));
 
     /// <summary>Forwards a write that turns out to concern a global token. The request must name the primary datacenter.</summary>
     public ValueTask<RpcResult<TReply>> ForwardAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         string? error = WriteRetry.LeaveDatacenter(ref request)
-            ?? Server.FindOutdated(Place.Primary)?.Check(request, method.WriteRequest, Place.Primary);
-        return error is null ? Others.CallAsync(method, request, Place.Primary) : new(RpcResult<TReply>.Fail(error));
+            ?? Server.FindOutdated(Routing.Primary)?.Check(request, method.WriteRequest, Routing.Primary);
+        return error is null ? Others.CallAsync(method, request, Routing.Primary) : new(RpcResult<TReply>.Fail(error));
     }
 }

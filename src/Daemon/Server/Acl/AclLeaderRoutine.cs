@@ -19,12 +19,12 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        PrimaryRouting place = acl.Place;
-        if (!place.IsEnabled) return null;
-        string? error = place.IsPrimary ? await InitializeAsync() : await RemoveHiddenAsync();
+        PrimaryRouting routing = acl.Routing;
+        if (!routing.IsEnabled) return null;
+        string? error = routing.IsPrimary ? await InitializeAsync() : await RemoveHiddenAsync();
         if (error is not null) return error;
         var expired = new ExpiredTokens(acl, logger);
-        _task.Start(place.IsPrimary ? [new TokenRenewal(acl, logger).RunAsync, expired.RunAsync] : [expired.RunAsync], leadership);
+        _task.Start(routing.IsPrimary ? [new TokenRenewal(acl, logger).RunAsync, expired.RunAsync] : [expired.RunAsync], leadership);
         return null;
     }
 
@@ -57,7 +57,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
             Description = stored?.Description ?? "Builtin Policy that grants unlimited access",
             Rules = AclPolicy.GlobalManagementRules,
         };
-        policy = policy with { Hash = AclHash.Of(policy) };
+        policy = policy with { Hash = AclHash.Compute(policy) };
         if (await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error) return error;
         AclLog.PolicyCreated(logger);
         return null;
@@ -92,7 +92,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger
             Description = "Anonymous Token",
             CreateTime = acl.Now,
         };
-        token = token with { Hash = AclHash.Of(token) };
+        token = token with { Hash = AclHash.Compute(token) };
         if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }) is { } error) return error;
         AclLog.AnonymousCreated(logger);
         return null;

@@ -106,10 +106,10 @@ internal sealed class AclLinkRules(ClusterState state, string owner)
     private static AclServiceIdentity[] Merge(IReadOnlyList<AclServiceIdentity> services) =>
     [
         .. services.GroupBy(static service => service.ServiceName).OrderBy(static same => same.Key, StringComparer.Ordinal)
-            .Select(static same => same.Count() == 1 ? same.First() : new AclServiceIdentity(same.Key, Unite(same))),
+            .Select(static same => same.Count() == 1 ? same.First() : new AclServiceIdentity(same.Key, MergeDatacenters(same))),
     ];
 
-    private static string[]? Unite(IEnumerable<AclServiceIdentity> same) =>
+    private static string[]? MergeDatacenters(IEnumerable<AclServiceIdentity> same) =>
         same.Any(static service => service.Datacenters is not { Count: > 0 })
             ? null : [.. same.SelectMany(static service => service.Datacenters!).Distinct().Order(StringComparer.Ordinal)];
 }

@@ -32,15 +32,15 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 
     private async ValueTask<RpcResult<AclPolicy>> SetAsync(AclPolicy policy, WriteAttempt attempt)
     {
-        string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name))
+        string? problem = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name))
             ?? CheckReservedName(policy) ?? CheckBuiltIn(policy) ?? CheckReadOnly(policy);
-        if (fault is not null) return RpcResult<AclPolicy>.Fail(fault);
+        if (problem is not null) return RpcResult<AclPolicy>.Fail(problem);
         bool isStored = policy.Id.Length > 0 && _policies.Find(policy.Id)?.Rules == policy.Rules;
-        var review = RulesReview.Of(policy.Rules, policy.Syntax, isStored, acl.Server.Config.ApiVersion.RestrictsByMeshRead);
+        var review = RulesReview.Run(policy.Rules, policy.Syntax, isStored, acl.Server.Config.ApiVersion.RestrictsByMeshRead);
         if (review.Error is { } error) return RpcResult<AclPolicy>.Fail(error);
         foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };
-        policy = policy with { Hash = AclHash.Of(policy), CreateIndex = 0, ModifyIndex = 0 };
+        policy = policy with { Hash = AclHash.Compute(policy), CreateIndex = 0, ModifyIndex = 0 };
         return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), attempt);
     }
 
@@ -82,6 +82,6 @@ internal sealed class AclPolicyService(AclContext acl, ILogger logger)
         {
             QueryResult<IReadOnlyList<AclPolicy>> found = state.AclPolicies(watches);
             return new QueryOutcome<IReadOnlyList<PolicyStub>>(
-                found.Index, Unset.IfEmpty<PolicyStub>([.. found.Value.Select(PolicyStub.Of)]));
+                found.Index, Unset.IfEmpty<PolicyStub>([.. found.Value.Select(PolicyStub.From)]));
         });
 }

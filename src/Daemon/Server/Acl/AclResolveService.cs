@@ -51,7 +51,8 @@ internal sealed class AclResolveService(AclContext acl)
         .. (token.Roles ?? []).SelectMany(link => state.AclRole(link.Id, null).Value?.Policies ?? []).Select(static link => link.Id),
     ];
 
-    private static ValueTask<RpcResult<IReadOnlyList<AclAnswer>>> AuthorizeAsync(AclQuestionsRequest request, ResolvedToken caller) => new(
-        AclQuestions.Answer(caller.Authorizer, request.Requests ?? [], out IReadOnlyList<AclAnswer> answers) is { } fault
-            ? RpcResult<IReadOnlyList<AclAnswer>>.Fail(fault) : RpcResult<IReadOnlyList<AclAnswer>>.Ok(answers));
+    private static ValueTask<RpcResult<IReadOnlyList<AccessCheckResult>>> AuthorizeAsync(
+        AccessChecksRequest request, ResolvedToken caller) => new(
+        AccessChecks.Evaluate(caller.Authorizer, request.Requests ?? [], out IReadOnlyList<AccessCheckResult> results) is { } error
+            ? RpcResult<IReadOnlyList<AccessCheckResult>>.Fail(error) : RpcResult<IReadOnlyList<AccessCheckResult>>.Ok(results));
 }

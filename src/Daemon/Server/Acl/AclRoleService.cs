@@ -27,11 +27,11 @@ internal sealed class AclRoleService(AclContext acl)
 
     private async ValueTask<RpcResult<AclRole>> SetAsync(AclRole role, WriteAttempt attempt)
     {
-        if (_roles.Check(role.Id, role.Name, AclNames.IsRoleName(role.Name)) is { } fault) return RpcResult<AclRole>.Fail(fault);
+        if (_roles.Check(role.Id, role.Name, AclNames.IsRoleName(role.Name)) is { } problem) return RpcResult<AclRole>.Fail(problem);
         if (role.Id.Length == 0) role = role with { Id = _roles.NewId() };
         if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, role.Policies) is { } error) return RpcResult<AclRole>.Fail(error);
         if (Link(acl.State, ref role) is { } noLink) return RpcResult<AclRole>.Fail(noLink);
-        role = role with { Hash = AclHash.Of(role), CreateIndex = 0, ModifyIndex = 0 };
+        role = role with { Hash = AclHash.Compute(role), CreateIndex = 0, ModifyIndex = 0 };
         return await _roles.StoreAsync(role.Id, new AclRoleSetRequest([role], AllowMissingLinks: false), attempt);
     }
 

@@ -59,8 +59,8 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         if (UuidText.Check(accessor) is { } malformed) return RpcResult<AclToken>.Fail(LookupPrefix + malformed);
         AclToken? source = acl.State.AclTokenByAccessor(accessor, null).Value;
         if (source is null || source.HasExpired(acl.Now)) return RpcResult<AclToken>.Fail(AccessErrors.NotFound);
-        if (!acl.Place.IsPrimary && !source.Local)
-            return await acl.ForwardAsync(AclTokenMethods.Clone, request with { Datacenter = acl.Place.Primary });
+        if (!acl.Routing.IsPrimary && !source.Local)
+            return await acl.ForwardAsync(AclTokenMethods.Clone, request with { Datacenter = acl.Routing.Primary });
         if (source.AuthMethod.Length > 0) return RpcResult<AclToken>.Fail("Cannot clone a token created from an auth method");
         if (source.Rules.Length > 0) return RpcResult<AclToken>.Fail("Cannot clone a legacy ACL with this endpoint");
         var clone = new AclToken
@@ -87,8 +87,8 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         if (token is not null && token.SecretId == request.Token)
             return RpcResult<string>.Fail("Deletion of the request's authorization token is not permitted");
         // Forward unless the token is local: a token that is missing here may still exist in the primary.
-        if (!acl.Place.IsPrimary && token is not { Local: true })
-            return await acl.ForwardAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Place.Primary });
+        if (!acl.Routing.IsPrimary && token is not { Local: true })
+            return await acl.ForwardAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Routing.Primary });
         if (token is null) return await acl.Commands.SkipAsync(attempt, "");
         var command = new AclTokenDeleteRequest([request.TokenId]);
         return await acl.ApplyAsync(command, attempt.Returning(token.AccessorId)) is { } error
@@ -111,14 +111,14 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         var stubs = new List<TokenStub>(filters == 0 ? found.Value.Count : 0);
         foreach (AclToken token in found.Value)
         {
-            if (!token.HasExpired(now) && IsAskedFor(token, request)) stubs.Add(TokenStub.Of(token));
+            if (!token.HasExpired(now) && MatchesFilter(token, request)) stubs.Add(TokenStub.From(token));
         }
 
         if (request.ServiceName.Length > 0) stubs.RemoveAll(stub => !stub.RepresentsService(request.ServiceName));
         return new(found.Index, stubs);
     }
 
-    private static bool IsAskedFor(AclToken token, TokenListRequest request)
+    private static bool MatchesFilter(AclToken token, TokenListRequest request)
     {
         if (request.IncludeLocal != request.IncludeGlobal && request.IncludeLocal != token.Local) return false;
         if (request.Policy.Length > 0) return AclLinkRules.LeadTo(token.Policies, request.Policy);

@@ -32,9 +32,9 @@ internal sealed class BootstrapReset(string directory, ILogger logger)
             if (ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ulong index)) return index;
             AclLog.ResetUnreadable(logger, _path, "it does not begin with a number");
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            AclLog.ResetUnreadable(logger, _path, fault.Message);
+            AclLog.ResetUnreadable(logger, _path, ex.Message);
         }
 
         return 0;
@@ -47,9 +47,9 @@ internal sealed class BootstrapReset(string directory, ILogger logger)
         {
             File.Delete(_path);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            AclLog.ResetNotRemoved(logger, _path, fault.Message);
+            AclLog.ResetNotRemoved(logger, _path, ex.Message);
         }
     }
 }

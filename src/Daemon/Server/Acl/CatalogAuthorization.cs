@@ -10,14 +10,14 @@ internal static class CatalogAuthorization
 {
     /// <param name="request">A request that has been validated and has its defaults filled in.</param>
     /// <returns>The error, or null if the request is allowed.</returns>
-    public static string? Refuse(Authorizer rights, RegisterRequest request, IServerContext server)
+    public static string? Authorize(Authorizer authorizer, RegisterRequest request, IServerContext server)
     {
-        if (rights == Authorizer.ManageAll) return null;
+        if (authorizer == Authorizer.ManageAll) return null;
         ClusterState state = server.Store.Current;
         Node? node = state.FindNode(request.Node);
-        bool writesNode = rights.MayWrite(AccessResource.Node, request.Node);
+        bool writesNode = authorizer.MayWrite(AccessResource.Node, request.Node);
         if (!writesNode && Changes(request, node, server.Datacenter)) return AccessErrors.PermissionDenied;
-        if (request.Service is { } service && !MayWrite(rights, service, state.NodeService(request.Node, service.Id)))
+        if (request.Service is { } service && !MayWrite(authorizer, service, state.NodeService(request.Node, service.Id)))
             return AccessErrors.PermissionDenied;
         foreach (HealthCheck check in request.Checks ?? [])
         {
@@ -27,7 +27,7 @@ internal static class CatalogAuthorization
             if (check.ServiceId.Length > 0 && state.NodeService(request.Node, check.ServiceId) is not { } other)
                 return $"Unknown service '{check.ServiceId}' for check '{check.CheckId}'";
             bool mayWrite = check.ServiceId.Length == 0
-                ? writesNode : rights.MayWrite(AccessResource.Service, state.NodeService(request.Node, check.ServiceId)!.Service);
+                ? writesNode : authorizer.MayWrite(AccessResource.Service, state.NodeService(request.Node, check.ServiceId)!.Service);
             if (!mayWrite && !(writesNode && ChangesStatus(check, state))) return AccessErrors.PermissionDenied;
         }
 
@@ -46,9 +46,9 @@ internal static class CatalogAuthorization
     /// <summary>
     /// Checks a deregistration. Write permission on the node covers all its services and checks, so that its agent can clean up.
     /// </summary>
-    public static string? Refuse(Authorizer rights, DeregisterRequest request, ClusterState state)
+    public static string? Authorize(Authorizer authorizer, DeregisterRequest request, ClusterState state)
     {
-        if (rights.MayWrite(AccessResource.Node, request.Node)) return null;
+        if (authorizer.MayWrite(AccessResource.Node, request.Node)) return null;
         string owner;
         if (request.ServiceId.Length > 0)
         {
@@ -66,19 +66,19 @@ internal static class CatalogAuthorization
             return AccessErrors.PermissionDenied;
         }
 
-        return rights.MayWrite(AccessResource.Service, owner) ? null : AccessErrors.PermissionDenied;
+        return authorizer.MayWrite(AccessResource.Service, owner) ? null : AccessErrors.PermissionDenied;
     }
 
     /// <summary>
     /// Returns whether a service may be registered, replacing any service with the same ID. A proxy also needs write permission on its
     /// destination service.
     /// </summary>
-    public static bool MayWrite(Authorizer rights, NodeService service, NodeService? replaced)
+    public static bool MayWrite(Authorizer authorizer, NodeService service, NodeService? replaced)
     {
         string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
-        return rights.MayWrite(AccessResource.Service, service.Service)
-            && (replaced is null || rights.MayWrite(AccessResource.Service, replaced.Service))
-            && (destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination));
+        return authorizer.MayWrite(AccessResource.Service, service.Service)
+            && (replaced is null || authorizer.MayWrite(AccessResource.Service, replaced.Service))
+            && (destination.Length == 0 || authorizer.MayWrite(AccessResource.Service, destination));
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
 {
     private const int BatchMax = 4096;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
     /// <summary>The polling interval when no token is due to expire.</summary>
     private static readonly TimeSpan s_sleep = TimeSpan.FromMinutes(10);
@@ -26,12 +26,12 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
         while (!leading.IsCancellationRequested)
         {
             await DeleteAsync(leading);
-            await Task.Delay(s_pause, acl.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_interval, acl.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (leading.IsCancellationRequested) return;
             watches.Clear();
             ClusterState state = acl.State;
             TimeSpan untilNext = Until(state.NextAclExpiry(local: true, watches));
-            if (acl.Place.IsPrimary && Until(state.NextAclExpiry(local: false, watches)) is var global && global < untilNext)
+            if (acl.Routing.IsPrimary && Until(state.NextAclExpiry(local: false, watches)) is var global && global < untilNext)
                 untilNext = global;
             if (untilNext > TimeSpan.Zero) await acl.Server.Store.Watches.WaitAsync(watches, state.Version, untilNext, leading);
         }
@@ -40,8 +40,8 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
     /// <summary>Deletes the expired tokens that this datacenter owns.</summary>
     public async ValueTask DeleteAsync(CancellationToken leading)
     {
-        if (acl.Place.KeepsTokens) await DeleteAsync(local: true, leading);
-        if (acl.Place.IsPrimary) await DeleteAsync(local: false, leading);
+        if (acl.Routing.KeepsTokens) await DeleteAsync(local: true, leading);
+        if (acl.Routing.IsPrimary) await DeleteAsync(local: false, leading);
     }
 
     private TimeSpan Until(GoTime? expiry)

@@ -10,17 +10,17 @@ namespace Consul.Fast.Daemon.Server.Acl;
 internal sealed class GuardedSnapshots(ISnapshots snapshots, ITokenResolver tokens) : ISnapshots
 {
     public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request) =>
-        await RefuseAsync(request) is { } refused ? RpcResult<Stream>.Fail(refused) : await snapshots.SaveAsync(request);
+        await AuthorizeAsync(request) is { } rejection ? RpcResult<Stream>.Fail(rejection) : await snapshots.SaveAsync(request);
 
     public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive) =>
-        await RefuseAsync(request) is { } refused
-            ? RpcResult<IReadOnlyList<string>>.Fail(refused) : await snapshots.RestoreAsync(request, archive);
+        await AuthorizeAsync(request) is { } rejection
+            ? RpcResult<IReadOnlyList<string>>.Fail(rejection) : await snapshots.RestoreAsync(request, archive);
 
-    private async ValueTask<string?> RefuseAsync(DcSpecificRequest request)
+    private async ValueTask<string?> AuthorizeAsync(DcSpecificRequest request)
     {
         ResolvedToken caller = await tokens.ResolveAsync(request.Token);
         if (caller.Error is { } unresolved) return unresolved;
         return caller.Authorizer.MayWrite(AccessResource.Snapshot)
-            ? null : Denial.Of(caller, AccessResource.Snapshot, static (rights, resource) => rights.MayWrite(resource));
+            ? null : Denial.Evaluate(caller, AccessResource.Snapshot, static (authorizer, resource) => authorizer.MayWrite(resource));
     }
 }

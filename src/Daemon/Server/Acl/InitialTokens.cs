@@ -69,7 +69,7 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
         }
 
         tokens.RemoveAll(token => AclContext.IsTokenId(acl.State, token.SecretId));
-        foreach (AclToken[] batch in tokens.Select(static token => token with { Hash = AclHash.Of(token) }).Chunk(BatchSize))
+        foreach (AclToken[] batch in tokens.Select(static token => token with { Hash = AclHash.Compute(token) }).Chunk(BatchSize))
         {
             if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = batch }) is { } error) return error;
         }
@@ -90,6 +90,6 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
             Description = "Lets agents respond to DNS queries for all nodes and services",
             Rules = DnsPolicyRules,
         };
-        return policy with { Hash = AclHash.Of(policy) };
+        return policy with { Hash = AclHash.Compute(policy) };
     }
 }

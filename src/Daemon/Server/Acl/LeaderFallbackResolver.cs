@@ -10,38 +10,38 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// be used immediately through any server, including one that has not applied it yet. Thread safe.
 /// </summary>
 /// <param name="isBehind">Returns whether another server is the leader, so that this server may be lagging.</param>
-/// <param name="ask">Reads a token from the leader. Supports cancellation.</param>
+/// <param name="fetch">Reads a token from the leader. Supports cancellation.</param>
 internal sealed class LeaderFallbackResolver(
-    LocalTokenResolver stored, StateStore store, Func<bool> isBehind, Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> ask,
+    LocalTokenResolver stored, StateStore store, Func<bool> isBehind, Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> fetch,
     string datacenter, TimeProvider time) : ITokenResolver
 {
     /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests are resolved from local state.</summary>
-    private const int AskingMax = 64;
+    private const int LookupsMax = 64;
 
     /// <summary>The timeout for the leader's reply, and again for the token to be replicated to this server.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
-    private int _asking;
+    private int _lookupsInFlight;
 
     public bool IsEnabled => true;
 
     public ValueTask<ResolvedToken> ResolveAsync(string secret)
     {
         ResolvedToken found = stored.Resolve(secret);
-        return found.IsUnknown && isBehind() ? new(AskAsync(secret)) : new(found);
+        return found.IsUnknown && isBehind() ? new(QueryAsync(secret)) : new(found);
     }
 
-    private async Task<ResolvedToken> AskAsync(string secret)
+    private async Task<ResolvedToken> QueryAsync(string secret)
     {
         // The token is present but expired, so the leader has nothing to add.
         if (store.Current.AclTokenBySecret(secret, null).Value is not null) return ResolvedToken.NotFound;
         try
         {
-            if (Interlocked.Increment(ref _asking) <= AskingMax && await IsKnownAsync(secret)) await ArriveAsync(secret);
+            if (Interlocked.Increment(ref _lookupsInFlight) <= LookupsMax && await IsKnownAsync(secret)) await ArriveAsync(secret);
         }
         finally
         {
-            Interlocked.Decrement(ref _asking);
+            Interlocked.Decrement(ref _lookupsInFlight);
         }
 
         return stored.Resolve(secret);
@@ -49,8 +49,8 @@ internal sealed class LeaderFallbackResolver(
 
     private async Task<bool> IsKnownAsync(string secret)
     {
-        using var limit = new CancellationTokenSource(s_patience, time);
-        RpcResult<TokenResponse> answer = await ask(new TokenGetRequest
+        using var limit = new CancellationTokenSource(s_timeout, time);
+        RpcResult<TokenResponse> result = await fetch(new TokenGetRequest
         {
             Datacenter = datacenter,
             TokenId = secret,
@@ -59,7 +59,7 @@ internal sealed class LeaderFallbackResolver(
             Cancellation = limit.Token,
         });
         // A token that only another datacenter knows will not be replicated here.
-        return answer.Error is null && answer.Value.Token is not null && answer.Value.SourceDatacenter == datacenter;
+        return result.Error is null && result.Value.Token is not null && result.Value.SourceDatacenter == datacenter;
     }
 
     private async Task ArriveAsync(string secret)
@@ -67,6 +67,6 @@ internal sealed class LeaderFallbackResolver(
         var watches = new WatchSet();
         ClusterState state = store.Current;
         if (state.AclTokenBySecret(secret, watches).Value is null)
-            await store.Watches.WaitAsync(watches, state.Version, s_patience, CancellationToken.None);
+            await store.Watches.WaitAsync(watches, state.Version, s_timeout, CancellationToken.None);
     }
 }

@@ -28,9 +28,9 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
     {
         if (request.Op == LegacyAclRequest.Set && request.Acl.Id.Length == 0)
             request = request with { Acl = request.Acl with { Id = acl.NewTokenId() } };
-        if (Check(acl.State, request.Op, request.Acl) is { } fault) return RpcResult<string>.Fail(fault);
+        if (Check(acl.State, request.Op, request.Acl) is { } problem) return RpcResult<string>.Fail(problem);
         ProposalResult result = await acl.Commands.ProposeAsync(request);
-        return ProposalError.Of(result) is { } error
+        return ProposalError.Describe(result) is { } error
             ? RpcResult<string>.Fail("raft apply failed: " + error) : result.Value as string ?? "";
     }
 
@@ -46,7 +46,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
             return "Cannot use legacy endpoint to modify a non-legacy token";
         if (AccessErrors.IsReserved(token.Id)) return AccessErrors.PermissionDenied + ": Cannot modify root ACL";
         bool isStored = state.AclTokenBySecret(token.Id, null).Value?.Rules == token.Rules;
-        var review = RulesReview.Of(token.Rules, AccessRules.OldSyntax, isStored);
+        var review = RulesReview.Run(token.Rules, AccessRules.OldSyntax, isStored);
         if (review.Error is { } error) return "ACL rule compilation failed: " + error;
         foreach (string warning in review.Warnings) AclLog.TokenRulesIgnored(logger, GoText.Quote(token.Name), warning);
         return null;
@@ -59,7 +59,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
         static (ClusterState state, string secret, WatchSet? watches) =>
         {
             QueryResult<AclToken?> found = state.AclTokenBySecret(secret, watches);
-            return new QueryOutcome<LegacyAcl?>(found.Index, found.Value is { } token ? LegacyAcl.Of(token) : null);
+            return new QueryOutcome<LegacyAcl?>(found.Index, found.Value is { } token ? LegacyAcl.From(token) : null);
         });
 
     private ValueTask<RpcResult<IReadOnlyList<LegacyAcl>>> ListAsync(DcSpecificRequest request) =>
@@ -68,7 +68,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
             GoTime now = acl.Now;
             QueryResult<IReadOnlyList<AclToken>> found = state.AclTokens(watches);
             IReadOnlyList<LegacyAcl> shown =
-                [.. found.Value.Where(token => !token.Local && !token.HasExpired(now)).Select(LegacyAcl.Of).OfType<LegacyAcl>()];
+                [.. found.Value.Where(token => !token.Local && !token.HasExpired(now)).Select(LegacyAcl.From).OfType<LegacyAcl>()];
             return new QueryOutcome<IReadOnlyList<LegacyAcl>>(found.Index, Unset.IfEmpty(shown));
         });
 }

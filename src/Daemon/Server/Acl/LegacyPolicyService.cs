@@ -17,14 +17,14 @@ internal sealed class LegacyPolicyService(AclContext acl)
 
     private async ValueTask<RpcResult<LegacyPolicyResponse>> GetPolicyAsync(LegacyPolicyRequest request)
     {
-        if (!acl.Place.IsPrimary) return RpcResult<LegacyPolicyResponse>.Fail(AccessErrors.Disabled);
+        if (!acl.Routing.IsPrimary) return RpcResult<LegacyPolicyResponse>.Fail(AccessErrors.Disabled);
         ResolvedToken bearer = await acl.Server.Tokens.ResolveAsync(request.Acl);
         if (bearer.Error is { } unknown) return RpcResult<LegacyPolicyResponse>.Fail(unknown);
-        AccessRules[] rules = bearer.Token is { } token ? RulesOf(acl.State, token) : [];
+        AccessRules[] rules = bearer.Token is { } token ? GetRules(acl.State, token) : [];
         if (rules.Length == 0) return RpcResult<LegacyPolicyResponse>.Fail(AccessErrors.NotFound);
         string parent = bearer.Token!.Type == AclToken.Management ? "manage" : bearer.Authorizer.AllowsByDefault ? "allow" : "deny";
         LegacyPolicy policy = Merge(rules);
-        string id = Convert.ToHexStringLower(AclHash.Of(policy, LegacyPolicyCodec.Write));
+        string id = Convert.ToHexStringLower(AclHash.Compute(policy, LegacyPolicyCodec.Write));
         string tag = $"{parent}:{id}";
         var response = new LegacyPolicyResponse { ETag = tag, Ttl = acl.Server.Config.Acl.TokenTtl };
         return request.ETag == tag ? response : response with { Parent = parent, Policy = policy with { Id = id } };
@@ -33,9 +33,9 @@ internal sealed class LegacyPolicyService(AclContext acl)
     /// <summary>
     /// Returns the rules of the token's policies, roles and identities. Falls back to the token's embedded rules if there are none.
     /// </summary>
-    private AccessRules[] RulesOf(ClusterState state, AclToken token)
+    private AccessRules[] GetRules(ClusterState state, AclToken token)
     {
-        string here = acl.Place.Datacenter;
+        string here = acl.Routing.Datacenter;
         AclRole[] roles = [.. (token.Roles ?? []).Select(link => state.AclRole(link.Id, null).Value).OfType<AclRole>()];
         IEnumerable<string> ids = (token.Policies ?? []).Concat(roles.SelectMany(static role => role.Policies ?? []))
             .Select(static link => link.Id).Distinct();
@@ -44,10 +44,10 @@ internal sealed class LegacyPolicyService(AclContext acl)
             .. ids.Select(id => state.AclPolicy(id, null).Value).OfType<AclPolicy>()
                 .Where(policy => IdentityRules.IsGoodIn(policy.Datacenters, here))
                 .Select(static policy => Parse(policy.Rules, policy.Syntax)),
-            .. IdentityRules.Of(token.ServiceIdentities, token.NodeIdentities, here),
-            .. roles.SelectMany(role => IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, here)),
-            .. TemplatedRules.Of(token.TemplatedPolicies, here),
-            .. roles.SelectMany(role => TemplatedRules.Of(role.TemplatedPolicies, here)),
+            .. IdentityRules.Expand(token.ServiceIdentities, token.NodeIdentities, here),
+            .. roles.SelectMany(role => IdentityRules.Expand(role.ServiceIdentities, role.NodeIdentities, here)),
+            .. TemplatedRules.Expand(token.TemplatedPolicies, here),
+            .. roles.SelectMany(role => TemplatedRules.Expand(role.TemplatedPolicies, here)),
         ];
         return all.Length > 0 || token.Rules.Length == 0 ? all : [Parse(token.Rules, AccessRules.OldSyntax)];
     }

@@ -20,10 +20,10 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     /// <summary>
     /// Maximum number of cached tokens. A full cache is cleared, and tokens in use are cached again on their next request.
     /// </summary>
-    private const int KeptMax = 10_240;
+    private const int CachedMax = 10_240;
 
-    private readonly PolicyCompiler _rights = new(
-        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+    private readonly PolicyCompiler _compiler = new(
+        config.Node.Datacenter, config.Node.Name, Authorizer.FromDefaultPolicy(config.Acl.DefaultPolicy),
         config.ApiVersion.RestrictsByMeshRead);
 
     /// <summary>Only the primary datacenter knows whether ACLs have been bootstrapped.</summary>
@@ -40,7 +40,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     public ResolvedToken Resolve(string secret)
     {
         if (secret.Length == 0) secret = Anonymous;
-        if (PolicyCompiler.IsMaster(secret, master())) return _rights.Master;
+        if (PolicyCompiler.IsMaster(secret, master())) return _compiler.Master;
         ClusterState state = store.Current;
         AclVersion version = state.AclVersion;
         Known known = _known;
@@ -51,7 +51,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
             found = Find(state, secret);
             // Don't cache unknown secrets: their number is unbounded.
             if (found.Token is null) return found;
-            if (known.Tokens.Count >= KeptMax) known.Tokens.Clear();
+            if (known.Tokens.Count >= CachedMax) known.Tokens.Clear();
             known.Tokens[secret] = found;
         }
 
@@ -63,7 +63,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         if (state.AclTokenBySecret(secret, watches: null).Value is not { } token)
         {
             // In a new cluster, the leader may not have created the anonymous token yet.
-            if (secret == Anonymous) return new ResolvedToken { Authorizer = _rights.Fallback };
+            if (secret == Anonymous) return new ResolvedToken { Authorizer = _compiler.Fallback };
             return _reportsBootstrap && state.AclBootstrapIndex == 0 ? ResolvedToken.NotBootstrapped : ResolvedToken.NotFound;
         }
 
@@ -82,7 +82,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
             else TokenResolverLog.PolicyMissing(logger, id, token.AccessorId);
         }
 
-        ResolvedToken found = _rights.Resolve(token, roles, policies);
+        ResolvedToken found = _compiler.Resolve(token, roles, policies);
         if (found.Error is { } error) TokenResolverLog.Unresolved(logger, token.AccessorId, error);
         return found;
     }

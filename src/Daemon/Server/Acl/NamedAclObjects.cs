@@ -16,7 +16,7 @@ internal sealed class NamedAclObjects<T>(
     string kind,
     Func<ClusterState, string, WatchSet?, QueryResult<T?>> find,
     Func<ClusterState, string, WatchSet?, QueryResult<T?>> findByName,
-    Func<T, string> nameOf) : AclObjects<T>(acl, kind, find)
+    Func<T, string> getName) : AclObjects<T>(acl, kind, find)
     where T : class, new()
 {
     /// <summary>The kind, capitalized for use in error messages.</summary>
@@ -31,11 +31,11 @@ internal sealed class NamedAclObjects<T>(
                 a.Objects.ReadNamed(state, a.Name, watches));
 
     /// <summary>Reads the objects with the given IDs, skipping IDs that do not exist.</summary>
-    /// <param name="indexOf">Returns the index that covers all objects of this kind.</param>
+    /// <param name="getIndex">Returns the index that covers all objects of this kind.</param>
     public ValueTask<RpcResult<IReadOnlyList<T>>> ReadManyAsync(
-        QueryRequest request, IReadOnlyList<string>? ids, Func<ClusterState, ulong> indexOf) => Acl.Queries.RunAsync(
+        QueryRequest request, IReadOnlyList<string>? ids, Func<ClusterState, ulong> getIndex) => Acl.Queries.RunAsync(
         request,
-        (Objects: this, Ids: ids ?? [], IndexOf: indexOf),
+        (Objects: this, Ids: ids ?? [], IndexOf: getIndex),
         static (ClusterState state, (NamedAclObjects<T> Objects, IReadOnlyList<string> Ids, Func<ClusterState, ulong> IndexOf) a,
             WatchSet? watches) =>
         {
@@ -64,7 +64,7 @@ internal sealed class NamedAclObjects<T>(
         if (id.Length == 0) return isTaken ? $"Invalid {_title}: A {_title} with Name {GoText.Quote(name)} already exists" : null;
         if (Find(id) is not { } stored) return $"cannot find {Kind} {id}";
         // Changing only the case of the name is not a rename.
-        bool renames = !nameOf(stored).Equals(name, StringComparison.OrdinalIgnoreCase);
+        bool renames = !getName(stored).Equals(name, StringComparison.OrdinalIgnoreCase);
         return renames && isTaken ? $"Invalid {_title}: A {Kind} with name {GoText.Quote(name)} already exists" : null;
     }
 }

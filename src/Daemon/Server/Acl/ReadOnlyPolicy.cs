@@ -19,14 +19,14 @@ internal static class ReadOnlyPolicy
             Description = "A built-in policy that grants read-only access to all Consul features",
             Rules = AclPolicy.GlobalManagementRules.Replace("write", "read", StringComparison.Ordinal),
         };
-        policy = policy with { Hash = AclHash.Of(policy) };
+        policy = policy with { Hash = AclHash.Compute(policy) };
         return await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error
             ? $"failed to create {Name} policy: {error}" : null;
     }
 
     /// <summary>Creates the policy in the primary datacenter if a link refers to it. Returns an error message, or null.</summary>
     public static ValueTask<string?> EnsureIfLinkedAsync(AclContext acl, IReadOnlyList<AclLink>? links) =>
-        acl.Place.IsPrimary && links?.Any(IsTarget) == true ? EnsureAsync(acl) : default;
+        acl.Routing.IsPrimary && links?.Any(IsTarget) == true ? EnsureAsync(acl) : default;
 
     private static bool IsTarget(AclLink link) =>
         link.Id.Length > 0 ? link.Id == AclPolicy.GlobalReadOnlyId : link.Name.Equals(Name, StringComparison.OrdinalIgnoreCase);

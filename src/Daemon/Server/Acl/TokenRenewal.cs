@@ -11,7 +11,7 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
 {
     private const int BatchMax = 128;
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
     /// <summary>Maximum interval between checks when nothing changes.</summary>
     private static readonly TimeSpan s_sleep = TimeSpan.FromMinutes(10);
@@ -31,7 +31,7 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
             }
 
             if (await RenewAsync() is { } error && !leading.IsCancellationRequested) AclLog.UpgradeFailed(logger, error);
-            await Task.Delay(s_pause, acl.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_interval, acl.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -49,6 +49,6 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
         AclToken token = old with { AccessorId = isAnonymous ? AclToken.AnonymousId : acl.NewTokenId() };
         if (!old.HasLinks && old.Type == AclToken.Management)
             token = token with { Policies = [new AclLink(AclPolicy.GlobalManagementId)] };
-        return token with { Hash = AclHash.Of(token) };
+        return token with { Hash = AclHash.Compute(token) };
     }
 }

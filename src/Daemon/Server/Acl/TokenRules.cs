@@ -21,8 +21,8 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
     {
         if (token.AccessorId.Length > 0 && UuidText.Check(token.AccessorId) is { } malformed)
             return $"Failed acl token lookup by accessor: failed acl token lookup: index error: {malformed}";
-        string? fault = isNew || token.AccessorId.Length == 0 ? Create(ref token, isLogin) : Update(ref token);
-        return fault ?? Link(ref token);
+        string? error = isNew || token.AccessorId.Length == 0 ? Create(ref token, isLogin) : Update(ref token);
+        return error ?? Link(ref token);
     }
 
     private string? Create(ref AclToken token, bool isLogin)
@@ -116,7 +116,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
             CreateIndex = 0,
             ModifyIndex = 0,
         };
-        token = token with { Hash = AclHash.Of(token) };
+        token = token with { Hash = AclHash.Compute(token) };
         return null;
     }
 }

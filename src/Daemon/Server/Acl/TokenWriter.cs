@@ -30,12 +30,12 @@ internal sealed class TokenWriter(AclContext acl)
     /// <returns>The stored token.</returns>
     public async ValueTask<RpcResult<AclToken>> WriteAsync(AclToken token, WriteAttempt attempt, bool isNew, bool isLogin = false)
     {
-        if (!acl.Place.KeepsTokens) return RpcResult<AclToken>.Fail("Cannot upsert tokens within this datacenter");
-        if (!acl.Place.IsPrimary && !token.Local)
+        if (!acl.Routing.KeepsTokens) return RpcResult<AclToken>.Fail("Cannot upsert tokens within this datacenter");
+        if (!acl.Routing.IsPrimary && !token.Local)
             return RpcResult<AclToken>.Fail("Cannot upsert global tokens within this datacenter");
         if (await ReadOnlyPolicy.EnsureIfLinkedAsync(acl, token.Policies) is { } error) return RpcResult<AclToken>.Fail(error);
-        if (new TokenRules(acl.State, acl.NewTokenId, acl.Now).Complete(ref token, isNew, isLogin) is { } fault)
-            return RpcResult<AclToken>.Fail(fault);
+        if (new TokenRules(acl.State, acl.NewTokenId, acl.Now).Complete(ref token, isNew, isLogin) is { } problem)
+            return RpcResult<AclToken>.Fail(problem);
         return await StoreAsync(token, attempt, isLogin);
     }
 
@@ -45,7 +45,7 @@ internal sealed class TokenWriter(AclContext acl)
     public ValueTask<RpcResult<AclToken>> WriteForNodeAsync(string node, string description)
     {
         string datacenter = acl.Server.Datacenter;
-        if (!acl.Place.KeepsTokens) return new(RpcResult<AclToken>.Fail($"Local tokens are disabled in this datacenter: {datacenter}"));
+        if (!acl.Routing.KeepsTokens) return new(RpcResult<AclToken>.Fail($"Local tokens are disabled in this datacenter: {datacenter}"));
         var token = new AclToken
         {
             AccessorId = acl.NewTokenId(),
@@ -55,7 +55,7 @@ internal sealed class TokenWriter(AclContext acl)
             NodeIdentities = [new AclNodeIdentity(node, datacenter)],
             CreateTime = acl.Now,
         };
-        return StoreAsync(token with { Hash = AclHash.Of(token) }, attempt: default, isLogin: false);
+        return StoreAsync(token with { Hash = AclHash.Compute(token) }, attempt: default, isLogin: false);
     }
 
     private async ValueTask<RpcResult<AclToken>> StoreAsync(AclToken token, WriteAttempt attempt, bool isLogin)

@@ -12,8 +12,8 @@ internal static partial class BackupLog
     public static partial void Failed(ILogger logger, string path, string error);
 
     [LoggerMessage(5312, LogLevel.Warning,
-        "scheduled snapshot can be restored, but the restored state would differ: path={Path} fault={Fault}")]
-    public static partial void Doubtful(ILogger logger, string path, string fault);
+        "scheduled snapshot can be restored, but the restored state would differ: path={Path} fault={Error}")]
+    public static partial void StateWouldDiffer(ILogger logger, string path, string error);
 
     [LoggerMessage(5313, LogLevel.Warning, "failed to remove old scheduled snapshots: path={Path} error={Error}")]
     public static partial void NotPruned(ILogger logger, string path, string error);

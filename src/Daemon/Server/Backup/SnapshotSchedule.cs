@@ -81,7 +81,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
     private async Task SaveOnScheduleAsync(CancellationToken stop)
     {
-        TimeSpan pause = TimeSpan.Zero;
+        TimeSpan delay = TimeSpan.Zero;
         while (true)
         {
             SnapshotScheduleConfig config = _config;
@@ -89,21 +89,21 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             if (config.Path.Length == 0)
             {
                 await _changed.WaitAsync(stop);
-                pause = TimeSpan.Zero;
+                delay = TimeSpan.Zero;
                 continue;
             }
 
             var files = new BackupFiles(config.Path, _server.NodeName);
             DateTime[] saved = await _disk.RunAsync(() => ListTimes(files));
             ReportLastSuccess(saved);
-            TimeSpan wait = pause > TimeSpan.Zero ? pause : UntilNext(saved, config);
+            TimeSpan wait = delay > TimeSpan.Zero ? delay : UntilNext(saved, config);
             if (wait > TimeSpan.Zero && await IsChangedWithinAsync(wait, stop))
             {
-                pause = TimeSpan.Zero;
+                delay = TimeSpan.Zero;
                 continue;
             }
 
-            pause = await TrySaveAsync(files, config, stop) ? TimeSpan.Zero : config.Interval < s_retry ? config.Interval : s_retry;
+            delay = await TrySaveAsync(files, config, stop) ? TimeSpan.Zero : config.Interval < s_retry ? config.Interval : s_retry;
         }
     }
 
@@ -159,13 +159,13 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         for (int i = 0; _server.Consensus.Status.LeaderAddress.Length == 0 && i < 30; i++)
             await Task.Delay(TimeSpan.FromSeconds(1), _server.Time, stop);
         long start = Stopwatch.GetTimestamp();
-        string? fault = await SaveAsync(files, stop);
+        string? error = await SaveAsync(files, stop);
         // Nothing has been written since startup.
-        if (RaftErrors.IsNothingNew(fault ?? "")) return false;
-        _failure = fault is null ? "" : $"{config.Path}: {fault}";
-        if (fault is not null)
+        if (RaftErrors.IsNothingNew(error ?? "")) return false;
+        _failure = error is null ? "" : $"{config.Path}: {error}";
+        if (error is not null)
         {
-            BackupLog.Failed(_logger, config.Path, fault);
+            BackupLog.Failed(_logger, config.Path, error);
             _server.Metrics.IncrCounter("snapshot.schedule.error");
             return false;
         }
@@ -192,9 +192,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             BackupLog.Saved(_logger, path, index);
             return null;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return FileErrorText.Of(fault);
+            return FileErrorText.Describe(ex);
         }
         finally
         {
@@ -233,7 +233,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     {
         using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, stop);
         ScratchState state = await _disk.RunAsync(() => ScratchState.Restore(snapshot.State));
-        if (state.FindFaults(snapshot.Meta.Index) is [{ } first, ..]) BackupLog.Doubtful(_logger, path, first);
+        if (state.FindErrors(snapshot.Meta.Index) is [{ } first, ..]) BackupLog.StateWouldDiffer(_logger, path, first);
         return snapshot.Meta.Index;
     }
 
@@ -245,9 +245,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             foreach (string path in BackupFiles.Outdated(files.List(), config.Retain, config.RetainTime, now))
                 GradualDeleter.Shared.Delete(path);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            BackupLog.NotPruned(_logger, config.Path, FileErrorText.Of(fault));
+            BackupLog.NotPruned(_logger, config.Path, FileErrorText.Describe(ex));
         }
     }
 
@@ -257,9 +257,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         {
             if (File.Exists(path)) GradualDeleter.Shared.Delete(path);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            BackupLog.NotPruned(_logger, path, FileErrorText.Of(fault));
+            BackupLog.NotPruned(_logger, path, FileErrorText.Describe(ex));
         }
     }
 }

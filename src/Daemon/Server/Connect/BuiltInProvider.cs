@@ -52,7 +52,7 @@ internal sealed class BuiltInProvider
     private CAConsulProviderState? Stored => _context.State.CaProviderState(Id);
 
     /// <summary>Returns an error message if the provider is not supported, otherwise null.</summary>
-    public static string? Refuse(string provider) => provider switch
+    public static string? ValidateName(string provider) => provider switch
     {
         Name => null,
         "vault" or "aws-pca" => $"the CA provider \"{provider}\" is not available yet, only \"{Name}\" is",
@@ -63,7 +63,7 @@ internal sealed class BuiltInProvider
     public static async ValueTask<RpcResult<BuiltInProvider>> ConfigureAsync(ConnectContext context, FreeMap? config, string clusterId)
     {
         RpcResult<ProviderSettings> settings = ProviderSettings.Read(config);
-        if (settings.Error is { } fault) return RpcResult<BuiltInProvider>.Fail(fault);
+        if (settings.Error is { } problem) return RpcResult<BuiltInProvider>.Fail(problem);
         var provider = new BuiltInProvider(context, settings.Value, clusterId);
         if (provider.Stored is not null) return provider;
         // Older servers used the unhashed key and certificate as the ID, which exposed the key.
@@ -104,18 +104,18 @@ internal sealed class BuiltInProvider
             }
 
             // Check that the key matches the certificate; otherwise no signed certificate could be verified.
-            _ = MeshAuthority.Read(root, key);
+            _ = MeshCa.Read(root, key);
             return await StoreAsync(stored with { PrivateKey = key, RootCert = root }) is { } error ? RpcResult<string>.Fail(error) : root;
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return RpcResult<string>.Fail(fault.Message);
+            return RpcResult<string>.Fail(ex.Message);
         }
     }
 
     /// <summary>Signs a leaf certificate for a service or an agent, and returns it in PEM.</summary>
     public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
-        (authority, serial) => authority.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
+        (ca, serial) => ca.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
 
     /// <summary>Signs an intermediate certificate for a secondary datacenter's CA.</summary>
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request)
@@ -127,30 +127,30 @@ internal sealed class BuiltInProvider
         if (request.Names.Uris is [var uri])
         {
             if (!SpiffeId.TryParse(uri, out SpiffeId? id, out string? error)) return new(RpcResult<string>.Fail(error!));
-            if (id is not SpiffeSigning asked || !asked.IsOfDomain(own.Host))
+            if (id is not SpiffeSigning requested || !requested.IsOfDomain(own.Host))
                 return new(RpcResult<string>.Fail($"incoming CSR domain \"{id}\" is not valid for our domain \"{own}\""));
         }
 
-        return WithSignerAsync((authority, serial) =>
-            authority.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
+        return WithSignerAsync((ca, serial) =>
+            ca.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
     }
 
     /// <summary>Cross-signs a new root that replaces this provider's root.</summary>
-    public ValueTask<RpcResult<string>> CrossSignAsync(string rootPem) => WithSignerAsync((authority, serial) =>
+    public ValueTask<RpcResult<string>> CrossSignAsync(string rootPem) => WithSignerAsync((ca, serial) =>
     {
         using X509Certificate2 root = CertificateText.Read(rootPem);
-        return authority.CrossSign(root, serial, _context.Now);
+        return ca.CrossSign(root, serial, _context.Now);
     });
 
     /// <summary>
     /// Generates a private key and a CSR for an intermediate. The key is not stored until the certificate arrives, so the current key pair
     /// keeps working until then.
     /// </summary>
-    public (string Key, string Request) AskForIntermediate()
+    public (string Key, string Request) CreateIntermediateCsr()
     {
         using var key = SigningKey.Create(Settings.KeyType, Settings.KeyBits);
-        string name = CommonNames.OfAuthority(Name, CommonNames.NewUnique(), _clusterId, isPrimary: false);
-        return (key.Export(), SigningRequest.CreateForAuthority(name, new SpiffeSigning(_clusterId), key));
+        string name = CommonNames.ForCa(Name, CommonNames.NewUnique(), _clusterId, isPrimary: false);
+        return (key.Export(), SigningRequest.CreateForCa(name, new SpiffeSigning(_clusterId), key));
     }
 
     /// <summary>Validates and stores an intermediate signed by the primary datacenter.</summary>
@@ -159,12 +159,12 @@ internal sealed class BuiltInProvider
         try
         {
             var id = new SpiffeSigning(_clusterId);
-            if (IntermediateCheck.Refuse(certificatePem, rootPem, id, _context.Now) is { } refused) return refused;
-            _ = MeshAuthority.Read(certificatePem, key);
+            if (IntermediateCheck.Validate(certificatePem, rootPem, id, _context.Now) is { } rejection) return rejection;
+            _ = MeshCa.Read(certificatePem, key);
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return fault.Message;
+            return ex.Message;
         }
 
         return Stored is { } stored
@@ -185,14 +185,14 @@ internal sealed class BuiltInProvider
 
     private string GenerateRoot(string key, ulong serial)
     {
-        string name = CommonNames.OfAuthority(Name, CommonNames.NewUnique(), _clusterId, isPrimary: true);
+        string name = CommonNames.ForCa(Name, CommonNames.NewUnique(), _clusterId, isPrimary: true);
         try
         {
-            return MeshAuthority.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now, Settings.RootLifetime);
+            return MeshCa.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now, Settings.RootLifetime);
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            throw new CertificateException("error generating CA: " + fault.Message);
+            throw new CertificateException("error generating CA: " + ex.Message);
         }
     }
 
@@ -206,30 +206,30 @@ internal sealed class BuiltInProvider
             ? RpcResult<ulong>.Fail("error computing next serial number: " + error) : (ulong)counted.Value!;
     }
 
-    private async ValueTask<RpcResult<string>> WithSignerAsync(Func<MeshAuthority, ulong, string> sign)
+    private async ValueTask<RpcResult<string>> WithSignerAsync(Func<MeshCa, ulong, string> sign)
     {
         if (Stored is not { PrivateKey.Length: > 0 } stored) return RpcResult<string>.Fail(NotInitialized);
         try
         {
-            MeshAuthority authority = SignerOf(stored);
+            MeshCa ca = CreateSigner(stored);
             RpcResult<ulong> serial = await NextSerialAsync();
-            return serial.Error is { } error ? RpcResult<string>.Fail(error) : sign(authority, serial.Value);
+            return serial.Error is { } error ? RpcResult<string>.Fail(error) : sign(ca, serial.Value);
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return RpcResult<string>.Fail(fault.Message);
+            return RpcResult<string>.Fail(ex.Message);
         }
     }
 
     /// <summary>Returns the signer, which is cached because parsing the key takes longer than signing with it.</summary>
-    private MeshAuthority SignerOf(CAConsulProviderState stored)
+    private MeshCa CreateSigner(CAConsulProviderState stored)
     {
-        if (_signer is { } known && ReferenceEquals(known.Stored, stored)) return known.Authority;
+        if (_signer is { } known && ReferenceEquals(known.Stored, stored)) return known.Ca;
         var signer = new Signer(
-            stored, MeshAuthority.Read(_context.IsPrimary ? stored.RootCert : stored.IntermediateCert, stored.PrivateKey));
+            stored, MeshCa.Read(_context.IsPrimary ? stored.RootCert : stored.IntermediateCert, stored.PrivateKey));
         _signer = signer;
-        return signer.Authority;
+        return signer.Ca;
     }
 
-    private sealed record Signer(CAConsulProviderState Stored, MeshAuthority Authority);
+    private sealed record Signer(CAConsulProviderState Stored, MeshCa Ca);
 }

@@ -15,22 +15,22 @@ namespace Consul.Fast.Daemon.Server.Connect;
 internal sealed partial class CertificateAuthority(ConnectContext context, ILogger logger) : ILeaderRoutine
 {
     /// <summary>Interval for pruning old roots and for checking whether the intermediate needs renewal.</summary>
-    private static readonly TimeSpan s_upkeep = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_maintenanceInterval = TimeSpan.FromHours(1);
 
     private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(256));
 
     /// <summary>How long a request waits for a newly elected leader to initialize the CA.</summary>
-    private static readonly TimeSpan s_startPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_startStep = TimeSpan.FromMilliseconds(50);
 
-    private volatile AuthorityTerm? _term;
+    private volatile CaTerm? _term;
     private readonly BackgroundTask _task = new("CA maintenance", context.Server.Time, logger);
 
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         if (!context.Server.Acl.HasMesh) return null;
-        var term = new AuthorityTerm();
+        var term = new CaTerm();
         _term = term;
         List<Func<CancellationToken, Task>> loops = [];
         if (!context.IsPrimary) loops = [leading => FollowPrimaryAsync(term, leading), leading => RenewAsync(term, leading)];
@@ -49,12 +49,12 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     /// <summary>
     /// Returns the active provider and root, or null if there is none. Waits briefly in case a new leader is still initializing.
     /// </summary>
-    public async ValueTask<ActiveAuthority?> ActiveAsync()
+    public async ValueTask<ActiveCa?> ActiveAsync()
     {
         for (TimeSpan waited = TimeSpan.Zero; ; waited += s_startStep)
         {
             if (_term?.Active is { } active) return active;
-            if (waited >= s_startPatience) return null;
+            if (waited >= s_startTimeout) return null;
             await Task.Delay(s_startStep, context.Server.Time);
         }
     }
@@ -64,18 +64,18 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     public async ValueTask<string?> SetConfigurationAsync(CARequest request)
     {
         if (_term is not { } term) return "internal error: CA provider is nil";
-        if (request.Configuration is not { } asked) return "the request has no configuration";
-        return await term.RunAsync(AuthorityPhase.Reconfiguring, () => ReconfigureAsync(term, asked));
+        if (request.Configuration is not { } requested) return "the request has no configuration";
+        return await term.RunAsync(CaPhase.Reconfiguring, () => ReconfigureAsync(term, requested));
     }
 
-    private async Task<bool> InitializeAsync(AuthorityTerm term)
+    private async Task<bool> InitializeAsync(CaTerm term)
     {
-        if (await term.RunAsync(AuthorityPhase.Initializing, () => InitializePrimaryAsync(term)) is not { } error) return true;
+        if (await term.RunAsync(CaPhase.Initializing, () => InitializePrimaryAsync(term)) is not { } error) return true;
         ConnectLog.NotInitialized(logger, error);
         return false;
     }
 
-    private async Task RetryAsync(AuthorityTerm term, CancellationToken leading)
+    private async Task RetryAsync(CaTerm term, CancellationToken leading)
     {
         var loop = new QueryLoop(s_backoff, context.Server.Time, leading);
         do loop.Fail();
@@ -85,7 +85,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     /// <summary>Periodically prunes roots that were rotated out so long ago that all their leaf certificates have expired.</summary>
     private async Task PruneAsync(CancellationToken leading)
     {
-        while (await context.Server.Time.SleepAsync(s_upkeep, leading))
+        while (await context.Server.Time.SleepAsync(s_maintenanceInterval, leading))
         {
             if (await PruneAsync() is { } error) ConnectLog.NotPruned(logger, error);
         }
@@ -94,13 +94,13 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     private async ValueTask<string?> PruneAsync()
     {
         RpcResult<ProviderSettings> settings = ProviderSettings.Read(context.State.CaConfiguration(watches: null)?.Config);
-        if (settings.Error is { } fault) return fault;
+        if (settings.Error is { } error) return error;
         var roots = context.State.CaRoots(watches: null);
-        GoTime limit = GoTime.Of((context.Now - (settings.Value.LeafLifetime * 2)).UtcDateTime);
-        CARoot[] kept = [.. roots.Value.Where(root => root.Active || root.RotatedOutAt.IsZero || !root.RotatedOutAt.IsBefore(limit))];
-        if (kept.Length == roots.Value.Count) return null;
-        foreach (CARoot old in roots.Value.Except(kept)) ConnectLog.RootPruned(logger, old.Id);
-        return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = kept })).Error;
+        GoTime limit = GoTime.From((context.Now - (settings.Value.LeafLifetime * 2)).UtcDateTime);
+        CARoot[] retained = [.. roots.Value.Where(root => root.Active || root.RotatedOutAt.IsZero || !root.RotatedOutAt.IsBefore(limit))];
+        if (retained.Length == roots.Value.Count) return null;
+        foreach (CARoot old in roots.Value.Except(retained)) ConnectLog.RootPruned(logger, old.Id);
+        return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
     }
 
     /// <summary>Returns the stored CA configuration. On first start, stores this agent's configuration.</summary>
@@ -135,7 +135,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         IEnumerable<CARoot> next = roots.Value;
         if (newRoot is not null)
         {
-            GoTime now = GoTime.Of(context.Now.UtcDateTime);
+            GoTime now = GoTime.From(context.Now.UtcDateTime);
             next = roots.Value.Where(root => root.Id != newRoot.Id)
                 .Select(root => root.Active ? root with { Active = false, RotatedOutAt = now } : root).Append(newRoot);
         }

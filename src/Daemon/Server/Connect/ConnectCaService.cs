@@ -12,7 +12,7 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>The <c>ConnectCA</c> RPC endpoint. Thread safe.</summary>
-internal sealed class ConnectCaService(ConnectContext context, BlockingQuery queries, CertificateAuthority authority)
+internal sealed class ConnectCaService(ConnectContext context, BlockingQuery queries, CertificateAuthority ca)
 {
     private const string NotOfLeaf = "SPIFFE ID in CSR must be a service or agent ID";
 
@@ -26,7 +26,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         .Serve(ConnectCaMethods.SignIntermediate, SignIntermediateAsync);
 
     /// <summary>Returns the roots with their private fields removed.</summary>
-    public static QueryOutcome<IndexedCARoots> RootsOf(ClusterState state, WatchSet? watches)
+    public static QueryOutcome<IndexedCARoots> GetRoots(ClusterState state, WatchSet? watches)
     {
         QueryResult<IReadOnlyList<CARoot>> found = state.CaRoots(watches);
         CAConfiguration? configuration = state.CaConfiguration(watches);
@@ -39,7 +39,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
     /// <summary>Signs a leaf certificate for a service or an agent. The caller must already have authorized the request.</summary>
     public async ValueTask<RpcResult<IssuedCert>> SignAsync(SigningRequest request, SpiffeId id)
     {
-        if (await authority.ActiveAsync() is not { } active)
+        if (await ca.ActiveAsync() is not { } active)
             return RpcResult<IssuedCert>.Fail("CA is uninitialized and unable to sign certificates yet: provider is nil");
         string trustDomain = new SpiffeSigning(context.State.CaConfiguration(watches: null)?.ClusterId ?? "").Host;
         // Agents request their first certificate before they know the trust domain.
@@ -55,8 +55,8 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             if (signed.Error is { } unsigned) return RpcResult<IssuedCert>.Fail(unsigned);
             var note = new CALeafRequest { Op = CALeafRequest.IncrementIndex, Datacenter = context.Server.Datacenter };
             RpcResult<object?> noted = await context.ApplyAsync(note);
-            return noted.Error is { } unnoted
-                ? RpcResult<IssuedCert>.Fail(unnoted) : Describe(signed.Value, active.Root, id, (ulong)noted.Value!);
+            return noted.Error is { } recordError
+                ? RpcResult<IssuedCert>.Fail(recordError) : Describe(signed.Value, active.Root, id, (ulong)noted.Value!);
         }
         finally
         {
@@ -75,61 +75,61 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             ServiceUri = id is SpiffeService ? id.ToString() : "",
             Agent = (id as SpiffeAgent)?.Node ?? "",
             AgentUri = id is SpiffeAgent ? id.ToString() : "",
-            ValidAfter = GoTime.Of(certificate.NotBefore.ToUniversalTime()),
-            ValidBefore = GoTime.Of(certificate.NotAfter.ToUniversalTime()),
+            ValidAfter = GoTime.From(certificate.NotBefore.ToUniversalTime()),
+            ValidBefore = GoTime.From(certificate.NotAfter.ToUniversalTime()),
             CreateIndex = index,
             ModifyIndex = index,
         };
     }
 
     private ValueTask<RpcResult<IndexedCARoots>> RootsAsync(DcSpecificRequest request) =>
-        queries.RunAsync(request, 0, static (ClusterState state, int _, WatchSet? watches) => RootsOf(state, watches));
+        queries.RunAsync(request, 0, static (ClusterState state, int _, WatchSet? watches) => GetRoots(state, watches));
 
     private ValueTask<RpcResult<CAConfiguration>> GetConfigurationAsync(DcSpecificRequest request) =>
         new(context.State.CaConfiguration(watches: null) is { } configuration
             ? RpcResult<CAConfiguration>.Ok(configuration) : RpcResult<CAConfiguration>.Fail("CA has not finished initializing"));
 
     private async ValueTask<RpcResult<bool>> SetConfigurationAsync(CARequest request) =>
-        await authority.SetConfigurationAsync(request) is { } error ? RpcResult<bool>.Fail(error) : true;
+        await ca.SetConfigurationAsync(request) is { } error ? RpcResult<bool>.Fail(error) : true;
 
     private async ValueTask<RpcResult<IssuedCert>> SignAsync(CASignRequest request, ResolvedToken caller)
     {
         try
         {
-            SigningRequest asked = SigningRequest.Read(request.Csr);
-            if (asked.ReadIdentity() is not { } id) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
-            return Refuse(id, caller.Authorizer) is { } refused ? RpcResult<IssuedCert>.Fail(refused) : await SignAsync(asked, id);
+            SigningRequest csr = SigningRequest.Read(request.Csr);
+            if (csr.ReadIdentity() is not { } id) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
+            return Authorize(id, caller.Authorizer) is { } rejection ? RpcResult<IssuedCert>.Fail(rejection) : await SignAsync(csr, id);
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return RpcResult<IssuedCert>.Fail(fault.Message);
+            return RpcResult<IssuedCert>.Fail(ex.Message);
         }
     }
 
-    private string? Refuse(SpiffeId id, Authorizer rights) => id switch
+    private string? Authorize(SpiffeId id, Authorizer authorizer) => id switch
     {
-        SpiffeService service when !rights.MayWrite(AccessResource.Service, service.Service) => AccessErrors.PermissionDenied,
+        SpiffeService service when !authorizer.MayWrite(AccessResource.Service, service.Service) => AccessErrors.PermissionDenied,
         SpiffeService service when service.Datacenter != context.Server.Datacenter =>
             $"SPIFFE ID in CSR from a different datacenter: {service.Datacenter}, we are {context.Server.Datacenter}",
         // Envoy's rules match only the default namespace, so a certificate for another one would avoid the intentions that deny it.
         SpiffeService { Namespace: not SpiffeService.DefaultNamespace } service =>
             $"SPIFFE ID in CSR has the namespace {service.Namespace}, but only {SpiffeService.DefaultNamespace} is supported",
         SpiffeService => null,
-        SpiffeAgent agent => rights.MayWrite(AccessResource.Node, agent.Node) ? null : AccessErrors.PermissionDenied,
+        SpiffeAgent agent => authorizer.MayWrite(AccessResource.Node, agent.Node) ? null : AccessErrors.PermissionDenied,
         _ => NotOfLeaf,
     };
 
     private async ValueTask<RpcResult<string>> SignIntermediateAsync(CASignRequest request)
     {
         if (!context.IsPrimary) return RpcResult<string>.Fail("not the primary datacenter");
-        if (await authority.ActiveAsync() is not { } active) return RpcResult<string>.Fail("internal error: CA provider is nil");
+        if (await ca.ActiveAsync() is not { } active) return RpcResult<string>.Fail("internal error: CA provider is nil");
         try
         {
             return await active.Provider.SignIntermediateAsync(SigningRequest.Read(request.Csr));
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return RpcResult<string>.Fail(fault.Message);
+            return RpcResult<string>.Fail(ex.Message);
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed record ConnectContext(IServerContext Server, CommandProposer Com
         where T : class, ICommandRequest
     {
         ProposalResult result = await Commands.ProposeAsync(request);
-        return ProposalError.Of(result) is { } error ? RpcResult<object?>.Fail(error) : RpcResult<object?>.Ok(result.Value);
+        return ProposalError.Describe(result) is { } error ? RpcResult<object?>.Fail(error) : RpcResult<object?>.Ok(result.Value);
     }
 }
 

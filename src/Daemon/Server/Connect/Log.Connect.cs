@@ -30,13 +30,13 @@ internal static partial class ConnectLog
     public static partial void NotPruned(ILogger logger, string error);
 
     [LoggerMessage(5968, LogLevel.Warning, "Primary datacenter refused to sign our intermediate CA certificate: error=\"{Error}\"")]
-    public static partial void IntermediateRefused(ILogger logger, string error);
+    public static partial void IntermediateRejected(ILogger logger, string error);
 
     [LoggerMessage(5969, LogLevel.Information, "received new intermediate certificate from primary datacenter")]
     public static partial void IntermediateReceived(ILogger logger);
 
     [LoggerMessage(5970, LogLevel.Error, "CA root replication failed, will retry: error=\"{Error}\"")]
-    public static partial void RootsNotCopied(ILogger logger, string error);
+    public static partial void RootsNotReplicated(ILogger logger, string error);
 
     [LoggerMessage(5971, LogLevel.Error, "error renewing intermediate certs: error=\"{Error}\"")]
     public static partial void NotRenewed(ILogger logger, string error);

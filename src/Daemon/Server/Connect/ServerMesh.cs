@@ -9,10 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>A server's service mesh subsystem: the CA, intentions and config entries.</summary>
-/// <param name="Authority">The CA, which is also a leader routine.</param>
+/// <param name="Ca">The CA, which is also a leader routine.</param>
 /// <param name="ConfigRoutines">The leader routines for intentions and config entries, in start order.</param>
 internal sealed record ServerMesh(
-    CertificateAuthority Authority, ConnectCaService Signing, ConfigEntryBootstrap Bootstrap, IReadOnlyList<ILeaderRoutine> ConfigRoutines)
+    CertificateAuthority Ca, ConnectCaService Signing, ConfigEntryBootstrap Bootstrap, IReadOnlyList<ILeaderRoutine> ConfigRoutines)
 {
     /// <summary>Registers the mesh services and creates the leader routines.</summary>
     public static ServerMesh Create(RpcContext rpc, MethodTable methods, ReplicationFailures failures)
@@ -20,10 +20,14 @@ internal sealed record ServerMesh(
         ServerContext server = rpc.Server;
         AgentConfig config = server.Agent.Config;
         Func<string> token = server.Agent.ReplicationToken;
-        var options = new ConnectOptions { Initial = InitialAuthority.Of(config.Connect, config.ApiVersion), ReplicationToken = token };
+        var options = new ConnectOptions
+        {
+            Initial = InitialCaConfiguration.Create(config.Connect, config.ApiVersion),
+            ReplicationToken = token,
+        };
         var connect = new ConnectContext(server, rpc.Commands, rpc.Others, options);
-        var authority = new CertificateAuthority(connect, server.CreateLogger("agent.server.connect"));
-        var signing = new ConnectCaService(connect, rpc.Queries, authority);
+        var ca = new CertificateAuthority(connect, server.CreateLogger("agent.server.connect"));
+        var signing = new ConnectCaService(connect, rpc.Queries, ca);
         signing.AddTo(methods);
         AddConfigServices(methods, server, rpc.Queries, rpc.Commands, server.Agent.Loggers);
 
@@ -33,7 +37,7 @@ internal sealed record ServerMesh(
         var replication = new ConfigEntryReplication(
             server, rpc.Commands, rpc.Others, token, failures, server.CreateLogger("agent.server.replication.config_entry"));
         var bootstrap = new ConfigEntryBootstrap(server, rpc.Commands, server.Logger) { Entries = config.BootstrapEntries };
-        return new ServerMesh(authority, signing, bootstrap, [migration, replication, bootstrap]);
+        return new ServerMesh(ca, signing, bootstrap, [migration, replication, bootstrap]);
     }
 
     /// <summary>Registers the mesh services that do not need the CA.</summary>

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Server.Connect;
 internal sealed class SigningLimit(TimeProvider time)
 {
     /// <summary>Maximum wait for a slot. A request that would wait longer is rejected as rate limited.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
@@ -28,7 +28,7 @@ internal sealed class SigningLimit(TimeProvider time)
             TimeSpan now = time.GetElapsedTime(_start);
             TimeSpan turn = _next > now ? _next : now;
             wait = turn - now;
-            if (wait > s_patience) return false;
+            if (wait > s_timeout) return false;
             _next = turn + TimeSpan.FromSeconds(1 / perSecond);
             Interlocked.Increment(ref _running);
         }
@@ -46,7 +46,7 @@ internal sealed class SigningLimit(TimeProvider time)
         {
             if (Interlocked.Increment(ref _running) <= atOnce) return true;
             Interlocked.Decrement(ref _running);
-            if (waited >= s_patience) return false;
+            if (waited >= s_timeout) return false;
             await Task.Delay(step, time);
         }
     }

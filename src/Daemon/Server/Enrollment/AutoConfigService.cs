@@ -21,42 +21,42 @@ namespace Consul.Fast.Daemon.Server.Enrollment;
 /// The <c>AutoConfig</c> RPC endpoint, through which the leader gives a client agent everything it needs to join the cluster. Thread safe.
 /// </summary>
 internal sealed class AutoConfigService(
-    AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService authority, IGossipPool lan, TlsContext tls)
+    AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService ca, IGossipPool lan, TlsContext tls)
 {
     private static readonly TimeSpan s_roleTtl = KeyDefaults.Duration("acl.role_ttl");
 
     private readonly IntroTokens _intro = new(config.AutoConfig, acl.Server.Time);
 
     public ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(AutoConfigRequest request) => leader.Route.IsOwn(request.Datacenter)
-        ? leader.CallInsecureAsync(InsecureMethods.Configure, request, AnswerAsync)
+        ? leader.CallInsecureAsync(InsecureMethods.Configure, request, HandleAsync)
         : new(Fail($"invalid datacenter {GoText.Quote(request.Datacenter)} - agent auto configuration cannot target a remote datacenter"));
 
     /// <summary>Parses a CSR, which must identify this agent only.</summary>
     /// <exception cref="CertificateException">The CSR is malformed or has another identity.</exception>
     public static (SigningRequest Request, SpiffeAgent Id) ReadCsr(string pem, string datacenter, string node)
     {
-        SigningRequest asked = SigningRequest.Read(pem);
-        SpiffeId id = asked.ReadIdentity() ?? throw new CertificateException("CSR didn't include any URI SANs");
+        SigningRequest csr = SigningRequest.Read(pem);
+        SpiffeId id = csr.ReadIdentity() ?? throw new CertificateException("CSR didn't include any URI SANs");
         if (id is not SpiffeAgent agent) throw new CertificateException("SPIFFE ID is not an Agent ID");
         if (agent.Datacenter != datacenter)
             throw new CertificateException($"SPIFFE ID in CSR from a different datacenter: {agent.Datacenter}, we are {datacenter}");
-        return agent.Node == node ? (asked, agent) : throw new CertificateException(
+        return agent.Node == node ? (csr, agent) : throw new CertificateException(
             $"Spiffe ID agent name ({agent.Node}) of the certificate signing request is not for the correct node ({node})");
     }
 
-    private async ValueTask<RpcResult<AutoConfigResponse>> AnswerAsync(AutoConfigRequest request)
+    private async ValueTask<RpcResult<AutoConfigResponse>> HandleAsync(AutoConfigRequest request)
     {
-        if (await _intro.RefuseAsync(request) is { } refused) return Fail(refused);
+        if (await _intro.AuthorizeAsync(request) is { } rejection) return Fail(rejection);
         if (request.Segment.Length > 0) return Fail("Network segments are not supported in this version of Consul");
         RpcResult<AutoConfigResponse> response = config.Connect.Enabled ? await CertifyAsync(request) : new AutoConfigResponse();
         if (response.Error is not null) return response;
-        if (!config.Acl.Enabled) return response.Value with { Config = SettingsOf(request.Node, tokens: null) };
+        if (!config.Acl.Enabled) return response.Value with { Config = GetSettings(request.Node, tokens: null) };
         // Create the token last: a rejected client retries, and each attempt would leak a token.
         RpcResult<AclToken> token = await new TokenWriter(acl).WriteForNodeAsync(
             request.Node, $"Auto Config Token for Node {GoText.Quote(request.Node)}");
         return token.Error is { } unwritten
             ? Fail($"Failed to generate an ACL token for node {GoText.Quote(request.Node)} - {unwritten}")
-            : response.Value with { Config = SettingsOf(request.Node, new AutoConfigTokens { Agent = token.Value.SecretId }) };
+            : response.Value with { Config = GetSettings(request.Node, new AutoConfigTokens { Agent = token.Value.SecretId }) };
     }
 
     private async ValueTask<RpcResult<AutoConfigResponse>> CertifyAsync(AutoConfigRequest request)
@@ -66,32 +66,32 @@ internal sealed class AutoConfigService(
         {
             try
             {
-                (SigningRequest asked, SpiffeAgent id) = ReadCsr(request.Csr, config.Node.Datacenter, request.Node);
-                RpcResult<IssuedCert> signed = await authority.SignAsync(asked, id);
+                (SigningRequest csr, SpiffeAgent id) = ReadCsr(request.Csr, config.Node.Datacenter, request.Node);
+                RpcResult<IssuedCert> signed = await ca.SignAsync(csr, id);
                 if (signed.Error is { } unsigned) return Fail("Failed to sign CSR: " + unsigned);
                 certificate = signed.Value;
             }
-            catch (CertificateException fault)
+            catch (CertificateException ex)
             {
-                return Fail(fault.Message);
+                return Fail(ex.Message);
             }
         }
 
-        QueryOutcome<IndexedCARoots> roots = ConnectCaService.RootsOf(acl.State, watches: null);
+        QueryOutcome<IndexedCARoots> roots = ConnectCaService.GetRoots(acl.State, watches: null);
         return new AutoConfigResponse
         {
             Certificate = certificate,
-            CaRoots = AutoConfigRoots.Of(roots.Value, roots.Index),
-            ExtraCaCertificates = tls.OwnAuthorities,
+            CaRoots = AutoConfigRoots.From(roots.Value, roots.Index),
+            ExtraCaCertificates = tls.LocalCaCertificates,
         };
     }
 
-    private AutoConfigValues SettingsOf(string node, AutoConfigTokens? tokens) => new()
+    private AutoConfigValues GetSettings(string node, AutoConfigTokens? tokens) => new()
     {
         Datacenter = config.Node.Datacenter,
         PrimaryDatacenter = config.Node.PrimaryDatacenter,
         NodeName = node,
-        Acl = AclOf(config.Acl, tokens),
+        Acl = GetAcl(config.Acl, tokens),
         Gossip = new AutoConfigGossip
         {
             RetryJoinLan = [.. lan.Members.Where(IsServer).Select(static one => new IPEndPoint(one.Address, one.Port).ToString())],
@@ -112,7 +112,7 @@ internal sealed class AutoConfigService(
         },
     };
 
-    private static AutoConfigAcl AclOf(AclConfig own, AutoConfigTokens? tokens) => new()
+    private static AutoConfigAcl GetAcl(AclConfig own, AutoConfigTokens? tokens) => new()
     {
         Enabled = own.Enabled,
         PolicyTtl = GoDuration.Format(own.PolicyTtl),

@@ -26,7 +26,7 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
         const string Block = "auto_config.authorization.static";
         if (!settings.Authorizes) return null;
         JwtSettings? jwt = JwtSettings.Read(settings.Method, out string error);
-        if ((jwt is null ? error : JwtValidator.Check(jwt)) is { } fault) return $"{Block} has invalid configuration: {fault}";
+        if ((jwt is null ? error : JwtValidator.Check(jwt)) is { } problem) return $"{Block} has invalid configuration: {problem}";
         foreach (string assertion in settings.ClaimAssertions)
         {
             if (Compile(assertion, "fake", "fake", jwt!.Terms, out error) is null)
@@ -37,15 +37,15 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
     }
 
     /// <summary>Returns null if the caller is authorized for the node that it names, otherwise an error message.</summary>
-    public async ValueTask<string?> RefuseAsync(AutoConfigRequest request)
+    public async ValueTask<string?> AuthorizeAsync(AutoConfigRequest request)
     {
         if (request.Node.Length == 0) return "Cannot generate auto config response without a node name";
-        if ((NameFault("node", request.Node) ?? NameFault("segment", request.Segment)) is { } unsafeName) return unsafeName;
+        if ((FindNameError("node", request.Node) ?? FindNameError("segment", request.Segment)) is { } unsafeName) return unsafeName;
         RpcResult<ILoginValidator> validator = await _methods.PrepareAsync(_method);
         if (validator.Error is { } unusable) return unusable;
         RpcResult<LoginIdentity> identity = await validator.Value.CheckAsync(request.Jwt.Trim());
-        if (identity.Error is { } refused) return $"{AccessErrors.PermissionDenied}: Failed JWT authorization: {refused}";
-        if (LoginMethods.TermsOf(_method, out string error) is not { } terms) return error;
+        if (identity.Error is { } rejection) return $"{AccessErrors.PermissionDenied}: Failed JWT authorization: {rejection}";
+        if (LoginMethods.GetTerms(_method, out string error) is not { } terms) return error;
         foreach (string assertion in settings.ClaimAssertions)
         {
             if (Compile(assertion, request.Node, request.Segment, terms, out error) is not { } holds)
@@ -60,7 +60,7 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
     /// <summary>
     /// Validates a name. Names are interpolated into claim assertions, where a quote or a space would let the caller inject an expression.
     /// </summary>
-    private static string? NameFault(string field, string name)
+    private static string? FindNameError(string field, string name)
     {
         if (name.Length > NameMax) return $"Invalid request field. {field} is longer than {NameMax} characters";
         return name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')

@@ -45,6 +45,6 @@ internal sealed class FederationReplicator(IServerContext server, CommandPropose
         return null;
     }
 
-    private async ValueTask<string?> ApplyAsync(string op, FederationState state) => ProposalError.Of(await commands.ProposeAsync(
+    private async ValueTask<string?> ApplyAsync(string op, FederationState state) => ProposalError.Describe(await commands.ProposeAsync(
         new FederationStateRequest { Datacenter = server.Datacenter, Op = op, State = state }));
 }

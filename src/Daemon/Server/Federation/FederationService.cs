@@ -37,9 +37,9 @@ internal sealed class FederationService(IServerContext server, BlockingQuery que
         if (request.Op is not (FederationStateRequest.Upsert or FederationStateRequest.Delete))
             return RpcResult<bool>.Fail($"Invalid federation state operation: {request.Op}");
         bool isUndated = request.Op == FederationStateRequest.Upsert && state.UpdatedAt is null or { IsZero: true };
-        if (isUndated) request = request with { State = state with { UpdatedAt = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) } };
+        if (isUndated) request = request with { State = state with { UpdatedAt = GoTime.From(server.Time.GetUtcNow().UtcDateTime) } };
         ProposalResult result = await commands.ProposeAsync(request);
-        return ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : result.Value is true;
+        return ProposalError.Describe(result) is { } error ? RpcResult<bool>.Fail(error) : result.Value is true;
     }
 
     private ValueTask<RpcResult<FederationState?>> GetAsync(FederationStateQuery request) => queries.RunAsync(
@@ -47,7 +47,7 @@ internal sealed class FederationService(IServerContext server, BlockingQuery que
         request.Subject,
         static (ClusterState state, string datacenter, WatchSet? watches) =>
         {
-            QueryResult<FederationState?> found = state.FederationStateOf(datacenter, watches);
+            QueryResult<FederationState?> found = state.GetFederationState(datacenter, watches);
             return new QueryOutcome<FederationState?>(found.Index, found.Value, NotFound: found.Value is null);
         });
 

@@ -34,7 +34,7 @@ internal sealed class FederationStateSync(
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        _task.Start([TellAsync, server.Acl.IsPrimary ? PruneAsync : ReplicateAsync], leadership);
+        _task.Start([PublishAsync, server.Acl.IsPrimary ? PruneAsync : ReplicateAsync], leadership);
         return default;
     }
 
@@ -48,7 +48,7 @@ internal sealed class FederationStateSync(
         return new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync(leading);
     }
 
-    private Task TellAsync(CancellationToken leading)
+    private Task PublishAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
         var loop = new QueryLoop(s_backoff, server.Time, leading)
@@ -57,22 +57,22 @@ internal sealed class FederationStateSync(
         };
         return loop.FollowAsync(
             index => ReadAsync(index, leading),
-            local => IsSame(local.Value.Told, local.Value.Now) ? default : TellAsync(local.Value.Now),
+            local => IsSame(local.Value.Published, local.Value.Now) ? default : PublishAsync(local.Value.Now),
             error =>
             {
-                FederationLog.NotTold(logger, error);
+                FederationLog.SyncFailed(logger, error);
                 loop.Index = 0;
             });
     }
 
     /// <summary>Returns this datacenter's stored federation state and its actual gateways. Blocks until either changes.</summary>
-    private ValueTask<RpcResult<(FederationState? Told, FederationState Now)>> ReadAsync(ulong since, CancellationToken leading) =>
+    private ValueTask<RpcResult<(FederationState? Published, FederationState Now)>> ReadAsync(ulong since, CancellationToken leading) =>
         queries.RunAsync(
             new DcSpecificRequest { MinQueryIndex = since, Cancellation = leading },
             server.Datacenter,
             static (ClusterState state, string datacenter, WatchSet? watches) =>
             {
-                QueryResult<FederationState?> told = state.FederationStateOf(datacenter, watches);
+                QueryResult<FederationState?> published = state.GetFederationState(datacenter, watches);
                 QueryResult<IReadOnlyList<CheckServiceNode>> gateways = state.ServiceDump(ServiceKinds.MeshGateway, watches);
                 var now = new FederationState
                 {
@@ -80,21 +80,21 @@ internal sealed class FederationStateSync(
                     MeshGateways = gateways.Value.Count == 0 ? null
                         : [.. gateways.Value.Select(static one => new FederationGateway(one.Node, one.Service, one.Checks))],
                 };
-                return new QueryOutcome<(FederationState? Told, FederationState Now)>(
-                    Math.Max(told.Index, gateways.Index), (told.Value, now));
+                return new QueryOutcome<(FederationState? Published, FederationState Now)>(
+                    Math.Max(published.Index, gateways.Index), (published.Value, now));
             });
 
-    private async ValueTask<string?> TellAsync(FederationState state)
+    private async ValueTask<string?> PublishAsync(FederationState state)
     {
         var request = new FederationStateRequest
         {
             Op = FederationStateRequest.Upsert,
-            State = state with { UpdatedAt = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) },
+            State = state with { UpdatedAt = GoTime.From(server.Time.GetUtcNow().UtcDateTime) },
         };
         string? error = server.Acl.IsPrimary
-            ? ProposalError.Of(await commands.ProposeAsync(request))
+            ? ProposalError.Describe(await commands.ProposeAsync(request))
             : await SendToPrimaryAsync(request);
-        if (error is null) FederationLog.Told(logger, state.MeshGateways?.Count ?? 0);
+        if (error is null) FederationLog.Synced(logger, state.MeshGateways?.Count ?? 0);
         return error;
     }
 
@@ -117,10 +117,11 @@ internal sealed class FederationStateSync(
                     State = new FederationState { Datacenter = state.Datacenter },
                 };
                 ProposalResult result = await commands.ProposeAsync(request);
-                if (ProposalError.Of(result) is { } error) FederationLog.NotForgotten(logger, state.Datacenter, error);
+                if (ProposalError.Describe(result) is { } error) FederationLog.NotForgotten(logger, state.Datacenter, error);
             }
         }
     }
 
-    private static bool IsSame(FederationState? told, FederationState now) => told is not null && FederationGateways.AreSame(told, now);
+    private static bool IsSame(FederationState? published, FederationState now) =>
+        published is not null && FederationGateways.AreSame(published, now);
 }

@@ -6,10 +6,10 @@ namespace Consul.Fast.Daemon.Server.Federation;
 internal static partial class FederationLog
 {
     [LoggerMessage(5525, LogLevel.Information, "federation state anti-entropy synced: gateways={Gateways}")]
-    public static partial void Told(ILogger logger, int gateways);
+    public static partial void Synced(ILogger logger, int gateways);
 
     [LoggerMessage(5526, LogLevel.Error, "error performing anti-entropy sync of federation state: error={Error}")]
-    public static partial void NotTold(ILogger logger, string error);
+    public static partial void SyncFailed(ILogger logger, string error);
 
     [LoggerMessage(5527, LogLevel.Information, "pruning stale federation state: datacenter={Datacenter}")]
     public static partial void Forgotten(ILogger logger, string datacenter);

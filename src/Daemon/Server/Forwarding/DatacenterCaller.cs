@@ -30,8 +30,8 @@ internal sealed class DatacenterCaller(
     {
         CancellationToken cancellation = method.AsRead(request)?.Cancellation ?? CancellationToken.None;
         // Strip local tokens: the remote datacenter would reject an unknown token, but treats a request without a token as anonymous.
-        var asked = (IDatacenterRequest)request!;
-        if (isLocalToken(asked.Token)) request = (TRequest)asked.WithoutToken();
+        var query = (IDatacenterRequest)request!;
+        if (isLocalToken(query.Token)) request = (TRequest)query.WithoutToken();
         HoldTimer held = default;
         string? error = null;
         for (int tried = 1; ; tried++)
@@ -44,13 +44,13 @@ internal sealed class DatacenterCaller(
             if (response.IsSuccess) return response.Value;
             error = response.Error!;
             if (response.Outcome == RpcOutcome.Canceled) return RpcResult<TReply>.Fail(error);
-            bool isReached = response.Outcome == RpcOutcome.Refused;
+            bool isReached = response.Outcome == RpcOutcome.Rejected;
             Note(server, method.Name, isReached, error);
             if (tried == 1) held = new HoldTimer(hold, time);
             if (held.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
                 return RpcResult<TReply>.Fail(error);
             // A server that replied has lost its route to the leader. Back off to give it time to recover.
-            if (isReached) await held.PauseAsync(cancellation);
+            if (isReached) await held.BackOffAsync(cancellation);
             else if (tried >= choice.Servers) return RpcResult<TReply>.Fail(error);
             if (cancellation.IsCancellationRequested) return RpcResult<TReply>.Fail(error);
             request = HoldTimer.WithRemainingWait(request, time.GetElapsedTime(sentAt));

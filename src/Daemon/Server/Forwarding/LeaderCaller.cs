@@ -17,10 +17,10 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     public LeaderRoute Route => route;
 
     /// <summary>Handles an RPC locally or forwards it to the leader.</summary>
-    /// <param name="answer">The local handler.</param>
+    /// <param name="handler">The local handler.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
+        ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler)
     {
         QueryRequest? read = method.AsRead(request);
         bool isRead = read is not null;
@@ -35,9 +35,9 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
             string? error = step.Error;
             if (step.IsHere)
             {
-                RpcResult<TReply> result = await answer(request);
+                RpcResult<TReply> result = await handler(request);
                 if ((error = result.Error) is null || !retry.HasId) return result;
-                if (!retry.Allows(RpcOutcome.Refused, error)) return retry.Fail<TReply>(error);
+                if (!retry.Allows(RpcOutcome.Rejected, error)) return retry.Fail<TReply>(error);
             }
             else if (step.Leader is { } leader)
             {
@@ -50,7 +50,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             }
 
-            if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return retry.Fail<TReply>(error!);
+            if (step.IsFinal || held.IsOver || !await BackOffAsync(held, cancellation)) return retry.Fail<TReply>(error!);
         }
     }
 
@@ -58,26 +58,26 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     /// Handles or forwards a write from an agent without a certificate. Servers accept such writes only on insecure RPC connections.
     /// </summary>
     public async ValueTask<RpcResult<TReply>> CallInsecureAsync<TRequest, TReply>(
-        RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
+        RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> handler)
     {
         var held = new HoldTimer(hold, time);
         RouteStep step;
         while ((step = route.Next(isRead: false)).Error is { } error)
         {
-            if (step.IsFinal || held.IsOver || !await PauseAsync(held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
+            if (step.IsFinal || held.IsOver || !await BackOffAsync(held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
         }
 
-        if (step.Leader is not { } leader) return await answer(request);
+        if (step.Leader is not { } leader) return await handler(request);
         // No retry here: these agents retry their RPCs themselves.
         RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
         return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
     }
 
     /// <summary>Backs off before a retry. Returns false if the RPC was cancelled or the server is stopping.</summary>
-    private async ValueTask<bool> PauseAsync(HoldTimer held, CancellationToken cancellation)
+    private async ValueTask<bool> BackOffAsync(HoldTimer held, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
-        await held.PauseAsync(ending.Token);
+        await held.BackOffAsync(ending.Token);
         return !ending.IsCancellationRequested;
     }
 }

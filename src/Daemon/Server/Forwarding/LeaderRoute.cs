@@ -58,8 +58,8 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     /// <param name="isRead">Whether the RPC waits, as reads do, until a new leader has applied all entries from earlier terms.</param>
     public RouteStep Next(bool isRead)
     {
-        if (server.IsLeaving) return RouteStep.Refuse(RpcErrors.NoLeader);
-        if (FenceReason is { } fenced) return RouteStep.Refuse(fenced);
+        if (server.IsLeaving) return RouteStep.Reject(RpcErrors.NoLeader);
+        if (FenceReason is { } fenced) return RouteStep.Reject(fenced);
         if (gate.IsLeader) return isRead && !gate.IsCurrent ? RouteStep.Wait(RpcErrors.NotReady) : RouteStep.Here;
         RaftStatus status = server.Consensus.Status;
         if (status.LeaderAddress.Length == 0) return RouteStep.Wait(RpcErrors.NoLeader);
@@ -70,10 +70,10 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
         }
 
         // A server that has just lost leadership may still be listed as the leader. Forwarding to itself would loop.
-        return leader.ShortName == server.NodeName ? RouteStep.Wait(RpcErrors.NoLeader) : RouteStep.To(AddressOf(leader));
+        return leader.ShortName == server.NodeName ? RouteStep.Wait(RpcErrors.NoLeader) : RouteStep.To(GetAddress(leader));
     }
 
-    private RpcServerAddress AddressOf(ServerTags leader)
+    private RpcServerAddress GetAddress(ServerTags leader)
     {
         Found? found = _found;
         if (found is null || !ReferenceEquals(found.Tags, leader))
@@ -98,5 +98,5 @@ internal readonly record struct RouteStep(RpcServerAddress? Leader, string? Erro
 
     public static RouteStep Wait(string error) => new(null, error, false);
 
-    public static RouteStep Refuse(string error) => new(null, error, true);
+    public static RouteStep Reject(string error) => new(null, error, true);
 }

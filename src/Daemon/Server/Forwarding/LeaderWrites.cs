@@ -66,7 +66,7 @@ internal sealed class LeaderWrites(IServerContext server)
         if (request is IIdentifiedWrite { WriteId: { } id } identified)
         {
             bool hasOwner = before >= WriteId.OwnerLevel && server.Tokens.IsEnabled;
-            ulong owner = hasOwner ? HashAccessor(await server.Tokens.AccessorOfAsync(identified.Token)) : 0;
+            ulong owner = hasOwner ? HashAccessor(await server.Tokens.GetAccessorAsync(identified.Token)) : 0;
             if (owner != id.Owner) request = (TRequest)identified.WithWriteId(id with { Owner = owner });
         }
 

@@ -19,7 +19,7 @@ internal sealed class RoutedMethods(
 
     /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
     private sealed class Routed<TRequest, TReply>(
-        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer, LeaderCaller leader,
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> handler, LeaderCaller leader,
         DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
     {
         private SharedBlockingQueries<TRequest, TReply>? _shared;
@@ -27,22 +27,22 @@ internal sealed class RoutedMethods(
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {
             if (leader.Route.FenceReason is { } fenced && !method.IsServedWhileFenced) return Fail(fenced);
-            if (method.Check?.Invoke(request) is { } fault) return Fail(fault);
+            if (method.Check?.Invoke(request) is { } error) return Fail(error);
             if (limiter is not null && !limiter.TryStart()) return Fail(RpcErrors.RateLimited);
             if (requests.Admit(method.RateClass, method.Name) is { } exceeded) return Fail(exceeded);
-            if (method.Place is { } place)
+            if (method.Redirect is { } routing)
             {
-                RpcResult<TRequest> placed = place(request, acl);
-                if (placed.Error is { } refused) return Fail(refused);
+                RpcResult<TRequest> placed = routing(request, acl);
+                if (placed.Error is { } rejection) return Fail(rejection);
                 request = placed.Value;
             }
 
-            string datacenter = method.DatacenterOf(request);
+            string datacenter = method.GetDatacenter(request);
             bool isOwn = leader.Route.IsOwn(datacenter);
             // With an ID, even the leader's own write is retried if leadership is lost.
             if (isOwn && method.IsWrite && request is IIdentifiedWrite write && leader.Route.RetainsWriteResults)
-                return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, answer);
-            if (isOwn && RunsHereNow(request)) return answer(request);
+                return leader.CallAsync(method, write.WriteId is null ? WriteRetry.AddId<TRequest>(write) : request, handler);
+            if (isOwn && RunsHereNow(request)) return handler(request);
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
             if (method.IsWrite && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
@@ -53,9 +53,9 @@ internal sealed class RoutedMethods(
 
         private ValueTask<RpcResult<TReply>> Forward(TRequest request)
         {
-            string datacenter = method.DatacenterOf(request);
+            string datacenter = method.GetDatacenter(request);
             return leader.Route.IsOwn(datacenter)
-                ? leader.CallAsync(method, request, answer) : others.CallAsync(method, request, datacenter);
+                ? leader.CallAsync(method, request, handler) : others.CallAsync(method, request, datacenter);
         }
 
         private bool RunsHereNow(TRequest request) => method.Route switch

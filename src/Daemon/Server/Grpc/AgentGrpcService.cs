@@ -19,7 +19,7 @@ internal sealed class AgentGrpcService(RpcServices services, BlockingQuery queri
     /// <summary>The index of a list that never changes.</summary>
     private const ulong EmptyIndex = 1;
 
-    private static readonly byte[] s_emptyListHead = HeaderEncoder.Answer(
+    private static readonly byte[] s_emptyListHead = HeaderEncoder.EncodeResponse(
         GrpcRouter.ContentType, new HeaderField("index", $"{EmptyIndex}"), new HeaderField("knownleader", "true"),
         new HeaderField("lastcontact", "0s"));
 
@@ -46,7 +46,7 @@ internal sealed class AgentGrpcService(RpcServices services, BlockingQuery queri
         string? error = requests.Admit(RequestClass.Read, stream.Path)
             ?? (await tokens.ResolveAsync(stream.FindHeader(GrpcRouter.TokenHeader))).Error;
         if (error is not null) return GrpcErrors.ToStatus(error);
-        var request = new DcSpecificRequest { AllowStale = true, Cancellation = stream.Gone };
+        var request = new DcSpecificRequest { AllowStale = true, Cancellation = stream.Aborted };
         if (ulong.TryParse(stream.FindHeader(GrpcRouter.MinIndexHeader), CultureInfo.InvariantCulture, out ulong index))
             request.MinQueryIndex = index;
         if (GoDuration.TryParse(stream.FindHeader(GrpcRouter.MaxWaitHeader), out long wait, out _))

@@ -34,7 +34,7 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ServerLookup s
     {
         if (requests.Admit(RequestClass.Read, stream.Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
         DiscoveredServer[] sent = [];
-        while (!stream.Gone.IsCancellationRequested)
+        while (!stream.Aborted.IsCancellationRequested)
         {
             if (await CheckCallerAsync(stream) is { } rejected) return rejected;
             DiscoveredServer[] ready = FindReadyServers(request.Wan);
@@ -47,7 +47,7 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ServerLookup s
                 await GrpcRouter.ReplyAsync(stream, new WatchServersResponse(ready), WatchServersResponseProtobuf.Write);
             }
 
-            await Task.Delay(s_pollInterval, server.Time, stream.Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_pollInterval, server.Time, stream.Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return new GrpcStatus(GrpcCode.Canceled, RpcErrors.Canceled);
@@ -59,10 +59,10 @@ internal sealed class DiscoveryGrpcService(IServerContext server, ServerLookup s
         .. from voter in server.Consensus.Configuration.Configuration.Servers
            let known = servers.ById(voter.Id)
            where voter.Suffrage == Suffrage.Voter && known is not null && !servers.HasFailed(known)
-           select new DiscoveredServer(voter.Id, AddressOf(known, wan), known.Build),
+           select new DiscoveredServer(voter.Id, GetAddress(known, wan), known.Build),
     ];
 
-    private string AddressOf(ServerTags known, bool wan) =>
+    private string GetAddress(ServerTags known, bool wan) =>
         wan && server.Store.Current.FindNode(known.Name)?.TaggedAddresses is { } tagged && tagged.TryGetValue("wan", out string address)
             ? address : known.Address.Address.ToString();
 

@@ -44,7 +44,7 @@ internal sealed class LoginGrpcService(RpcServices services, string datacenter)
         RpcResult<bool> result = await services.CallAsync(
             LoginCalls.Logout, new LogoutRequest { Datacenter = Target(logout.Datacenter), Token = logout.Token });
         if (result.Error is { } error && !RpcErrors.IsTokenNotFound(error)) return GrpcErrors.ToStatus(error, GrpcCode.Internal);
-        await stream.WriteAsync(GrpcFrame.Of([]));
+        await stream.WriteAsync(GrpcFrame.Wrap([]));
         return GrpcStatus.Ok;
     }
 

@@ -22,123 +22,124 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     private const string NoNamespaces = "Namespaces is a Consul Enterprise feature";
 
     /// <param name="now">The timestamp of the change. It is fixed here so that all servers apply the same value.</param>
-    public static IntentionChange Of(ClusterState state, Authorizer rights, IntentionRequest request, GoTime now)
+    public static IntentionChange From(ClusterState state, Authorizer authorizer, IntentionRequest request, GoTime now)
     {
-        Intention asked = request.Intention ?? new Intention();
+        Intention intention = request.Intention ?? new Intention();
         // Agents that do not know peers send the first part of "peer:east/web" as the namespace.
-        bool hasPeer = asked.SourcePeer.Length > 0
-            || asked.SourceNamespace.StartsWith(IntentionMethods.PeerPrefix, StringComparison.Ordinal);
-        if (hasPeer || asked.Jwt is not null)
+        bool hasPeer = intention.SourcePeer.Length > 0
+            || intention.SourceNamespace.StartsWith(IntentionMethods.PeerPrefix, StringComparison.Ordinal);
+        if (hasPeer || intention.Jwt is not null)
         {
-            return Refuse(
+            return Reject(
                 $"{ConfigEntryMethods.InvalidPrefix}{(hasPeer ? "a source with a peer" : "JWT")} can be changed only in the "
                 + "service-intentions config entry");
         }
 
-        if (asked.SourceNamespace.Length == 0) asked = asked with { SourceNamespace = Intention.DefaultNamespace };
-        if (asked.DestinationNamespace.Length == 0) asked = asked with { DestinationNamespace = Intention.DefaultNamespace };
+        if (intention.SourceNamespace.Length == 0) intention = intention with { SourceNamespace = Intention.DefaultNamespace };
+        if (intention.DestinationNamespace.Length == 0) intention = intention with { DestinationNamespace = Intention.DefaultNamespace };
         return request.Op switch
         {
-            IntentionRequest.Create => Create(state, rights, asked, now),
-            IntentionRequest.Update => Update(state, rights, asked, now),
-            IntentionRequest.Upsert => Upsert(state, rights, asked),
-            IntentionRequest.Delete when asked.Id.Length == 0 => Delete(state, rights, asked),
-            IntentionRequest.Delete => DeleteById(state, rights, asked.Id),
-            _ => Refuse($"Invalid Intention operation: {request.Op}"),
+            IntentionRequest.Create => Create(state, authorizer, intention, now),
+            IntentionRequest.Update => Update(state, authorizer, intention, now),
+            IntentionRequest.Upsert => Upsert(state, authorizer, intention),
+            IntentionRequest.Delete when intention.Id.Length == 0 => Delete(state, authorizer, intention),
+            IntentionRequest.Delete => DeleteById(state, authorizer, intention.Id),
+            _ => Reject($"Invalid Intention operation: {request.Op}"),
         };
     }
 
     /// <summary>Looks up an intention by ID. Returns an error if the ID is malformed.</summary>
-    public static (Intention? Found, string? Fault) Find(ClusterState state, string id)
+    public static (Intention? Found, string? Error) Find(ClusterState state, string id)
     {
         if (UuidText.Check(id) is not { } malformed) return (state.IntentionById(id, watches: null).Value, null);
         string table = state.HasIntentionEntries(watches: null) ? "config entry" : "intention";
         return (null, $"failed {table} lookup: index error: {malformed}");
     }
 
-    private static IntentionChange Create(ClusterState state, Authorizer rights, Intention asked, GoTime now)
+    private static IntentionChange Create(ClusterState state, Authorizer authorizer, Intention intention, GoTime now)
     {
-        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
-        if (asked.Id.Length > 0) return Refuse("ID must be empty when creating a new intention");
+        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
+        if (intention.Id.Length > 0) return Reject("ID must be empty when creating a new intention");
         string id;
         do id = Guid.NewGuid().ToString();
         while (state.IntentionById(id, watches: null).Value is not null);
-        return Written(asked with { Id = id }, mutationId: "", now);
+        return Written(intention with { Id = id }, mutationId: "", now);
     }
 
-    private static IntentionChange Update(ClusterState state, Authorizer rights, Intention asked, GoTime now)
+    private static IntentionChange Update(ClusterState state, Authorizer authorizer, Intention intention, GoTime now)
     {
-        (Intention? stored, string? fault) = Find(state, asked.Id);
-        if (fault is not null) return Refuse($"Intention lookup failed: {fault}");
-        if (stored is null) return Refuse($"Cannot modify non-existent intention: '{asked.Id}'");
-        if (!IntentionAuthorization.MayWrite(rights, stored)) return Refuse(AccessErrors.PermissionDenied);
-        return stored.DestinationName == asked.DestinationName
-            ? Written(asked, asked.Id, now)
-            : Refuse("Cannot modify DestinationNS or DestinationName for an intention once it exists.");
+        (Intention? stored, string? error) = Find(state, intention.Id);
+        if (error is not null) return Reject($"Intention lookup failed: {error}");
+        if (stored is null) return Reject($"Cannot modify non-existent intention: '{intention.Id}'");
+        if (!IntentionAuthorization.MayWrite(authorizer, stored)) return Reject(AccessErrors.PermissionDenied);
+        return stored.DestinationName == intention.DestinationName
+            ? Written(intention, intention.Id, now)
+            : Reject("Cannot modify DestinationNS or DestinationName for an intention once it exists.");
     }
 
-    private static IntentionChange Written(Intention asked, string mutationId, GoTime now)
+    private static IntentionChange Written(Intention intention, string mutationId, GoTime now)
     {
-        if (asked.SourceType.Length == 0) asked = asked with { SourceType = SourceIntention.Consul };
-        string? foreign = RefuseNamespace("source", asked.SourceNamespace) ?? RefuseNamespace("destination", asked.DestinationNamespace);
-        if (foreign is not null) return Refuse(foreign);
-        if (LegacyIntentionRules.Check(asked) is { Count: > 0 } faults) return Refuse(ErrorList.Format(faults));
-        SourceIntention source = IntentionList.SourceOf(asked with { CreatedAt = now, UpdatedAt = now }, isLegacy: true);
-        ServiceName destination = mutationId.Length == 0 ? new ServiceName(asked.DestinationName) : ServiceName.None;
-        return new IntentionChange(new IntentionMutation(mutationId, destination, ServiceName.None, source), asked.Id);
+        if (intention.SourceType.Length == 0) intention = intention with { SourceType = SourceIntention.Consul };
+        string? foreign = ValidateNamespace("source", intention.SourceNamespace)
+            ?? ValidateNamespace("destination", intention.DestinationNamespace);
+        if (foreign is not null) return Reject(foreign);
+        if (LegacyIntentionRules.Check(intention) is { Count: > 0 } errors) return Reject(ErrorList.Format(errors));
+        SourceIntention source = IntentionList.GetSource(intention with { CreatedAt = now, UpdatedAt = now }, isLegacy: true);
+        ServiceName destination = mutationId.Length == 0 ? new ServiceName(intention.DestinationName) : ServiceName.None;
+        return new IntentionChange(new IntentionMutation(mutationId, destination, ServiceName.None, source), intention.Id);
     }
 
-    private static IntentionChange Upsert(ClusterState state, Authorizer rights, Intention asked)
+    private static IntentionChange Upsert(ClusterState state, Authorizer authorizer, Intention intention)
     {
-        if (asked.Id.Length > 0) return Refuse("ID must not be specified");
-        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
-        IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, asked.DestinationName, watches: null).Value;
-        if (asked.Meta is { Count: > 0 } meta)
+        if (intention.Id.Length > 0) return Reject("ID must not be specified");
+        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
+        IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, intention.DestinationName, watches: null).Value;
+        if (intention.Meta is { Count: > 0 } meta)
         {
             // Meta belongs to the whole config entry. A client that read it with an intention may send it back unchanged.
-            if (entry is null) return Refuse("Meta must not be specified");
+            if (entry is null) return Reject("Meta must not be specified");
             if (!SortedMap<string>.Same(entry.Meta, meta))
-                return Refuse("Meta must not be specified, or should be unchanged during an update.");
-            asked = asked with { Meta = null };
+                return Reject("Meta must not be specified, or should be unchanged during an update.");
+            intention = intention with { Meta = null };
         }
 
-        SourceIntention source = IntentionList.SourceOf(asked, isLegacy: false);
+        SourceIntention source = IntentionList.GetSource(intention, isLegacy: false);
         return EnvoyEntryRules.Check(new ServiceIntentionsConfigEntry { Sources = [source] }, entry) is { } invalid
-            ? Refuse(invalid) : new IntentionChange(Named(asked, source));
+            ? Reject(invalid) : new IntentionChange(Named(intention, source));
     }
 
-    private static IntentionChange Delete(ClusterState state, Authorizer rights, Intention asked)
+    private static IntentionChange Delete(ClusterState state, Authorizer authorizer, Intention intention)
     {
-        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
+        if (!IntentionAuthorization.MayWrite(authorizer, intention)) return Reject(AccessErrors.PermissionDenied);
         var missing = new List<string>();
-        if (asked.SourceName.Length == 0) missing.Add("SourceName is missing");
-        if (asked.DestinationName.Length == 0) missing.Add("DestinationName is missing");
-        if (missing.Count > 0) return Refuse($"Intention lookup failed: {ErrorList.Format(missing)}");
-        Intention? stored = state.IntentionBetween(asked.SourceName, asked.DestinationName, watches: null).Value;
-        return new IntentionChange(stored is null ? null : Named(asked, value: null));
+        if (intention.SourceName.Length == 0) missing.Add("SourceName is missing");
+        if (intention.DestinationName.Length == 0) missing.Add("DestinationName is missing");
+        if (missing.Count > 0) return Reject($"Intention lookup failed: {ErrorList.Format(missing)}");
+        Intention? stored = state.IntentionBetween(intention.SourceName, intention.DestinationName, watches: null).Value;
+        return new IntentionChange(stored is null ? null : Named(intention, value: null));
     }
 
-    private static IntentionChange DeleteById(ClusterState state, Authorizer rights, string id)
+    private static IntentionChange DeleteById(ClusterState state, Authorizer authorizer, string id)
     {
-        (Intention? stored, string? fault) = Find(state, id);
-        if (fault is not null) return Refuse($"Intention lookup failed: {fault}");
-        if (stored is null) return Refuse($"Cannot delete non-existent intention: '{id}'");
-        return IntentionAuthorization.MayWrite(rights, stored)
+        (Intention? stored, string? error) = Find(state, id);
+        if (error is not null) return Reject($"Intention lookup failed: {error}");
+        if (stored is null) return Reject($"Cannot delete non-existent intention: '{id}'");
+        return IntentionAuthorization.MayWrite(authorizer, stored)
             ? new IntentionChange(new IntentionMutation(id, ServiceName.None, ServiceName.None, Value: null), id)
-            : Refuse(AccessErrors.PermissionDenied);
+            : Reject(AccessErrors.PermissionDenied);
     }
 
-    private static IntentionMutation Named(Intention asked, SourceIntention? value) =>
-        new(Id: "", new ServiceName(asked.DestinationName), new ServiceName(asked.SourceName), value);
+    private static IntentionMutation Named(Intention intention, SourceIntention? value) =>
+        new(Id: "", new ServiceName(intention.DestinationName), new ServiceName(intention.SourceName), value);
 
     /// <summary>Returns an error for any namespace but the default namespace, otherwise null.</summary>
     /// <param name="side">The name of the field in the error message.</param>
-    public static string? RefuseNamespace(string side, string name) => IsOwn(name) ? null
+    public static string? ValidateNamespace(string side, string name) => IsOwn(name) ? null
         : side is "source" or "destination" ? $"Invalid {side} namespace {GoText.Quote(name)}: {NoNamespaces}"
         : $"Invalid {side} {GoText.Quote(name)}: {NoNamespaces}";
 
     private static bool IsOwn(string name) =>
         name.Length == 0 || name.Equals(Intention.DefaultNamespace, StringComparison.OrdinalIgnoreCase);
 
-    private static IntentionChange Refuse(string error) => new(Mutation: null, Error: error);
+    private static IntentionChange Reject(string error) => new(Mutation: null, Error: error);
 }

@@ -24,7 +24,7 @@ internal sealed class IntentionMigration(
     IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token, ILogger logger)
     : ILeaderRoutine
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
 
     private readonly BackgroundTask _task = new("intention migration", server.Time, logger);
 
@@ -56,20 +56,20 @@ internal sealed class IntentionMigration(
             }
 
             if (error is not null && !leading.IsCancellationRequested) IntentionLog.MigrationFailed(logger, error);
-            await Task.Delay(s_pause, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(s_retryInterval, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async ValueTask<(bool IsDone, string? Error)> MigrateAsync(CancellationToken leading)
     {
-        foreach (ServiceIntentionsConfigEntry entry in IntentionList.EntriesOf(State.OldIntentions(watches: null).Value))
+        foreach (ServiceIntentionsConfigEntry entry in IntentionList.GetEntries(State.OldIntentions(watches: null).Value))
         {
             if (leading.IsCancellationRequested) return (false, null);
             // Skip entries written by an earlier leader that did not finish the migration.
             if (State.ConfigEntry(ConfigEntryKinds.ServiceIntentions, entry.Name, watches: null).Value is not null) continue;
             var request = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry };
             ProposalResult result = await commands.ProposeAsync(request);
-            if (ProposalError.Of(result) is { } error) return (false, error);
+            if (ProposalError.Describe(result) is { } error) return (false, error);
         }
 
         return await FinishAsync() is { } unfinished ? (false, unfinished) : (true, null);
@@ -101,5 +101,5 @@ internal sealed class IntentionMigration(
 
     /// <summary>Deletes the legacy intentions, which completes the migration.</summary>
     private async ValueTask<string?> FinishAsync() =>
-        ProposalError.Of(await commands.ProposeAsync(new IntentionRequest { Op = IntentionRequest.DeleteAll }));
+        ProposalError.Describe(await commands.ProposeAsync(new IntentionRequest { Op = IntentionRequest.DeleteAll }));
 }

@@ -33,24 +33,24 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         .Serve(IntentionMethods.Match, MatchAsync)
         .Serve(IntentionMethods.Check, (request, caller) => new(Check(request.Check, caller.Authorizer)));
 
-    private async ValueTask<RpcResult<string>> ApplyAsync(IntentionRequest request, Authorizer rights, WriteAttempt attempt)
+    private async ValueTask<RpcResult<string>> ApplyAsync(IntentionRequest request, Authorizer authorizer, WriteAttempt attempt)
     {
         ClusterState state = server.Store.Current;
         if (!state.HasIntentionEntries(watches: null)) return RpcResult<string>.Fail(IntentionGate.NotMigrated);
         if (request.Mutation is not null) return RpcResult<string>.Fail("Mutation field is internal only and must not be set via RPC");
-        var change = IntentionChange.Of(state, rights, request, GoTime.Of(server.Time.GetUtcNow().UtcDateTime));
-        if (change.Error is { } refusal) return RpcResult<string>.Fail(refusal);
+        var change = IntentionChange.From(state, authorizer, request, GoTime.From(server.Time.GetUtcNow().UtcDateTime));
+        if (change.Error is { } rejection) return RpcResult<string>.Fail(rejection);
         if (change.Mutation is null) return await commands.SkipAsync(attempt, "");
         ProposalResult result = await commands.ProposeAsync(
             request with { Intention = null, Mutation = change.Mutation }, attempt.Returning(change.Id));
-        if (result.Value is ApplyError invalid && request.Intention is { } asked && IntentionList.HasNewerConditions(asked))
+        if (result.Value is ApplyError invalid && request.Intention is { } intention && IntentionList.HasNewerConditions(intention))
             return RpcResult<string>.Fail(ConfigEntryMethods.InvalidPrefix + invalid.Message);
-        return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(error) : change.Id;
+        return ProposalError.Describe(result) is { } error ? RpcResult<string>.Fail(error) : change.Id;
     }
 
     private async ValueTask<RpcResult<IndexedIntentions>> GetAsync(IntentionQueryRequest request, ResolvedToken caller)
     {
-        if (Fault(request.Exact) is { } fault) return RpcResult<IndexedIntentions>.Fail(fault);
+        if (Validate(request.Exact) is { } problem) return RpcResult<IndexedIntentions>.Fail(problem);
         RpcResult<Intention?> found = await queries.RunAsync(request, request, Find);
         if (found.Error is { } error) return RpcResult<IndexedIntentions>.Fail(error);
         return IntentionAuthorization.MayRead(caller.Authorizer, found.Value!)
@@ -63,7 +63,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         QueryResult<Intention?> found = default;
         if (request.IntentionId.Length > 0)
         {
-            if (IntentionChange.Find(state, request.IntentionId).Fault is { } malformed) return QueryOutcome<Intention?>.Fail(malformed);
+            if (IntentionChange.Find(state, request.IntentionId).Error is { } malformed) return QueryOutcome<Intention?>.Fail(malformed);
             found = state.IntentionById(request.IntentionId, watches);
         }
         else if (request.Exact is { } names)
@@ -74,11 +74,11 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         return found.Value is null ? QueryOutcome<Intention?>.Fail(IntentionMethods.NotFound) : found;
     }
 
-    private static string? Fault(IntentionQueryExact? names)
+    private static string? Validate(IntentionQueryExact? names)
     {
         if (names is null) return null;
-        string? foreign = IntentionChange.RefuseNamespace("SourceNS", names.SourceNamespace)
-            ?? IntentionChange.RefuseNamespace("DestinationNS", names.DestinationNamespace);
+        string? foreign = IntentionChange.ValidateNamespace("SourceNS", names.SourceNamespace)
+            ?? IntentionChange.ValidateNamespace("DestinationNS", names.DestinationNamespace);
         if (foreign is not null) return foreign;
         var missing = new List<string>();
         if (names.SourceName.Length == 0) missing.Add("SourceName is missing");
@@ -108,8 +108,8 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
     private ValueTask<RpcResult<IndexedIntentionMatches>> MatchAsync(IntentionQueryRequest request)
     {
         IReadOnlyList<IntentionMatchEntry> entries = request.Match?.Entries ?? [];
-        string? foreign = entries.Select(static entry => IntentionChange.RefuseNamespace("match entry namespace", entry.Namespace))
-            .FirstOrDefault(static fault => fault is not null);
+        string? foreign = entries.Select(static entry => IntentionChange.ValidateNamespace("match entry namespace", entry.Namespace))
+            .FirstOrDefault(static error => error is not null);
         if (foreign is not null) return new(RpcResult<IndexedIntentionMatches>.Fail(foreign));
         return queries.RunAsync(
             request,
@@ -134,23 +134,23 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
             });
     }
 
-    private RpcResult<IntentionQueryCheckResponse> Check(IntentionQueryCheck? asked, Authorizer rights)
+    private RpcResult<IntentionQueryCheckResponse> Check(IntentionQueryCheck? request, Authorizer authorizer)
     {
-        if (Refusal(asked, rights) is { } refusal) return RpcResult<IntentionQueryCheckResponse>.Fail(refusal);
+        if (FindError(request, authorizer) is { } rejection) return RpcResult<IntentionQueryCheckResponse>.Fail(rejection);
         IReadOnlyList<Intention> intentions =
-            server.Store.Current.IntentionsFor(asked!.DestinationName, isSource: false, watches: null).Value;
-        Intention? found = IntentionDecision.Find(intentions, asked.SourceName, asked.DestinationName);
-        return new IntentionQueryCheckResponse(IntentionDecision.Of(found, server.AllowsConnectionsByDefault(rights)).Allowed);
+            server.Store.Current.IntentionsFor(request!.DestinationName, isSource: false, watches: null).Value;
+        Intention? found = IntentionDecision.Find(intentions, request.SourceName, request.DestinationName);
+        return new IntentionQueryCheckResponse(IntentionDecision.From(found, server.AllowsConnectionsByDefault(authorizer)).Allowed);
     }
 
-    private static string? Refusal(IntentionQueryCheck? asked, Authorizer rights)
+    private static string? FindError(IntentionQueryCheck? request, Authorizer authorizer)
     {
-        if (asked is null) return "Check must be specified on args";
-        string? foreign = IntentionChange.RefuseNamespace("source", asked.SourceNamespace)
-            ?? IntentionChange.RefuseNamespace("destination", asked.DestinationNamespace);
+        if (request is null) return "Check must be specified on args";
+        string? foreign = IntentionChange.ValidateNamespace("source", request.SourceNamespace)
+            ?? IntentionChange.ValidateNamespace("destination", request.DestinationNamespace);
         if (foreign is not null) return foreign;
-        if (asked.SourceType != SourceIntention.Consul) return $"unsupported SourceType: {GoText.Quote(asked.SourceType)}";
+        if (request.SourceType != SourceIntention.Consul) return $"unsupported SourceType: {GoText.Quote(request.SourceType)}";
         // Read permission on the destination service is enough to check whether connections to it are allowed.
-        return rights.MayRead(AccessResource.Service, asked.DestinationName) ? null : AccessErrors.PermissionDenied;
+        return authorizer.MayRead(AccessResource.Service, request.DestinationName) ? null : AccessErrors.PermissionDenied;
     }
 }

@@ -63,7 +63,7 @@ internal sealed class AutopilotLoop(
             // Discard requests from an earlier term as leader.
         }
 
-        _task.Start([stop => Task.Run(() => LookAsync(stop), stop), ReconcileAsync, PromoteAsync, PruneAsync], leadership);
+        _task.Start([stop => Task.Run(() => UpdateHealthAsync(stop), stop), ReconcileAsync, PromoteAsync, PruneAsync], leadership);
         AutopilotLog.Running(logger);
         return null;
     }
@@ -81,7 +81,7 @@ internal sealed class AutopilotLoop(
     private TimeSpan UpdateInterval =>
         State is { Healthy: true, Servers.Count: 1 } && intervals.Update < s_quietUpdate ? s_quietUpdate : intervals.Update;
 
-    private async Task LookAsync(CancellationToken stop)
+    private async Task UpdateHealthAsync(CancellationToken stop)
     {
         AutopilotLog.UpdaterRunning(logger);
         await RepeatAsync(() => UpdateInterval, UpdateAsync, atOnce: true, stop);
@@ -153,9 +153,9 @@ internal sealed class AutopilotLoop(
         {
             await action(stop);
         }
-        catch (Exception fault) when (!stop.IsCancellationRequested)
+        catch (Exception ex) when (!stop.IsCancellationRequested)
         {
-            AutopilotLog.WorkFailed(logger, fault);
+            AutopilotLog.WorkFailed(logger, ex);
         }
     }
 
@@ -170,12 +170,12 @@ internal sealed class AutopilotLoop(
         if (status.Role != RaftRole.Leader) return;
         string self = status.LeaderId;
         ServerTags[] others = [.. servers.Where(s => s.Status != MemberStatus.Left && s.Tags.Id != self).Select(static s => s.Tags)];
-        Dictionary<string, ServerProgress> told = await stats.FetchAsync(others, intervals.Update / 2, stop);
-        told[self] = new ServerProgress(LastContactNs: 0, status.LastLogTerm, status.LastLogIndex);
+        Dictionary<string, ServerProgress> reported = await stats.FetchAsync(others, intervals.Update / 2, stop);
+        reported[self] = new ServerProgress(LastContactNs: 0, status.LastLogTerm, status.LastLogIndex);
         if (stop.IsCancellationRequested) return;
         AutopilotState next = HealthRules.Next(State, new AutopilotInputs(
             now, clock, policy, configuration, self, status.LastLogIndex, status.LastLogTerm,
-            servers.ToDictionary(static s => s.Known.Id, static s => s.Known), told));
+            servers.ToDictionary(static s => s.Known.Id, static s => s.Known), reported));
         if (next.Leader.Length == 0)
         {
             AutopilotLog.StateFailed(logger, $"cannot detect the current leader server id from its address: {status.LeaderAddress}");
@@ -194,8 +194,8 @@ internal sealed class AutopilotLoop(
 /// <param name="Reconcile">The interval between rounds of promotions and removals.</param>
 internal sealed record AutopilotIntervals(TimeSpan Update, TimeSpan Reconcile)
 {
-    private static readonly AutopilotIntervals Usual = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10));
+    private static readonly AutopilotIntervals Default = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10));
 
-    public static AutopilotIntervals Of(AgentConfig config) =>
-        config.Node.DevMode ? Usual with { Update = TimeSpan.FromMilliseconds(10) } : Usual;
+    public static AutopilotIntervals Create(AgentConfig config) =>
+        config.Node.DevMode ? Default with { Update = TimeSpan.FromMilliseconds(10) } : Default;
 }

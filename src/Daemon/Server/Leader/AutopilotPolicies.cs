@@ -33,14 +33,14 @@ internal sealed class AutopilotPolicies(StateStore store, CommandProposer comman
     /// </summary>
     public async ValueTask<AutopilotPolicy?> GetAsync()
     {
-        if (store.Current.Autopilot is { } stored) return PolicyOf(stored);
+        if (store.Current.Autopilot is { } stored) return GetPolicy(stored);
         ProposalResult result = await commands.ProposeAsync(new AutopilotRequest { Configuration = initial });
-        if (ProposalError.Of(result) is not { } error) return PolicyOf(initial);
+        if (ProposalError.Describe(result) is not { } error) return GetPolicy(initial);
         AutopilotLog.ConfigurationNotStored(logger, error);
         return null;
     }
 
-    private static AutopilotPolicy PolicyOf(AutopilotConfiguration configuration) => new()
+    private static AutopilotPolicy GetPolicy(AutopilotConfiguration configuration) => new()
     {
         CleanupDeadServers = configuration.CleanupDeadServers,
         LastContactThresholdNs = configuration.LastContactThresholdNs,

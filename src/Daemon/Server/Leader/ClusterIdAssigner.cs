@@ -21,10 +21,10 @@ internal sealed class ClusterIdAssigner(
     : ILeaderRoutine, IAsyncDisposable
 {
     /// <summary>The poll interval while this server is catching up on the log.</summary>
-    private static readonly TimeSpan s_joiningPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_joiningInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The poll interval when nothing changes.</summary>
-    private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMinutes(1);
 
     private readonly BackgroundTask _task = new("cluster ID watch", time, logger);
 
@@ -54,7 +54,7 @@ internal sealed class ClusterIdAssigner(
                 Op = SystemMetadataRequest.Upsert,
                 Entry = new SystemMetadataEntry(SystemMetadataEntry.ClusterId, id),
             });
-            if (ProposalError.Of(result) is { } error) return $"failed to store the cluster ID: {error}";
+            if (ProposalError.Describe(result) is { } error) return $"failed to store the cluster ID: {error}";
             BootstrapLog.Named(logger, id);
         }
 
@@ -74,9 +74,9 @@ internal sealed class ClusterIdAssigner(
             ulong version = store.Current.Version;
             bool isNewest = isComplete();
             string id = Stored(watches);
-            if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_pause, stop);
+            if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_retryInterval, stop);
             else if (isNewest) await identity.LearnAsync(id);
-            else await Task.Delay(s_joiningPause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            else await Task.Delay(s_joiningInterval, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

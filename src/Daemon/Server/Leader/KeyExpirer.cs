@@ -61,13 +61,13 @@ internal sealed partial class KeyExpirer(
 
             // The time is read after the state, so all of the state's writes precede it.
             long from = state.KvTtlClock, now = clock.Read(state);
-            TimeSpan pause = PollInterval;
+            TimeSpan delay = PollInterval;
             // A command with a limit of zero only advances the clock.
             int limit = !grace.IsCompleted && IsSpared(state, now) ? 0 : BatchSize;
             long checkpoint = GoDuration.ToNanoseconds(server.Time.GetElapsedTime(start)) / CheckpointFraction;
             if ((deadline <= now && limit > 0) || now - from >= Math.Clamp(checkpoint, CheckpointMinNs, CheckpointMaxNs))
-                pause = await ProposeAsync(new() { From = from, Now = now, WriteIndex = state.KvTableIndex, Limit = limit });
-            await Task.Delay(pause, server.Time, leadership);
+                delay = await ProposeAsync(new() { From = from, Now = now, WriteIndex = state.KvTableIndex, Limit = limit });
+            await Task.Delay(delay, server.Time, leadership);
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed partial class KeyExpirer(
     private async ValueTask<TimeSpan> ProposeAsync(KvExpiryRequest request)
     {
         ProposalResult result = await commands.ProposeAsync(request);
-        if (ProposalError.Of(result) is { } error)
+        if (ProposalError.Describe(result) is { } error)
         {
             LogFailed(logger, error);
             return s_retryInterval;

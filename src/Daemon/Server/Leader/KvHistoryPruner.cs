@@ -30,10 +30,10 @@ internal sealed partial class KvHistoryPruner(StateStore store, CommandProposer 
         // The first check does not wait, because this server may be the leader for less than one interval.
         do
         {
-            var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(time.GetUtcNow().UtcDateTime) };
+            var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.From(time.GetUtcNow().UtcDateTime) };
             while (!leadership.IsCancellationRequested && store.Current.HasExpiredKvVersions(command.Now))
             {
-                if (ProposalError.Of(await commands.ProposeAsync(command)) is not { } error) continue;
+                if (ProposalError.Describe(await commands.ProposeAsync(command)) is not { } error) continue;
                 LogFailed(logger, error);
                 break;
             }

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Server.Leader;
 /// reconciles the catalog and Raft configuration with each member that changes, and with all members every minute. Losing leadership
 /// cancels all of this work. A server that fails to establish leadership transfers it.
 /// </summary>
-/// <param name="duties">Additional leader routines, in start order.</param>
+/// <param name="routines">Additional leader routines, in start order.</param>
 /// <param name="readiness">Records whether leadership is established.</param>
 internal sealed class LeaderLoop(
     IConsensus consensus,
@@ -23,7 +23,7 @@ internal sealed class LeaderLoop(
     TimeProvider time,
     ILogger logger,
     IMetrics? metrics = null,
-    IReadOnlyList<ILeaderRoutine>? duties = null,
+    IReadOnlyList<ILeaderRoutine>? routines = null,
     ServerReadiness? readiness = null) : IAsyncDisposable
 {
     /// <summary>
@@ -35,13 +35,13 @@ internal sealed class LeaderLoop(
     private const string NotReestablished = "leadership could not be re-established";
 
     private static readonly TimeSpan ReconcileInterval = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan BarrierTimeout = TimeSpan.FromMinutes(2);
 
     private readonly Channel<LeaderEvent> _events =
         Channel.CreateUnbounded<LeaderEvent>(new UnboundedChannelOptions { SingleReader = true });
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
-    private readonly IReadOnlyList<ILeaderRoutine> _duties = duties ?? [];
+    private readonly IReadOnlyList<ILeaderRoutine> _routines = routines ?? [];
     private readonly ServerReadiness _readiness = readiness ?? new();
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundTask _task = new("leader loop", time, logger);
@@ -65,7 +65,7 @@ internal sealed class LeaderLoop(
     public void Start()
     {
         consensus.LeadershipChanged += OnLeadershipChanged;
-        if (consensus.Status.Role == RaftRole.Leader) OnLeadershipChanged(leads: true);
+        if (consensus.Status.Role == RaftRole.Leader) OnLeadershipChanged(isLeader: true);
         _task.StartOnThreadPool(RunAsync, _stop.Token);
     }
 
@@ -82,10 +82,10 @@ internal sealed class LeaderLoop(
 
     /// <summary>Re-establishes leadership after a snapshot restore, so that the timers and the catalog match the restored state.</summary>
     /// <returns>An error message, or null on success.</returns>
-    public async ValueTask<string?> RetakeAsync(CancellationToken cancellation)
+    public async ValueTask<string?> ReestablishAsync(CancellationToken cancellation)
     {
         var done = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!_events.Writer.TryWrite(new LeaderEvent(LeaderEventKind.Retake, done))) return RaftErrors.Shutdown;
+        if (!_events.Writer.TryWrite(new LeaderEvent(LeaderEventKind.Reestablish, done))) return RaftErrors.Shutdown;
         return await done.Task.WaitAsync(cancellation);
     }
 
@@ -98,9 +98,9 @@ internal sealed class LeaderLoop(
         else _events.Writer.TryWrite(new LeaderEvent(LeaderEventKind.MemberChanged, null, member, isReap));
     }
 
-    private void OnLeadershipChanged(bool leads)
+    private void OnLeadershipChanged(bool isLeader)
     {
-        if (!leads)
+        if (!isLeader)
         {
             EndLeadership();
             return;
@@ -142,7 +142,7 @@ internal sealed class LeaderLoop(
         RaiseElected();
         try
         {
-            while (!await TryWorkAsync(leadership)) await Task.Delay(RetryPause, time, leadership);
+            while (!await TryWorkAsync(leadership)) await Task.Delay(RetryInterval, time, leadership);
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
         {
@@ -174,9 +174,9 @@ internal sealed class LeaderLoop(
             await WorkAsync(leadership);
             return true;
         }
-        catch (Exception fault) when (fault is not OperationCanceledException || !leadership.IsCancellationRequested)
+        catch (Exception ex) when (ex is not OperationCanceledException || !leadership.IsCancellationRequested)
         {
-            ServerLog.LeaderWorkFailed(logger, fault);
+            ServerLog.LeaderWorkFailed(logger, ex);
             return false;
         }
         finally
@@ -190,7 +190,7 @@ internal sealed class LeaderLoop(
     {
         bool established = false;
         TimeSpan due = Clock;
-        TaskCompletionSource<string?>? retaken = null;
+        TaskCompletionSource<string?>? reestablished = null;
         try
         {
             while (true)
@@ -200,17 +200,17 @@ internal sealed class LeaderLoop(
                     TakeOver outcome = await TakeOverAsync(established, leadership);
                     if (outcome == TakeOver.HandedOver) return;
                     established = outcome == TakeOver.Done || (outcome == TakeOver.Waiting && established);
-                    retaken?.TrySetResult(established ? null : NotReestablished);
-                    retaken = null;
-                    due = Clock + (established ? ReconcileInterval : RetryPause);
+                    reestablished?.TrySetResult(established ? null : NotReestablished);
+                    reestablished = null;
+                    due = Clock + (established ? ReconcileInterval : RetryInterval);
                 }
 
                 LeaderEvent next = await NextEventAsync(due - Clock, leadership);
-                if (next.Kind == LeaderEventKind.Retake)
+                if (next.Kind == LeaderEventKind.Reestablish)
                 {
                     await RevokeAsync();
                     established = false;
-                    retaken = next.Done;
+                    reestablished = next.Done;
                     due = Clock;
                 }
                 else if (established)
@@ -222,7 +222,7 @@ internal sealed class LeaderLoop(
         }
         finally
         {
-            retaken?.TrySetResult(RaftErrors.NotLeader);
+            reestablished?.TrySetResult(RaftErrors.NotLeader);
         }
     }
 
@@ -271,9 +271,9 @@ internal sealed class LeaderLoop(
         long start = Stopwatch.GetTimestamp();
         tombstones.Start(consensus.Status.LastLogIndex);
         sessions.Start();
-        foreach (ILeaderRoutine duty in _duties)
+        foreach (ILeaderRoutine routine in _routines)
         {
-            if (await duty.StartAsync(leadership) is { } error) return error;
+            if (await routine.StartAsync(leadership) is { } error) return error;
         }
 
         _readiness.IsEstablished = true;
@@ -285,11 +285,11 @@ internal sealed class LeaderLoop(
     private async ValueTask RevokeAsync()
     {
         _readiness.IsEstablished = false;
-        for (int i = _duties.Count - 1; i >= 0; i--)
+        for (int i = _routines.Count - 1; i >= 0; i--)
         {
             try
             {
-                await _duties[i].StopAsync();
+                await _routines[i].StopAsync();
             }
             catch (Exception ex)
             {
@@ -319,9 +319,9 @@ internal sealed class LeaderLoop(
 
     private async ValueTask<LeaderEvent> NextEventAsync(TimeSpan untilDue, CancellationToken leadership)
     {
-        TimeSpan pause = untilDue < TombstoneReaper.Granularity ? untilDue : TombstoneReaper.Granularity;
-        if (pause < TimeSpan.Zero) pause = TimeSpan.Zero;
-        using var tick = new CancellationTokenSource(pause, time);
+        TimeSpan delay = untilDue < TombstoneReaper.Granularity ? untilDue : TombstoneReaper.Granularity;
+        if (delay < TimeSpan.Zero) delay = TimeSpan.Zero;
+        using var tick = new CancellationTokenSource(delay, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(leadership, tick.Token);
         try
         {

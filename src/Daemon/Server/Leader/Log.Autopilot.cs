@@ -57,13 +57,13 @@ internal static partial class AutopilotLog
 
     [LoggerMessage(5467, LogLevel.Debug,
         "will not remove server as it would leave less voters than the minimum number allowed: id={Id} min={Min}")]
-    public static partial void KeptForMinQuorum(ILogger logger, string id, ulong min);
+    public static partial void RetainedForMinQuorum(ILogger logger, string id, ulong min);
 
     [LoggerMessage(5468, LogLevel.Debug, "will not remove server as removal of a majority or servers is not safe: id={Id}")]
-    public static partial void KeptForMajority(ILogger logger, string id);
+    public static partial void RetainedForQuorum(ILogger logger, string id);
 
     [LoggerMessage(5469, LogLevel.Error, "autopilot routine failed, will retry")]
-    public static partial void WorkFailed(ILogger logger, Exception fault);
+    public static partial void WorkFailed(ILogger logger, Exception ex);
 
     [LoggerMessage(5470, LogLevel.Warning, "error getting server health from server: server={Server} error={Error}")]
     public static partial void ServerSilent(ILogger logger, string server, string error);

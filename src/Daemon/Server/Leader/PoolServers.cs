@@ -20,7 +20,7 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
         foreach (Member member in lan.Members)
         {
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id.Length == 0) continue;
-            if (servers.TryGetValue(tags.Id, out PoolServer? other) && Worth(other.Status) >= Worth(member.Status)) continue;
+            if (servers.TryGetValue(tags.Id, out PoolServer? other) && Rank(other.Status) >= Rank(member.Status)) continue;
             servers[tags.Id] = new PoolServer(tags, member.Status, Describe(tags, member.Status, state));
         }
 
@@ -39,15 +39,15 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
     }
 
     private static KnownServer Describe(ServerTags tags, MemberStatus status, ClusterState state) => new(
-        tags.Id, tags.ShortName, tags.Address.ToString(), StatusOf(status), tags.Build, tags.RaftVersion, MetaOf(tags.Id, state))
+        tags.Id, tags.ShortName, tags.Address.ToString(), GetStatus(status), tags.Build, tags.RaftVersion, GetMeta(tags.Id, state))
     {
         IsReadReplica = tags.ReadReplica,
     };
 
-    private static SortedMap<string>? MetaOf(string id, ClusterState state) =>
+    private static SortedMap<string>? GetMeta(string id, ClusterState state) =>
         state.FindNode(id) is { } node && string.Equals(node.Id, id, StringComparison.OrdinalIgnoreCase) ? node.Meta : null;
 
-    private static string StatusOf(MemberStatus status) => status switch
+    private static string GetStatus(MemberStatus status) => status switch
     {
         MemberStatus.Alive or MemberStatus.Leaving => NodeStatus.Alive,
         MemberStatus.Left => NodeStatus.Left,
@@ -55,7 +55,7 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
         _ => NodeStatus.Unknown,
     };
 
-    private static int Worth(MemberStatus status) => status switch
+    private static int Rank(MemberStatus status) => status switch
     {
         MemberStatus.Alive => 4,
         MemberStatus.Leaving => 3,

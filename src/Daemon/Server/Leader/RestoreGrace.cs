@@ -44,7 +44,7 @@ internal sealed class RestoreGrace(StateStore store, CommandProposer commands, I
     public async ValueTask<string?> ExpireAsync()
     {
         if (!IsActive || time.GetElapsedTime(_started) < s_duration) return null;
-        return ProposalError.Of(await commands.ProposeAsync(new SystemMetadataRequest
+        return ProposalError.Describe(await commands.ProposeAsync(new SystemMetadataRequest
         {
             Op = SystemMetadataRequest.Delete,
             Entry = new SystemMetadataEntry(SystemMetadataEntry.RestoreGrace, ""),

@@ -32,5 +32,5 @@ internal sealed class RestoreMarker(StateStore store, CommandProposer commands) 
     public ValueTask StopAsync() => default;
 
     private async ValueTask<string?> UpsertAsync(SystemMetadataEntry entry) =>
-        ProposalError.Of(await commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = entry }));
+        ProposalError.Describe(await commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = entry }));
 }

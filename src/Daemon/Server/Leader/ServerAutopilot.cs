@@ -34,7 +34,8 @@ internal sealed class ServerAutopilot : IDisposable
             consensus, pool, policies, candidate => admission.AdmitAsync(candidate),
             name => ForceLeave.AnnounceAsync(lan, wan, config.Node.Datacenter, name, prune: false), server, autopilot, commands.Levels);
         Loop = new AutopilotLoop(
-            consensus, pool, policies, new ServerStatsFetcher(probe.GetStatsAsync, time, server), Membership, AutopilotIntervals.Of(config),
+            consensus, pool, policies, new ServerStatsFetcher(probe.GetStatsAsync, time, server), Membership,
+            AutopilotIntervals.Create(config),
             time, metrics, autopilot);
         Loop.ReportUnknown();
     }

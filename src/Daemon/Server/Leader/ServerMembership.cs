@@ -179,10 +179,10 @@ internal sealed class ServerMembership(
                 if (!step.HasVote) AutopilotLog.RemovingStale(autopilotLogger, step.Id);
                 return await TakeOutAsync(step.Id);
             case PruningAction.KeepForMinQuorum:
-                AutopilotLog.KeptForMinQuorum(autopilotLogger, step.Id, policy.MinQuorum);
+                AutopilotLog.RetainedForMinQuorum(autopilotLogger, step.Id, policy.MinQuorum);
                 return null;
             default:
-                AutopilotLog.KeptForMajority(autopilotLogger, step.Id);
+                AutopilotLog.RetainedForQuorum(autopilotLogger, step.Id);
                 return null;
         }
     }
@@ -197,7 +197,7 @@ internal sealed class ServerMembership(
         }
         catch (OperationCanceledException)
         {
-            error = PoolFaults.Stopped;
+            error = PoolErrors.Stopped;
         }
 
         if (error is not null) AutopilotLog.ForceLeaveFailed(logger, server.Name, server.Id, error);

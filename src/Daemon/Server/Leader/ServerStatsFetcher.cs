@@ -18,27 +18,27 @@ internal sealed class ServerStatsFetcher(ServerStatsCall call, TimeProvider time
     public async Task<Dictionary<string, ServerProgress>> FetchAsync(
         IReadOnlyList<ServerTags> servers, TimeSpan limit, CancellationToken cancellation)
     {
-        Dictionary<string, ServerProgress> told = new(StringComparer.Ordinal);
-        if (servers.Count == 0) return told;
+        Dictionary<string, ServerProgress> reported = new(StringComparer.Ordinal);
+        if (servers.Count == 0) return reported;
         using var timer = new CancellationTokenSource(limit, time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
-        ServerProgress?[] answers = await Task.WhenAll(servers.Select(server => AskAsync(server, deadline.Token)));
-        for (int i = 0; i < answers.Length; i++)
+        ServerProgress?[] results = await Task.WhenAll(servers.Select(server => QueryAsync(server, deadline.Token)));
+        for (int i = 0; i < results.Length; i++)
         {
-            if (answers[i] is { } stats) told[servers[i].Id] = stats;
+            if (results[i] is { } stats) reported[servers[i].Id] = stats;
         }
 
-        return told;
+        return reported;
     }
 
-    private async Task<ServerProgress?> AskAsync(ServerTags server, CancellationToken deadline)
+    private async Task<ServerProgress?> QueryAsync(ServerTags server, CancellationToken deadline)
     {
-        RpcResult<RaftStats> answer = await call(server, deadline);
-        if (answer.Error is not { } error)
+        RpcResult<RaftStats> result = await call(server, deadline);
+        if (result.Error is not { } error)
         {
             // A server that has had no contact with a leader reports "never". As in Consul, that is treated as zero.
-            bool hasHeard = GoDuration.TryParse(answer.Value.LastContact, out long contactNs, out _);
-            return new ServerProgress(hasHeard ? contactNs : 0, answer.Value.LastTerm, answer.Value.LastIndex);
+            bool hasReceived = GoDuration.TryParse(result.Value.LastContact, out long contactNs, out _);
+            return new ServerProgress(hasReceived ? contactNs : 0, result.Value.LastTerm, result.Value.LastIndex);
         }
 
         AutopilotLog.ServerSilent(logger, server.ShortName, deadline.IsCancellationRequested ? TooLate : error);

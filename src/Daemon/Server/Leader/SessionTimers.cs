@@ -22,8 +22,8 @@ internal sealed class SessionTimers(
     private const int TtlMultiplier = 2;
 
     private const int MaxAttempts = 6;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(160);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(160);
 
     private readonly ConcurrentDictionary<string, SessionTimer> _sessions = new(StringComparer.Ordinal);
 
@@ -75,7 +75,8 @@ internal sealed class SessionTimers(
         }
 
         ServerLog.SessionDestroyFailed(logger, session.Id, error);
-        if (++timer.FailedAttempts < MaxAttempts) timers.Schedule(timer, Backoff.ForRetry(timer.FailedAttempts, FirstPause, LongestPause));
+        if (++timer.FailedAttempts < MaxAttempts)
+            timers.Schedule(timer, Backoff.ForRetry(timer.FailedAttempts, InitialBackoff, BackoffMax));
         else Clear(timer.SessionId);
     }
 

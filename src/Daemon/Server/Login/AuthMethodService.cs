@@ -32,7 +32,7 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
         acl.Queries.RunAsync(request, 0, static (ClusterState state, int _, WatchSet? watches) =>
         {
             QueryResult<IReadOnlyList<AclAuthMethod>> found = state.AclAuthMethods(watches);
-            return new QueryOutcome<IReadOnlyList<AuthMethodStub>>(found.Index, [.. found.Value.Select(AuthMethodStub.Of)]);
+            return new QueryOutcome<IReadOnlyList<AuthMethodStub>>(found.Index, [.. found.Value.Select(AuthMethodStub.From)]);
         });
 
     /// <summary>A retained reply lacks the configuration, which may hold secrets. The retry carries the same configuration.</summary>
@@ -51,7 +51,7 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
             else if (method.Type != stored.Type) return RpcResult<AclAuthMethod>.Fail("the Type field of an Auth Method is immutable");
         }
 
-        if (Check(method) is { } fault) return RpcResult<AclAuthMethod>.Fail(fault);
+        if (Check(method) is { } error) return RpcResult<AclAuthMethod>.Fail(error);
         if ((await methods.CreateAsync(method)).Error is { } unusable) return RpcResult<AclAuthMethod>.Fail(Invalid + unusable);
         return await _stored.StoreAsync(method.Name, new AclAuthMethodSetRequest([method]), attempt);
     }
@@ -82,7 +82,7 @@ internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
         return method.TokenLocality switch
         {
             "" or "local" => null,
-            AclAuthMethod.Global when acl.Place.IsPrimary => null,
+            AclAuthMethod.Global when acl.Routing.IsPrimary => null,
             AclAuthMethod.Global => Invalid + "TokenLocality 'global' can only be used in the primary datacenter",
             _ => Invalid + "TokenLocality should be one of 'local' or 'global'",
         };

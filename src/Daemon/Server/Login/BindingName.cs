@@ -44,7 +44,7 @@ internal static class BindingName
                 if (end == begin) error = Expected("expression", template, begin);
                 else if (at >= template.Length || template[at] != '}') error = Expected("\"}\"", template, at);
                 else if (!variables.TryGetValue(template[begin..end], out string? value))
-                    error = $"{Place(template, begin)}: unknown variable accessed: {template[begin..end]}";
+                    error = $"{FormatPosition(template, begin)}: unknown variable accessed: {template[begin..end]}";
                 else if (name.Length + value.Length > template.Length + MaxGrowth)
                     error = $"template expansion is too large: the limit is {MaxGrowth} characters";
                 else name.Append(value.ToLowerInvariant());
@@ -84,10 +84,10 @@ internal static class BindingName
     }
 
     private static string Expected(string what, string text, int at) =>
-        $"parse error at {Place(text, at)}: expected {what} but found "
+        $"parse error at {FormatPosition(text, at)}: expected {what} but found "
         + (at < text.Length ? GoText.Quote(text[at].ToString()) : "end of string");
 
-    private static string Place(string text, int at)
+    private static string FormatPosition(string text, int at)
     {
         ReadOnlySpan<char> before = text.AsSpan(0, at);
         return $"{1 + before.Count('\n')}:{at - before.LastIndexOf('\n')}";

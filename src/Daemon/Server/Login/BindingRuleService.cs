@@ -30,8 +30,8 @@ internal sealed class BindingRuleService(AclContext acl)
             (QueryOutcome<IReadOnlyList<AclBindingRule>>)state.AclBindingRules(method, watches));
 
     private async ValueTask<RpcResult<AclBindingRule>> SetAsync(AclBindingRule rule, WriteAttempt attempt) =>
-        Complete(ref rule) is { } fault
-            ? RpcResult<AclBindingRule>.Fail(fault)
+        Complete(ref rule) is { } error
+            ? RpcResult<AclBindingRule>.Fail(error)
             : await _stored.StoreAsync(rule.Id, new AclBindingRuleSetRequest([rule]), attempt);
 
     private ValueTask<RpcResult<bool>> DeleteAsync(string id, WriteAttempt attempt) =>
@@ -60,7 +60,7 @@ internal sealed class BindingRuleService(AclContext acl)
 
     private static string? Check(AclBindingRule rule, AclAuthMethod method)
     {
-        if (LoginMethods.TermsOf(method, out string error) is not { } terms)
+        if (LoginMethods.GetTerms(method, out string error) is not { } terms)
             return $"auth method validator for {GoText.Quote(method.Name)} could not be initialized: {error}";
         if (!FilterExpression.TryCompileSelector(rule.Selector, terms.Selectors, out _, out error))
             return "invalid Binding Rule: Selector is invalid: " + error;

@@ -22,10 +22,11 @@ internal sealed class LoginBindings
 
     /// <param name="datacenter">The datacenter for node identities.</param>
     /// <returns>The bindings, or null with the error message set.</returns>
-    public static LoginBindings? Of(ClusterState state, AclAuthMethod method, LoginIdentity identity, string datacenter, out string error)
+    public static LoginBindings? Create(
+        ClusterState state, AclAuthMethod method, LoginIdentity identity, string datacenter, out string error)
     {
         var bindings = new LoginBindings();
-        if (LoginMethods.TermsOf(method, out error) is not { } terms) return null;
+        if (LoginMethods.GetTerms(method, out error) is not { } terms) return null;
         foreach (AclBindingRule rule in state.AclBindingRules(method.Name, null).Value)
         {
             if (Selects(rule.Selector, terms, identity, out error)) error = bindings.Add(state, rule, identity, datacenter) ?? "";

@@ -30,7 +30,7 @@ internal sealed class LoginMethods(TimeProvider time)
     /// <summary>
     /// Returns the fields available to a method's binding rules. If its settings are invalid, returns null and sets the error message.
     /// </summary>
-    public static LoginTerms? TermsOf(AclAuthMethod method, out string error)
+    public static LoginTerms? GetTerms(AclAuthMethod method, out string error)
     {
         error = "";
         if (method.Type == JwtType) return JwtSettings.Read(method.Config, out error)?.Terms;

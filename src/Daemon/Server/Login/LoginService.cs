@@ -40,12 +40,12 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
         RpcResult<ILoginValidator> validator = await methods.PrepareAsync(method);
         if (validator.Error is { } unusable) return RpcResult<AclToken>.Fail(unusable);
         RpcResult<LoginIdentity> identity = await validator.Value.CheckAsync(login.BearerToken);
-        if (identity.Error is { } refused) return RpcResult<AclToken>.Fail(refused);
-        LoginBindings? bindings = LoginBindings.Of(acl.State, method, identity.Value, acl.Server.Datacenter, out string error);
+        if (identity.Error is { } rejection) return RpcResult<AclToken>.Fail(rejection);
+        LoginBindings? bindings = LoginBindings.Create(acl.State, method, identity.Value, acl.Server.Datacenter, out string error);
         if (bindings is null) return RpcResult<AclToken>.Fail(error);
         if (bindings.AreNone) return RpcResult<AclToken>.Fail(AccessErrors.PermissionDenied);
         bool isGlobal = method.TokenLocality == AclAuthMethod.Global;
-        if (isGlobal && !acl.Place.IsPrimary)
+        if (isGlobal && !acl.Routing.IsPrimary)
             return RpcResult<AclToken>.Fail("creating global tokens via auth methods is only permitted in the primary datacenter");
         var token = new AclToken
         {
@@ -71,8 +71,8 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
         AclToken? token = acl.State.AclTokenBySecret(request.Token, null).Value;
         if (token is null) return RpcResult<bool>.Fail(AccessErrors.NotFound);
         if (token.AuthMethod.Length == 0) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
-        if (!acl.Place.IsPrimary && !token.Local)
-            return await acl.ForwardAsync(LoginCalls.Logout, request with { Datacenter = acl.Place.Primary });
+        if (!acl.Routing.IsPrimary && !token.Local)
+            return await acl.ForwardAsync(LoginCalls.Logout, request with { Datacenter = acl.Routing.Primary });
         var command = new AclTokenDeleteRequest([token.AccessorId]);
         return await acl.ApplyAsync(command, attempt.Returning(true)) is { } error
             ? RpcResult<bool>.Fail("Failed to apply token delete request: " + error) : true;

@@ -10,17 +10,17 @@ namespace Consul.Fast.Daemon.Server.Login;
 /// </summary>
 internal sealed class MethodSettings(FreeMap? config)
 {
-    private readonly HashSet<string> _asked = new(StringComparer.OrdinalIgnoreCase);
-    private readonly List<string> _faults = [];
+    private readonly HashSet<string> _consumed = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<string> _errors = [];
 
-    public string Text(string name) => TextOf(Find(name), name);
+    public string Text(string name) => GetText(Find(name), name);
 
     /// <summary>Reads a list of strings. Returns an empty list if the key is missing.</summary>
     public IReadOnlyList<string> Texts(string name) => Find(name) switch
     {
         null => [],
-        IReadOnlyList<object?> list => [.. list.Select((item, index) => TextOf(item, $"{name}[{index}]"))],
-        var single => [TextOf(single, $"{name}[0]")],
+        IReadOnlyList<object?> list => [.. list.Select((item, index) => GetText(item, $"{name}[{index}]"))],
+        var single => [GetText(single, $"{name}[0]")],
     };
 
     public SortedMap<string> Map(string name)
@@ -30,9 +30,9 @@ internal sealed class MethodSettings(FreeMap? config)
             case null: return SortedMap<string>.Empty;
             case FreeMap map:
                 return SortedMap<string>.Create(
-                    map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, TextOf(pair.Value, $"{name}[{pair.Key}]"))));
+                    map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, GetText(pair.Value, $"{name}[{pair.Key}]"))));
             case var other:
-                _faults.Add($"'{name}' expected a map, got '{KindOf(other)}'");
+                _errors.Add($"'{name}' expected a map, got '{GetKind(other)}'");
                 return SortedMap<string>.Empty;
         }
     }
@@ -50,13 +50,13 @@ internal sealed class MethodSettings(FreeMap? config)
                     return GoDuration.ToTimeSpan(number);
                 }
 
-                _faults.Add($"cannot parse '{name}' as a duration: {GoText.Quote(text)}");
+                _errors.Add($"cannot parse '{name}' as a duration: {GoText.Quote(text)}");
                 return TimeSpan.Zero;
             case long nanoseconds: return GoDuration.ToTimeSpan(nanoseconds);
             case ulong nanoseconds: return GoDuration.ToTimeSpan((long)Math.Min(nanoseconds, long.MaxValue));
             case double nanoseconds: return GoDuration.ToTimeSpan((long)nanoseconds);
             case var other:
-                _faults.Add($"'{name}' expected type 'time.Duration', got unconvertible type '{KindOf(other)}'");
+                _errors.Add($"'{name}' expected type 'time.Duration', got unconvertible type '{GetKind(other)}'");
                 return TimeSpan.Zero;
         }
     }
@@ -64,17 +64,17 @@ internal sealed class MethodSettings(FreeMap? config)
     /// <summary>Returns a message listing all decoding errors and unknown keys, or null if there are none.</summary>
     public string? Finish()
     {
-        SortedMap<object?> given = config?.Pairs ?? SortedMap<object?>.Empty;
-        List<string> unknown = [.. given.Select(static pair => pair.Key).Where(key => !_asked.Contains(key))];
-        if (unknown.Count > 0) _faults.Add($"'' has invalid keys: {string.Join(", ", unknown)}");
-        if (_faults.Count == 0) return null;
-        IEnumerable<string> lines = _faults.Order(StringComparer.Ordinal).Select(static fault => "* " + fault);
-        return $"error decoding config: {_faults.Count} error(s) decoding:\n\n{string.Join('\n', lines)}";
+        SortedMap<object?> configured = config?.Pairs ?? SortedMap<object?>.Empty;
+        List<string> unknown = [.. configured.Select(static pair => pair.Key).Where(key => !_consumed.Contains(key))];
+        if (unknown.Count > 0) _errors.Add($"'' has invalid keys: {string.Join(", ", unknown)}");
+        if (_errors.Count == 0) return null;
+        IEnumerable<string> lines = _errors.Order(StringComparer.Ordinal).Select(static error => "* " + error);
+        return $"error decoding config: {_errors.Count} error(s) decoding:\n\n{string.Join('\n', lines)}";
     }
 
     private object? Find(string name)
     {
-        _asked.Add(name);
+        _consumed.Add(name);
         if (config is null) return null;
         if (config.Pairs.TryGetValue(name, out object? exact)) return exact;
         foreach ((string key, object? value) in config.Pairs)
@@ -82,7 +82,7 @@ internal sealed class MethodSettings(FreeMap? config)
         return null;
     }
 
-    private string TextOf(object? value, string name)
+    private string GetText(object? value, string name)
     {
         switch (value)
         {
@@ -92,12 +92,12 @@ internal sealed class MethodSettings(FreeMap? config)
             case long or ulong: return string.Create(CultureInfo.InvariantCulture, $"{value}");
             case double number: return GoFloat.Format(number);
             default:
-                _faults.Add($"'{name}' expected type 'string', got unconvertible type '{KindOf(value)}'");
+                _errors.Add($"'{name}' expected type 'string', got unconvertible type '{GetKind(value)}'");
                 return "";
         }
     }
 
-    private static string KindOf(object value) => value switch
+    private static string GetKind(object value) => value switch
     {
         FreeMap => "map[string]interface {}",
         string => "string",

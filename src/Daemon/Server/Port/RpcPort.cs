@@ -59,9 +59,9 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         _server = new RpcServer(Track(methods), new RpcServerSettings(), timers, _logger, metrics);
-        string refusal = config.Connect.Enabled ? InsecureMethods.NotAllowed : PrimaryRouting.MeshDisabled;
+        string rejection = config.Connect.Enabled ? InsecureMethods.NotAllowed : PrimaryRouting.MeshDisabled;
         RpcRegistry insecure = InsecureMethods.Create(
-            services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : ConfigureAsync);
+            services, tls, config.AutoEncrypt.AllowTls ? null : rejection, settings is null ? null : ConfigureAsync);
         _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(services.Snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);

@@ -32,7 +32,7 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
                 await RestoreAsync(connection, request, cancellation);
                 break;
             default:
-                string unknown = Refusal(request) ?? $"unrecognized snapshot op {GoText.QuoteRune((long)request.Operation)}";
+                string unknown = FindError(request) ?? $"unrecognized snapshot op {GoText.QuoteRune((long)request.Operation)}";
                 await RespondAsync(connection, RpcResult<IReadOnlyList<string>>.Fail(unknown), cancellation);
                 break;
         }
@@ -72,14 +72,14 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
     }
 
     private ValueTask<RpcResult<Stream>> SaveAsync(SnapshotRequest request, CancellationToken cancellation) =>
-        Refusal(request) is { } refused
-            ? new(RpcResult<Stream>.Fail(refused))
+        FindError(request) is { } rejection
+            ? new(RpcResult<Stream>.Fail(rejection))
             : snapshots.SaveAsync(Query(request, cancellation));
 
     private async Task RestoreAsync(TcpConnection connection, SnapshotRequest request, CancellationToken cancellation)
     {
-        RpcResult<IReadOnlyList<string>> restored = Refusal(request) is { } refused
-            ? RpcResult<IReadOnlyList<string>>.Fail(refused)
+        RpcResult<IReadOnlyList<string>> restored = FindError(request) is { } rejection
+            ? RpcResult<IReadOnlyList<string>>.Fail(rejection)
             : await snapshots.RestoreAsync(Query(request, cancellation), connection.Input.AsStream(leaveOpen: true));
         await RespondAsync(connection, restored, cancellation);
         if (restored.Error is not null) await DrainAsync(connection, cancellation);
@@ -104,7 +104,7 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
     }
 
     /// <summary>Rejects an empty datacenter. Unlike in other requests, it does not default to the local datacenter.</summary>
-    private static string? Refusal(SnapshotRequest request) =>
+    private static string? FindError(SnapshotRequest request) =>
         request.Datacenter.Length == 0 ? RpcErrors.NoPathToDatacenter : null;
 
     private static DcSpecificRequest Query(SnapshotRequest request, CancellationToken cancellation) => new()
@@ -118,7 +118,7 @@ internal sealed class SnapshotExchange(ISnapshots snapshots, TimeProvider time)
     private static async Task RespondAsync(
         TcpConnection connection, RpcResult<IReadOnlyList<string>> response, CancellationToken cancellation)
     {
-        SnapshotResponseCodec.WriteReply(new MsgPackWriter(connection.Output), SnapshotResponse.Of(response));
+        SnapshotResponseCodec.WriteReply(new MsgPackWriter(connection.Output), SnapshotResponse.Create(response));
         await connection.Output.FlushAsync(cancellation);
     }
 }

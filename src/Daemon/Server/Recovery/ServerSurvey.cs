@@ -19,13 +19,13 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// pool. Works without a leader. Thread safe.
 /// </summary>
 internal sealed class ServerSurvey(
-    IServerContext server, AgentConfig config, OwnPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
-    CertificateAuthority authority, Func<string> backupError)
+    IServerContext server, AgentConfig config, LocalPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
+    CertificateAuthority ca, Func<string> backupError)
 {
     /// <summary>
     /// A server that does not reply within this timeout is treated as unreachable. It is short because a caller is waiting.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The RPC protocol version that every server supports.</summary>
     private const int CallVersion = 2;
@@ -33,14 +33,14 @@ internal sealed class ServerSurvey(
     public void AddTo(MethodTable table) => table
         .Serve(OperatorMethods.ServerReport, async _ => RpcResult<ServerReport>.Ok(await ReportAsync()))
         .Serve(OperatorMethods.Servers, async request =>
-            RpcResult<IReadOnlyList<ServerCondition>>.Ok(await AskAsync(request.Token, request.Cancellation)));
+            RpcResult<IReadOnlyList<ServerCondition>>.Ok(await QueryAsync(request.Token, request.Cancellation)));
 
     /// <summary>Queries all servers and returns them sorted by name, including live servers that a recovery abandoned.</summary>
-    public async Task<IReadOnlyList<ServerCondition>> AskAsync(string token, CancellationToken cancellation)
+    public async Task<IReadOnlyList<ServerCondition>> QueryAsync(string token, CancellationToken cancellation)
     {
-        using var deadline = new TimeoutSource(s_patience, server.Time, cancellation);
+        using var deadline = new TimeoutSource(s_timeout, server.Time, cancellation);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
-        ServerCondition[] found = await Task.WhenAll(servers.Select(each => AskAsync(each.Known, each.Address, token, deadline.Token)));
+        ServerCondition[] found = await Task.WhenAll(servers.Select(each => QueryAsync(each.Known, each.Address, token, deadline.Token)));
         // The replies may reveal a recovery that this server or the replying servers did not know about.
         foreach (ServerCondition each in found) cluster.Known.Observe(each.Report.Cluster);
         return
@@ -54,7 +54,7 @@ internal sealed class ServerSurvey(
     /// <summary>Returns the live servers of the LAN pool, including servers hidden as members of another cluster.</summary>
     public IEnumerable<ServerTags> LiveServers()
     {
-        foreach (Member member in lan.Everybody)
+        foreach (Member member in lan.AllMembers)
         {
             if (member.Status == MemberStatus.Alive && ServerTags.TryRead(member, out ServerTags tags)) yield return tags;
         }
@@ -64,7 +64,7 @@ internal sealed class ServerSurvey(
     public async Task<string?> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, ServerCondition target, TRequest request, CancellationToken cancellation)
     {
-        if (AddressOf(target.Node, target.Address) is not { } address) return $"{target.Address} is not a valid address";
+        if (GetAddress(target.Node, target.Address) is not { } address) return $"{target.Address} is not a valid address";
         RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(address, method.Call, request, cancellation);
         return response.Error ?? response.Value.Error;
     }
@@ -79,7 +79,7 @@ internal sealed class ServerSurvey(
             Id = tags.Id,
             Node = tags.ShortName,
             Address = tags.Address.ToString(),
-            Status = StatusOf(MemberStatus.Alive),
+            Status = GetStatus(MemberStatus.Alive),
             Error = "abandoned by \"operator raft recover\"",
             Report = new ServerReport { Cluster = tags.Cluster, GivenUp = true },
         });
@@ -99,7 +99,7 @@ internal sealed class ServerSurvey(
                 InRaft = true,
                 Voter = member.Suffrage == Suffrage.Voter,
             };
-            found[member.Id] = (known, AddressOf(node, member.Address));
+            found[member.Id] = (known, GetAddress(node, member.Address));
         }
 
         foreach (Member member in lan.Members)
@@ -109,7 +109,7 @@ internal sealed class ServerSurvey(
             // Skip servers that left. If two members share an ID, as after a rename, prefer the alive member.
             if (isNew ? member.Status == MemberStatus.Left : each.Known.Status == "alive") continue;
             ServerCondition known = each.Known ?? new ServerCondition { Id = tags.Id };
-            known = known with { Node = tags.ShortName, Address = tags.Address.ToString(), Status = StatusOf(member.Status) };
+            known = known with { Node = tags.ShortName, Address = tags.Address.ToString(), Status = GetStatus(member.Status) };
             known = known with { BootstrapExpect = tags.Expect, ReadReplica = tags.ReadReplica };
             known = known with { MaxStateLevel = tags.Level, StateLevelCap = tags.LevelCap };
             found[tags.Id] = (known, tags.RpcAddress);
@@ -118,28 +118,28 @@ internal sealed class ServerSurvey(
         return [.. found.Values];
     }
 
-    private async Task<ServerCondition> AskAsync(
+    private async Task<ServerCondition> QueryAsync(
         ServerCondition known, RpcServerAddress? address, string token, CancellationToken deadline)
     {
         if (known.Id == config.Node.Id) return known with { Answers = true, Report = await ReportAsync() };
         if (address is null) return known with { Error = $"{known.Address} is not a valid address" };
         var request = new DcSpecificRequest { Datacenter = config.Node.Datacenter, Token = token };
-        DateTimeOffset asked = server.Time.GetUtcNow();
+        DateTimeOffset startedAt = server.Time.GetUtcNow();
         RpcResponse<RpcResult<ServerReport>> response =
             await pool.CallAsync(address, OperatorMethods.ServerReport.Call, request, deadline);
         if (response.Error is { } error)
         {
-            string reason = deadline.IsCancellationRequested ? "no reply within 3 seconds" : ReasonOf(error);
-            return known with { Answers = response.Outcome == RpcOutcome.Refused, Error = reason };
+            string reason = deadline.IsCancellationRequested ? "no reply within 3 seconds" : GetReason(error);
+            return known with { Answers = response.Outcome == RpcOutcome.Rejected, Error = reason };
         }
 
-        if (response.Value.Error is { } refusal) return known with { Answers = true, Error = refusal };
+        if (response.Value.Error is { } rejection) return known with { Answers = true, Error = rejection };
         ServerReport report = response.Value.Value;
-        return known with { Answers = true, Report = report, ClockAheadNs = Ahead(report.ClockNs, asked, server.Time.GetUtcNow()) };
+        return known with { Answers = true, Report = report, ClockAheadNs = Ahead(report.ClockNs, startedAt, server.Time.GetUtcNow()) };
     }
 
     /// <summary>Strips the wrapping context from a dial error, because the address is displayed next to it.</summary>
-    private static string ReasonOf(string error)
+    private static string GetReason(string error)
     {
         const string Connecting = "connect: ";
         int at = error.LastIndexOf(Connecting, StringComparison.Ordinal);
@@ -147,16 +147,16 @@ internal sealed class ServerSurvey(
     }
 
     /// <summary>Returns how far the remote clock is ahead, or zero if the round-trip time can explain the difference.</summary>
-    private static long Ahead(long clock, DateTimeOffset asked, DateTimeOffset answered)
+    private static long Ahead(long clock, DateTimeOffset startedAt, DateTimeOffset repliedAt)
     {
-        long earliest = Nanoseconds(asked), latest = Nanoseconds(answered);
+        long earliest = Nanoseconds(startedAt), latest = Nanoseconds(repliedAt);
         return clock < earliest ? clock - earliest : clock > latest ? clock - latest : 0;
     }
 
     private async Task<ServerReport> ReportAsync()
     {
         RaftStatus status = server.Consensus.Status;
-        bool isAuthorityDown = server.Acl.HasMesh && server.ConsistentReadReady && await authority.ActiveAsync() is null;
+        bool isCaDown = server.Acl.HasMesh && server.ConsistentReadReady && await ca.ActiveAsync() is null;
         (long size, long free) = DiskSpace.Measure(config.Node.DevMode ? "" : config.Node.DataDir);
         return new ServerReport
         {
@@ -172,19 +172,19 @@ internal sealed class ServerSurvey(
             Cluster = cluster.Id,
             GivenUp = cluster.IsAbandoned,
             FenceReason = server.FenceReason ?? "",
-            AuthorityDown = isAuthorityDown,
+            AuthorityDown = isCaDown,
             BackupError = backupError(),
             StateLevel = server.Store.Current.Level,
         };
     }
 
-    private RpcServerAddress? AddressOf(string node, string address) =>
+    private RpcServerAddress? GetAddress(string node, string address) =>
         IPEndPoint.TryParse(address, out IPEndPoint? endPoint)
             ? new RpcServerAddress(config.Node.Datacenter, node, endPoint, CallVersion) : null;
 
     private static long Nanoseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
 
-    private static string StatusOf(MemberStatus status) => status switch
+    private static string GetStatus(MemberStatus status) => status switch
     {
         MemberStatus.Alive or MemberStatus.Leaving => "alive",
         MemberStatus.Left => "left",

@@ -13,9 +13,9 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// Replicates policies, roles and tokens from the primary datacenter while this server is the leader of a secondary datacenter, and reports
 /// the replication status. Each kind is replicated independently, so that a failure in one does not block the others.
 /// </summary>
-/// <param name="copiesTokens">Whether to replicate tokens too, so that they remain usable when the primary is unreachable.</param>
+/// <param name="replicatesTokens">Whether to replicate tokens too, so that they remain usable when the primary is unreachable.</param>
 /// <param name="token">Returns the replication token. Replication does not run while it is empty.</param>
-internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<string> token, ILogger logger) : ILeaderRoutine
+internal sealed class AclReplication(AclContext acl, bool replicatesTokens, Func<string> token, ILogger logger) : ILeaderRoutine
 {
     private readonly Lock _gate = new();
     private AclReplicationStatus _status = new();
@@ -39,24 +39,24 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        PrimaryRouting place = acl.Place;
-        if (!place.IsEnabled || place.IsPrimary) return default;
+        PrimaryRouting routing = acl.Routing;
+        if (!routing.IsEnabled || routing.IsPrimary) return default;
         Failures.Clear();
-        string type = copiesTokens ? "tokens" : "policies";
+        string type = replicatesTokens ? "tokens" : "policies";
         Change(_ => new AclReplicationStatus
         {
             Enabled = true,
             Running = true,
-            SourceDatacenter = place.Primary,
+            SourceDatacenter = routing.Primary,
             ReplicationType = type,
         });
-        ReplicationLog.Started(logger, place.Primary, type);
+        ReplicationLog.Started(logger, routing.Primary, type);
         List<Func<CancellationToken, Task>> loops =
         [
             CreateLoop(new ReplicatedPolicies(), static (status, index) => status with { ReplicatedIndex = index }),
             CreateLoop(new ReplicatedRoles(), static (status, index) => status with { ReplicatedRoleIndex = index }),
         ];
-        if (copiesTokens)
+        if (replicatesTokens)
             loops.Add(CreateLoop(new ReplicatedTokens(), static (status, index) => status with { ReplicatedTokenIndex = index }));
         _task.Start(loops, leadership);
         return default;

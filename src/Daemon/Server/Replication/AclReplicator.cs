@@ -34,14 +34,14 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
             return ReplicationError.FromRpc($"failed to retrieve remote ACL {kind.Plural}", kind.Permission, unlisted);
         if (leading.IsCancellationRequested) return null;
         long start = Stopwatch.GetTimestamp();
-        var comparison = ListComparison.Of(kind.Here(acl), list.Value.Select(kind.Describe));
+        var comparison = ListComparison.Create(kind.Here(acl), list.Value.Select(kind.Describe));
         if (await DeleteAsync(comparison.Deleted, leading) is { } undeleted) return undeleted;
         RpcResult<List<T>> changed = await FetchAsync(primary, list.Value, comparison.Changed, leading);
         if (changed.Error is { } unfetched)
             return ReplicationError.FromRpc($"failed to retrieve ACL {kind.Singular} updates", kind.Permission, unfetched);
         if ((await DeleteAsync(comparison.Recreated, leading) ?? await StoreAsync(changed.Value, leading)) is { } error) return error;
         acl.Server.Metrics.MeasureSince($"leader.replication.acl.{kind.Singular}.apply", start);
-        ReplicationLog.Copied(logger, kind.Plural, comparison.Deleted.Count, comparison.Changed.Count, primary.Index);
+        ReplicationLog.Replicated(logger, kind.Plural, comparison.Deleted.Count, comparison.Changed.Count, primary.Index);
         return null;
     }
 
@@ -52,7 +52,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
             if (leading.IsCancellationRequested) return null;
             if (await kind.DeleteAsync(acl, batch) is { } error)
                 return new ReplicationError($"failed to delete local ACL {kind.Plural}: {error}");
-            await PauseAsync(leading);
+            await BackOffAsync(leading);
         }
 
         return null;
@@ -80,14 +80,14 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
     private async ValueTask<ReplicationError?> StoreAsync(List<T> changed, CancellationToken leading)
     {
         IEnumerable<IReadOnlyList<T>> batches = Batches(changed);
-        if (kind.Aside(acl, changed) is { Count: > 0 } aside) batches = batches.Prepend(aside);
+        if (kind.RenameConflicting(acl, changed) is { Count: > 0 } renamed) batches = batches.Prepend(renamed);
         var skipped = new List<string>();
         foreach (IReadOnlyList<T> batch in batches)
         {
             if (leading.IsCancellationRequested) return null;
             if (await StoreBatchAsync(batch, skipped) is { } error)
                 return new ReplicationError($"failed to update local ACL {kind.Plural}: {error}");
-            await PauseAsync(leading);
+            await BackOffAsync(leading);
         }
 
         if (skipped.Count == 0) return null;
@@ -105,7 +105,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         int half = batch.Count / 2;
         if (half > 0)
             return await StoreBatchAsync([.. batch.Take(half)], skipped) ?? await StoreBatchAsync([.. batch.Skip(half)], skipped);
-        skipped.Add($"{kind.Singular} {kind.IdOf(batch[0])}: {error}");
+        skipped.Add($"{kind.Singular} {kind.GetId(batch[0])}: {error}");
         return null;
     }
 
@@ -116,7 +116,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         foreach (T item in items)
         {
             batch.Add(item);
-            size += kind.SizeOf(item);
+            size += kind.GetSize(item);
             if (size < BatchBytes) continue;
             yield return batch;
             batch = [];
@@ -126,6 +126,6 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
         if (batch.Count > 0) yield return batch;
     }
 
-    private async Task PauseAsync(CancellationToken leading) =>
+    private async Task BackOffAsync(CancellationToken leading) =>
         await Task.Delay(s_betweenBatches, acl.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -40,7 +40,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         if (leading.IsCancellationRequested) return null;
         IReadOnlyList<IConfigEntry> local = server.Store.Current.ConfigEntries(ConfigEntryKinds.Replicated, watches: null).Value;
         List<IConfigEntry> remote = [.. listed.Value];
-        foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Select(KeyOf), KeyOf))
+        foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Select(GetKey), GetKey))
         {
             (IConfigEntry? found, ReplicationError? error) =
                 await ConfigEntryLookup.FindAsync(primary, missing.EntryKind, missing.Name, leading);
@@ -62,7 +62,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         }
 
         if (rejection is not null) return new ReplicationError(rejection);
-        ReplicationLog.CopiedAll(logger, Name, changes.Count, primary.Index);
+        ReplicationLog.ReplicatedAll(logger, Name, changes.Count, primary.Index);
         return await CheckPermissionsAsync(primary, leading);
     }
 
@@ -80,13 +80,13 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     /// </summary>
     private static List<ConfigEntryRequest> Changes(IReadOnlyList<IConfigEntry> here, IReadOnlyList<IConfigEntry> there)
     {
-        Dictionary<(string, string), IConfigEntry> known = here.ToDictionary(KeyOf);
-        HashSet<(string, string)> kept = [.. there.Select(KeyOf)];
+        Dictionary<(string, string), IConfigEntry> known = here.ToDictionary(GetKey);
+        HashSet<(string, string)> retained = [.. there.Select(GetKey)];
         return
         [
-            .. here.Where(entry => !kept.Contains(KeyOf(entry))).OrderByDescending(GetRank)
+            .. here.Where(entry => !retained.Contains(GetKey(entry))).OrderByDescending(GetRank)
                 .Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Delete, Entry = entry }),
-            .. there.Where(entry => !known.TryGetValue(KeyOf(entry), out IConfigEntry? copy)
+            .. there.Where(entry => !known.TryGetValue(GetKey(entry), out IConfigEntry? copy)
                     || copy.Name != entry.Name || !ConfigEntryRules.Same(copy, entry))
                 .OrderBy(GetRank).Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
         ];
@@ -98,7 +98,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
     {
         while (changes.Count > 0)
         {
-            var refused = new List<ConfigEntryRequest>();
+            var rejected = new List<ConfigEntryRequest>();
             var errors = new List<string>();
             foreach (ConfigEntryRequest change in changes)
             {
@@ -112,23 +112,23 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
                     continue;
                 }
 
-                if (ProposalError.Of(result) is { } error)
+                if (ProposalError.Describe(result) is { } error)
                 {
-                    refused.Add(change);
+                    rejected.Add(change);
                     errors.Add($"Failed to apply config entry {change.Op}: {error}");
                 }
 
                 await Task.Delay(s_betweenWrites, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            if (refused.Count == changes.Count) return string.Join("; ", errors);
-            changes = refused;
+            if (rejected.Count == changes.Count) return string.Join("; ", errors);
+            changes = rejected;
         }
 
         return null;
     }
 
-    private static (string Kind, string Name) KeyOf(IConfigEntry entry) => (entry.EntryKind, entry.Name.ToLowerInvariant());
+    private static (string Kind, string Name) GetKey(IConfigEntry entry) => (entry.EntryKind, entry.Name.ToLowerInvariant());
 
     private static int GetRank(IConfigEntry entry) => ConfigEntryKinds.GetDeclaration(entry.EntryKind).DependencyRank;
 }

@@ -80,7 +80,7 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
         {
             leading.ThrowIfCancellationRequested();
             ProposalResult result = await commands.ProposeAsync(new TxnRequest { Ops = ops });
-            if (ProposalError.Of(result) is { } error) return error;
+            if (ProposalError.Describe(result) is { } error) return error;
             _ownCommits.Add(result.Index);
         }
 
@@ -121,7 +121,7 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
             for (int i = 0; i < group.Count; i++)
             {
                 // A group joins the current transaction only if all of it fits.
-                (int count, long size) = i == 0 ? (group.Count, group.Sum(SizeOf)) : (1, SizeOf(group[i]));
+                (int count, long size) = i == 0 ? (group.Count, group.Sum(GetSize)) : (1, GetSize(group[i]));
                 if (batch.Count > 0 && (batch.Count + count > OperationsMax || bytes + size > BytesMax))
                 {
                     yield return batch;
@@ -130,14 +130,14 @@ internal sealed class KvDestination(KvReplicationRule rule, StateStore store, Co
                 }
 
                 batch.Add(group[i]);
-                bytes += SizeOf(group[i]);
+                bytes += GetSize(group[i]);
             }
         }
 
         if (batch.Count > 0) yield return batch;
     }
 
-    private static long SizeOf(TxnOp op) => op.Kv!.DirEnt.Key.Length + (op.Kv.DirEnt.Value?.Length ?? 0);
+    private static long GetSize(TxnOp op) => op.Kv!.DirEnt.Key.Length + (op.Kv.DirEnt.Value?.Length ?? 0);
 
     private static bool IsCopy(DirEntry local, DirEntry source) =>
         local.Flags == source.Flags && local.Expiry is null && local.Value.AsSpan().SequenceEqual(source.Value);

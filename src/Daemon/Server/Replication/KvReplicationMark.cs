@@ -34,5 +34,6 @@ internal sealed class KvReplicationMark(KvReplicationRule rule, StateStore store
     public ValueTask<string?> ClearAsync() => Stored is null ? default : ProposeAsync(SystemMetadataRequest.Delete, "");
 
     private async ValueTask<string?> ProposeAsync(string op, string value) =>
-        ProposalError.Of(await commands.ProposeAsync(new SystemMetadataRequest { Op = op, Entry = new SystemMetadataEntry(_key, value) }));
+        ProposalError.Describe(
+            await commands.ProposeAsync(new SystemMetadataRequest { Op = op, Entry = new SystemMetadataEntry(_key, value) }));
 }

@@ -32,7 +32,7 @@ internal sealed class KvReplicator(
     private const long UpToDate = long.MaxValue;
 
     /// <summary>After a local write, the next listing waits this many times as long as the last one took.</summary>
-    private const int RepairPauseFactor = 10;
+    private const int RepairIntervalFactor = 10;
 
     private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
@@ -54,7 +54,7 @@ internal sealed class KvReplicator(
 
     private long _behindSince = server.Time.GetTimestamp();
     private long _reconciledAt;
-    private TimeSpan _repairPause;
+    private TimeSpan _repairInterval;
 
     /// <summary>How long after the last comparison the next one is due.</summary>
     private TimeSpan _reconcileAfter;
@@ -71,7 +71,7 @@ internal sealed class KvReplicator(
     public TimeSpan WaitTime { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The shortest time between two listings that repair local writes.</summary>
-    public TimeSpan RepairPauseMin { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan RepairIntervalMin { get; init; } = TimeSpan.FromSeconds(1);
 
     public KvCycleWatch Cycles { get; } = new(rule, tracer, server.Time, logger);
 
@@ -98,7 +98,7 @@ internal sealed class KvReplicator(
         leading.ThrowIfCancellationRequested();
         if (error is not null) FallBehind();
         if (error is not null && error != _status.Error) ReplicationLog.Failed(logger, _name, error);
-        if (error is null && _status.InCycle) ReplicationLog.CycleGone(logger, rule.DestinationPrefix);
+        if (error is null && _status.InCycle) ReplicationLog.CycleResolved(logger, rule.DestinationPrefix);
         _status = _status with { Error = error ?? "", InCycle = error is not null && error == _cycle };
     }
 
@@ -130,7 +130,7 @@ internal sealed class KvReplicator(
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
             return $"failed to write the keys: {error}";
         // A read that follows changes includes its wait.
-        if (request.MinQueryIndex == 0) _repairPause = server.Time.GetElapsedTime(startedAt) * RepairPauseFactor;
+        if (request.MinQueryIndex == 0) _repairInterval = server.Time.GetElapsedTime(startedAt) * RepairIntervalFactor;
         CheckLocalWrites();
         Advance(changes);
         return null;
@@ -154,8 +154,8 @@ internal sealed class KvReplicator(
     {
         bool isComplete = _destination.TryFindLocalWrite(out byte[]? key);
         if (isComplete && key is null) return;
-        TimeSpan pause = key is null ? s_recheckInterval : _repairPause > RepairPauseMin ? _repairPause : RepairPauseMin;
-        if (pause < _reconcileAfter) _reconcileAfter = pause;
+        TimeSpan delay = key is null ? s_recheckInterval : _repairInterval > RepairIntervalMin ? _repairInterval : RepairIntervalMin;
+        if (delay < _reconcileAfter) _reconcileAfter = delay;
         if (key is not null && _localWriteLog.ShouldLog())
             ReplicationLog.LocalWrite(logger, rule.DestinationPrefix, rule.SourceDatacenter, GoText.Quote(Encoding.UTF8.GetString(key)));
     }

@@ -11,7 +11,7 @@ internal readonly record struct ListedObject(string Id, byte[]? Hash, string Sec
 internal sealed record ListComparison(IReadOnlyList<string> Deleted, IReadOnlyList<string> Changed, IReadOnlyList<string> Recreated)
 {
     /// <summary>Compares content and ignores indexes, because a snapshot restore changes objects without raising their indexes.</summary>
-    public static ListComparison Of(IEnumerable<ListedObject> local, IEnumerable<ListedObject> remote)
+    public static ListComparison Create(IEnumerable<ListedObject> local, IEnumerable<ListedObject> remote)
     {
         // Legacy tokens without an accessor ID are not replicated.
         Dictionary<string, ListedObject> unmatched = local.Where(static item => item.Id.Length > 0)

@@ -14,10 +14,10 @@ internal static partial class ReplicationLog
     public static partial void MovedBackwards(ILogger logger, string kind, ulong from, ulong to);
 
     [LoggerMessage(5582, LogLevel.Debug, "ACL replication: type={Kind} deletions={Deletions} updates={Updates} index={Index}")]
-    public static partial void Copied(ILogger logger, string kind, int deletions, int updates, ulong index);
+    public static partial void Replicated(ILogger logger, string kind, int deletions, int updates, ulong index);
 
     [LoggerMessage(5584, LogLevel.Debug, "replicated from the primary datacenter: type={Kind} changes={Changes} index={Index}")]
-    public static partial void CopiedAll(ILogger logger, string kind, int changes, ulong index);
+    public static partial void ReplicatedAll(ILogger logger, string kind, int changes, ulong index);
 
     [LoggerMessage(5586, LogLevel.Warning,
         "KV replication retains keys that the source lacks: prefix={Prefix} keys={Keys} reason=\"{Reason}\"")]
@@ -32,7 +32,7 @@ internal static partial class ReplicationLog
     public static partial void PossibleCycle(ILogger logger, string prefix, KvCycle rules);
 
     [LoggerMessage(5589, LogLevel.Information, "KV replication resumed, because its cycle is gone: prefix={Prefix}")]
-    public static partial void CycleGone(ILogger logger, string prefix);
+    public static partial void CycleResolved(ILogger logger, string prefix);
 
     [LoggerMessage(5583, LogLevel.Information, "started ACL replication: source={Datacenter} type={Kind}")]
     public static partial void Started(ILogger logger, string datacenter, string kind);

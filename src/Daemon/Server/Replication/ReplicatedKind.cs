@@ -19,7 +19,7 @@ internal abstract class ReplicatedKind<TListed, T>
     public abstract ListedObject Describe(TListed listed);
 
     /// <summary>Returns an object's ID for the log; never a secret.</summary>
-    public abstract string IdOf(T item);
+    public abstract string GetId(T item);
 
     public abstract IEnumerable<ListedObject> Here(AclContext acl);
 
@@ -31,13 +31,13 @@ internal abstract class ReplicatedKind<TListed, T>
         PrimaryReader primary, IReadOnlyList<TListed> listed, CancellationToken cancellation);
 
     /// <summary>Estimates an object's size in the Raft log, in bytes.</summary>
-    public abstract int SizeOf(T item);
+    public abstract int GetSize(T item);
 
     /// <summary>
     /// Returns temporarily renamed copies of the local objects whose names the changed objects need, to avoid name conflicts. The following
     /// write gives them their final names.
     /// </summary>
-    public virtual IReadOnlyList<T> Aside(AclContext acl, IReadOnlyList<T> changed) => [];
+    public virtual IReadOnlyList<T> RenameConflicting(AclContext acl, IReadOnlyList<T> changed) => [];
 
     public abstract ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<T> items);
 

@@ -30,19 +30,19 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
             AclPolicyMethods.BatchRead, new PolicyBatchGetRequest { PolicyIds = ids, AllowStale = true, Cancellation = cancellation });
     }
 
-    public override string IdOf(AclPolicy item) => item.Id;
+    public override string GetId(AclPolicy item) => item.Id;
 
-    public override int SizeOf(AclPolicy item) =>
+    public override int GetSize(AclPolicy item) =>
         64 + item.Id.Length + item.Name.Length + item.Description.Length + item.Rules.Length
         + (item.Datacenters?.Sum(static datacenter => datacenter.Length) ?? 0);
 
-    public override IReadOnlyList<AclPolicy> Aside(AclContext acl, IReadOnlyList<AclPolicy> changed) =>
+    public override IReadOnlyList<AclPolicy> RenameConflicting(AclContext acl, IReadOnlyList<AclPolicy> changed) =>
     [
         .. from policy in changed
            let holder = acl.State.AclPolicyByName(policy.Name, null).Value
            where holder is not null && holder.Id != policy.Id
            let renamed = holder with { Name = holder.Id }
-           select renamed with { Hash = AclHash.Of(renamed) },
+           select renamed with { Hash = AclHash.Compute(renamed) },
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclPolicy> items) =>
@@ -70,18 +70,19 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
         PrimaryReader primary, IReadOnlyList<AclRole> listed, CancellationToken cancellation) =>
         new(RpcResult<IReadOnlyList<AclRole>>.Ok(listed));
 
-    public override string IdOf(AclRole item) => item.Id;
+    public override string GetId(AclRole item) => item.Id;
 
-    public override int SizeOf(AclRole item) => 60 + item.Id.Length + item.Name.Length + item.Description.Length
-        + AclSizes.Of(item.Policies) + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Of(item.TemplatedPolicies);
+    public override int GetSize(AclRole item) => 60 + item.Id.Length + item.Name.Length + item.Description.Length
+        + AclSizes.Measure(item.Policies) + AclSizes.Measure(item.ServiceIdentities, item.NodeIdentities)
+        + AclSizes.Measure(item.TemplatedPolicies);
 
-    public override IReadOnlyList<AclRole> Aside(AclContext acl, IReadOnlyList<AclRole> changed) =>
+    public override IReadOnlyList<AclRole> RenameConflicting(AclContext acl, IReadOnlyList<AclRole> changed) =>
     [
         .. from role in changed
            let holder = acl.State.AclRoleByName(role.Name, null).Value
            where holder is not null && holder.Id != role.Id
            let renamed = holder with { Name = holder.Id }
-           select renamed with { Hash = AclHash.Of(renamed) },
+           select renamed with { Hash = AclHash.Compute(renamed) },
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclRole> items) =>
@@ -123,11 +124,11 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
             : RpcResult<IReadOnlyList<AclToken>>.Ok(fetched.Value.Tokens ?? []);
     }
 
-    public override string IdOf(AclToken item) => item.AccessorId;
+    public override string GetId(AclToken item) => item.AccessorId;
 
-    public override int SizeOf(AclToken item) => 41 + item.AccessorId.Length + item.SecretId.Length + item.Description.Length
-        + item.Type.Length + item.Rules.Length + AclSizes.Of(item.Policies) + AclSizes.Of(item.Roles)
-        + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Of(item.TemplatedPolicies);
+    public override int GetSize(AclToken item) => 41 + item.AccessorId.Length + item.SecretId.Length + item.Description.Length
+        + item.Type.Length + item.Rules.Length + AclSizes.Measure(item.Policies) + AclSizes.Measure(item.Roles)
+        + AclSizes.Measure(item.ServiceIdentities, item.NodeIdentities) + AclSizes.Measure(item.TemplatedPolicies);
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclToken> items) => acl.ApplyAsync(
         new AclTokenSetRequest { Tokens = items, AllowMissingLinks = true, FromReplication = true });
@@ -139,12 +140,12 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
 /// <summary>Estimates the size of links and identities in the Raft log, in bytes.</summary>
 internal static class AclSizes
 {
-    public static int Of(IReadOnlyList<AclLink>? links) => links?.Sum(static link => link.Id.Length + link.Name.Length) ?? 0;
+    public static int Measure(IReadOnlyList<AclLink>? links) => links?.Sum(static link => link.Id.Length + link.Name.Length) ?? 0;
 
-    public static int Of(IReadOnlyList<AclTemplatedPolicy>? policies) => policies?.Sum(static policy => policy.TemplateId.Length
+    public static int Measure(IReadOnlyList<AclTemplatedPolicy>? policies) => policies?.Sum(static policy => policy.TemplateId.Length
         + policy.TemplateName.Length + policy.Variable.Length + (policy.Datacenters?.Sum(static dc => dc.Length) ?? 0)) ?? 0;
 
-    public static int Of(IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes) =>
+    public static int Measure(IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes) =>
         (services?.Sum(static service => service.ServiceName.Length + (service.Datacenters?.Sum(static dc => dc.Length) ?? 0)) ?? 0)
         + (nodes?.Sum(static node => node.NodeName.Length + node.Datacenter.Length) ?? 0);
 }

@@ -22,7 +22,7 @@ internal sealed class ReplicationFailures(TimeProvider time)
             }
 
             _summaries[replicator] = error.Summary;
-            _lastFailure = GoTime.Of(time.GetUtcNow().UtcDateTime).RoundToSecond();
+            _lastFailure = GoTime.From(time.GetUtcNow().UtcDateTime).RoundToSecond();
         }
     }
 

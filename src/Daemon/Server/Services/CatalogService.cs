@@ -38,8 +38,8 @@ internal sealed class CatalogService
         _deregistered = server.Metrics.Series(MetricKind.Sample, "catalog.deregister");
         _nodes = new(queries, server.Datacenter, FilterSelectors.Node, static (state, _, watches) => state.Nodes(watches))
         {
-            NodeOf = static (_, node) => node,
-            NodeNameOf = static node => node.Name,
+            GetNode = static (_, node) => node,
+            GetNodeName = static node => node.Name,
             MayBeNotModified = true,
         };
         var counters = new ServiceQueryCounters(server.Metrics, "catalog");
@@ -47,12 +47,12 @@ internal sealed class CatalogService
         {
             Narrow = static (request, rows) => request.SelectsByTags && request.ServiceAddress.Length == 0 ? WithTags(request, rows) : rows,
             Service = (static instance => instance.Service, static (instance, service) => instance with { Service = service }),
-            NodeOf = static (_, instance) => instance.Node,
-            NodeNameOf = static instance => instance.Node.Name,
+            GetNode = static (_, instance) => instance.Node,
+            GetNodeName = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.ServiceAddress.Length > 0
                 ? state.HasFewInstances
                 : state.HasFewInstancesOf(request.ServiceName),
-            Asked = counters.Asked,
+            OnRequest = counters.Record,
             Found = counters.Found,
         };
     }
@@ -71,8 +71,8 @@ internal sealed class CatalogService
     private async ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if ((Prepare(ref request) ?? CatalogAuthorization.Refuse(caller.Authorizer, request, _server)) is { } fault)
-            return RpcResult<bool>.Fail(fault);
+        if ((Prepare(ref request) ?? CatalogAuthorization.Authorize(caller.Authorizer, request, _server)) is { } error)
+            return RpcResult<bool>.Fail(error);
         RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
         _registered.RecordSince(start);
         if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request.Service)) await _virtualIps.EnableOrWarnAsync();
@@ -83,11 +83,11 @@ internal sealed class CatalogService
     {
         long start = Stopwatch.GetTimestamp();
         if (request.Node.Length == 0) return RpcResult<bool>.Fail(NodeMissing);
-        if (CatalogAuthorization.Refuse(caller.Authorizer, request, _server.Store.Current) is { } refused)
+        if (CatalogAuthorization.Authorize(caller.Authorizer, request, _server.Store.Current) is { } rejection)
         {
             // The service or check is unknown to a retry whose first attempt removed it.
-            return !RpcErrors.IsPermissionDenied(refused) && _commands.FindResult(request) is { } first
-                ? Outcome(first) : RpcResult<bool>.Fail(refused);
+            return !RpcErrors.IsPermissionDenied(rejection) && _commands.FindResult(request) is { } first
+                ? Outcome(first) : RpcResult<bool>.Fail(rejection);
         }
 
         ProposalResult result = await _commands.ProposeAsync(request);
@@ -163,7 +163,7 @@ internal sealed class CatalogService
         RpcResult<NodeServiceList> found = await NodeServiceListAsync(request, acl.With<NodeServiceList>(NodeServiceList.Filter));
         return found.Error is { } error
             ? RpcResult<NodeServices?>.Fail(error)
-            : RpcResult<NodeServices?>.Ok(NodeServices.Of(found.Value), found.Meta);
+            : RpcResult<NodeServices?>.Ok(NodeServices.Create(found.Value), found.Meta);
     }
 
     private ValueTask<RpcResult<NodeServiceList>> NodeServiceListAsync(NodeSpecificRequest request, AclFilter<NodeServiceList> acl)
@@ -188,8 +188,8 @@ internal sealed class CatalogService
                     (index, visible) = (merged.Index, visible with { Services = merged.Value });
                 }
 
-                IReadOnlyList<NodeService>? kept = visible.Services is null ? null : a.Filter.Keep(visible.Services);
-                return new QueryOutcome<NodeServiceList>(index, visible with { Services = Unset.AsNull(kept) })
+                IReadOnlyList<NodeService>? filtered = visible.Services is null ? null : a.Filter.Keep(visible.Services);
+                return new QueryOutcome<NodeServiceList>(index, visible with { Services = Unset.AsNull(filtered) })
                 {
                     FilteredByAcls = isFiltered,
                 };
@@ -212,11 +212,11 @@ internal sealed class CatalogService
     /// <returns>An error message, or null if the registration is valid.</returns>
     private static string? Prepare(ref RegisterRequest request)
     {
-        if (RegistrationRules.CheckNode(request.Node, request.Id) is { } nodeFault) return nodeFault;
+        if (RegistrationRules.CheckNode(request.Node, request.Id) is { } nodeError) return nodeError;
         if (request.Address.Length == 0 && !request.SkipNodeUpdate) return "Must provide address if SkipNodeUpdate is not set";
         if (request.Service is { } service)
         {
-            if (RegistrationRules.Prepare(ref service) is { } serviceFault) return serviceFault;
+            if (RegistrationRules.Prepare(ref service) is { } serviceError) return serviceError;
             request = request with { Service = service };
         }
 
@@ -229,7 +229,7 @@ internal sealed class CatalogService
     }
 
     private static RpcResult<bool> Outcome(in ProposalResult result) =>
-        ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
+        ProposalError.Describe(result) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
 
     private static ValueTask<RpcResult<T>> Failed<T>(string error) => new(RpcResult<T>.Fail(error));
 }

@@ -9,17 +9,17 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// <summary>Merges the central configuration into the proxies and gateways of one query result, and watches the entries it reads.</summary>
 internal static class CentralConfigMerge
 {
-    /// <param name="serviceOf">Returns a row's service.</param>
+    /// <param name="getService">Returns a row's service.</param>
     /// <param name="replace">Returns a row with another service.</param>
     public static QueryOutcome<IReadOnlyList<TRow>> Apply<TRow>(
-        ClusterState state, QueryResult<IReadOnlyList<TRow>> rows, Func<TRow, NodeService> serviceOf,
+        ClusterState state, QueryResult<IReadOnlyList<TRow>> rows, Func<TRow, NodeService> getService,
         Func<TRow, NodeService, TRow> replace, WatchSet? watches)
     {
         ulong index = rows.Index;
         TRow[]? merged = null;
         for (int i = 0; i < rows.Value.Count; i++)
         {
-            NodeService service = serviceOf(rows.Value[i]);
+            NodeService service = getService(rows.Value[i]);
             if (SettingsMerge.QueryFor(service) is not { } query) continue;
             QueryOutcome<ServiceConfigResponse> central = ServiceConfigResolver.Resolve(state, query, watches);
             if (central.Error is { } error)

@@ -25,7 +25,7 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
 
     private ValueTask<RpcResult<KvChangeSet>> ReadKeysAsync(KvChangesRequest request, ResolvedToken caller)
     {
-        string? error = request.Recurse ? KvsService.RefuseList(server, caller, request.Key)
+        string? error = request.Recurse ? KvsService.AuthorizeList(server, caller, request.Key)
             : request.Key.IsEmpty ? KvsService.KeyMissing : null;
         if (error is not null) return new(RpcResult<KvChangeSet>.Fail(error));
         return ServeAsync(request, caller, new KvChangeReader(request, caller), _kv);

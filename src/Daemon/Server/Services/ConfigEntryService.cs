@@ -50,40 +50,40 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             ConfigEntryMethods.ResolveServiceConfig,
             request => ResolveAsync(request).MeasuredAsync(_resolved, Stopwatch.GetTimestamp()));
 
-    private async ValueTask<RpcResult<bool>> ApplyWithVirtualIpsAsync(ConfigEntryRequest request, Authorizer rights)
+    private async ValueTask<RpcResult<bool>> ApplyWithVirtualIpsAsync(ConfigEntryRequest request, Authorizer authorizer)
     {
-        RpcResult<bool> result = await commands.RunOnceAsync(request, attempt => ApplyAsync(request, rights, attempt));
+        RpcResult<bool> result = await commands.RunOnceAsync(request, attempt => ApplyAsync(request, authorizer, attempt));
         if (result is { Error: null, Value: true } && VirtualIpSwitch.IsNeededBy(request.Entry)) await _virtualIps.EnableOrWarnAsync();
         return result;
     }
 
     /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check, except for filter syntax.</summary>
-    private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
+    private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer authorizer, WriteAttempt attempt)
     {
-        if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
+        if (IntentionGate.FindError(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
         if (!server.Config.ApiVersion.StoresEmptySplitHeaders && server.Store.Current.Level == 0)
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
-        if (ConfigEntryRules.Check(entry) is { } fault) return Reject(entry, fault);
-        foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Doubtful(logger, warning);
-        if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
+        foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return await commands.SkipAsync(attempt, true);
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
         ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, attempt);
-        if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Doubtful(logger, inactive);
+        if (result.Value is true && InactiveSettings.Describe(entry) is { } inactive) ConfigEntryLog.Warning(logger, inactive);
         return Outcome(entry, result);
     }
 
-    private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer rights, WriteAttempt attempt)
+    private async ValueTask<RpcResult<bool>> DeleteAsync(ConfigEntryRequest request, Authorizer authorizer, WriteAttempt attempt)
     {
-        if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
+        if (IntentionGate.FindError(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
-        if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
         if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
             return await commands.SkipAsync(attempt, false);
@@ -94,9 +94,9 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
 
     private ValueTask<RpcResult<IConfigEntry?>> GetAsync(ConfigEntryQuery request) =>
         ConfigEntryKinds.All.Contains(request.Kind)
-            ? queries.RunAsync(request, request, static (ClusterState state, ConfigEntryQuery asked, WatchSet? watches) =>
+            ? queries.RunAsync(request, request, static (ClusterState state, ConfigEntryQuery query, WatchSet? watches) =>
             {
-                QueryResult<IConfigEntry?> found = state.ConfigEntry(asked.Kind, asked.Name, watches);
+                QueryResult<IConfigEntry?> found = state.ConfigEntry(query.Kind, query.Name, watches);
                 return new QueryOutcome<IConfigEntry?>(found.Index, found.Value, NotFound: found.Value is null);
             })
             : new(RpcResult<IConfigEntry?>.Fail(ConfigEntryRules.InvalidKind(request.Kind)));
@@ -106,13 +106,13 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
     {
         if (request.Kind.Length > 0 && !ConfigEntryKinds.All.Contains(request.Kind))
             return new(RpcResult<ConfigEntryList>.Fail(ConfigEntryRules.InvalidKind(request.Kind)));
-        return queries.RunAsync(request, request, static (ClusterState state, ConfigEntryQuery asked, WatchSet? watches) =>
+        return queries.RunAsync(request, request, static (ClusterState state, ConfigEntryQuery query, WatchSet? watches) =>
         {
-            QueryResult<IReadOnlyList<IConfigEntry>> found = asked.Kind.Length == 0
+            QueryResult<IReadOnlyList<IConfigEntry>> found = query.Kind.Length == 0
                 ? state.ConfigEntries(ConfigEntryKinds.Original, watches)
-                : state.ConfigEntries(asked.Kind, watches);
+                : state.ConfigEntries(query.Kind, watches);
             return new QueryOutcome<ConfigEntryList>(
-                found.Index, new ConfigEntryList(asked.Kind, found.Value), NotFound: found.Value.Count == 0);
+                found.Index, new ConfigEntryList(query.Kind, found.Value), NotFound: found.Value.Count == 0);
         });
     }
 

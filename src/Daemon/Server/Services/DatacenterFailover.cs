@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>Fails a prepared query over to other datacenters, trying each in turn until one returns instances. Thread safe.</summary>
-/// <param name="ask">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
+/// <param name="fetch">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
 internal sealed class DatacenterFailover(
     IServerContext server,
-    Func<PreparedQueryExecuteRemoteRequest, ValueTask<RpcResult<PreparedQueryExecuteResponse>>> ask,
+    Func<PreparedQueryExecuteRemoteRequest, ValueTask<RpcResult<PreparedQueryExecuteResponse>>> fetch,
     ILogger logger)
 {
     /// <param name="here">The local datacenter's result, which is returned if no other datacenter replies.</param>
@@ -18,12 +18,12 @@ internal sealed class DatacenterFailover(
         if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 }, Targets: null or { Count: 0 } }) return here;
         IReadOnlyList<string> datacenters = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
         PreparedQueryExecuteResponse last = here;
-        int asked = 0;
+        int requestCount = 0;
         string failure = "";
         foreach (string datacenter in datacenters)
         {
-            asked++;
-            RpcResult<PreparedQueryExecuteResponse> result = await ask(Remote(query, request, datacenter));
+            requestCount++;
+            RpcResult<PreparedQueryExecuteResponse> result = await fetch(Remote(query, request, datacenter));
             if (result.Error is { } error)
             {
                 PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, datacenter, error);
@@ -35,7 +35,7 @@ internal sealed class DatacenterFailover(
             if (last.Nodes is { Count: > 0 }) break;
         }
 
-        return last with { Failovers = asked, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure };
+        return last with { Failovers = requestCount, FailoverError = last.Nodes is { Count: > 0 } ? "" : failure };
     }
 
     /// <summary>

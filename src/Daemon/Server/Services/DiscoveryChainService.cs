@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// <summary>The <c>DiscoveryChain</c> RPC endpoint, which compiles a service's discovery chain. Thread safe.</summary>
 internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery queries)
 {
-    private const string NoAuthority = "no cluster ca config setup";
+    private const string NoCaConfigured = "no cluster ca config setup";
 
     private readonly IMetricSeries _read = server.Metrics.Series(MetricKind.Sample, "discovery_chain.get");
 
@@ -22,7 +22,7 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
 
     /// <summary>Returns the mesh's trust domain, or null until the CA is configured.</summary>
     public static string? TrustDomain(ClusterState state, WatchSet? watches) =>
-        state.CaConfiguration(watches) is { } authority ? authority.ClusterId.ToLowerInvariant() + ".consul" : null;
+        state.CaConfiguration(watches) is { } ca ? ca.ClusterId.ToLowerInvariant() + ".consul" : null;
 
     private ValueTask<RpcResult<CompiledDiscoveryChain?>> GetAsync(DiscoveryChainRequest request)
     {
@@ -39,10 +39,10 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
 
         public QueryOutcome<CompiledDiscoveryChain?> Run(ClusterState state, WatchSet? watches)
         {
-            if (TrustDomain(state, watches) is not { } trustDomain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(NoAuthority);
-            string place = request.EvaluateInDatacenter.Length == 0 ? datacenter : request.EvaluateInDatacenter;
+            if (TrustDomain(state, watches) is not { } trustDomain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(NoCaConfigured);
+            string @namespace = request.EvaluateInDatacenter.Length == 0 ? datacenter : request.EvaluateInDatacenter;
             QueryResult<ServiceChain> found = state.DiscoveryChain(
-                new DiscoveryChainQuery(request.Name, place, datacenter, trustDomain)
+                new DiscoveryChainQuery(request.Name, @namespace, datacenter, trustDomain)
                 {
                     OverrideMeshGateway = request.OverrideMeshGateway.Mode,
                     OverrideProtocol = request.OverrideProtocol,
@@ -50,8 +50,8 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
                     HasPartitions = request.EvaluateInPartition != PartitionName.None,
                 },
                 watches);
-            if (found.Value.Chain is not { } chain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(found.Value.Fault!);
-            QueryResult<ServiceAddresses?> virtualIps = state.VirtualIpsOf(request.Name, watches);
+            if (found.Value.Chain is not { } chain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(found.Value.Error!);
+            QueryResult<ServiceAddresses?> virtualIps = state.GetVirtualIps(request.Name, watches);
             if (virtualIps.Value is { } own) chain = chain with { AutoVirtualIps = [own.Automatic], ManualVirtualIps = own.Manual };
             bool isDefault = !found.Value.HasEntries && virtualIps.Value is null;
             return new(Math.Max(found.Index, virtualIps.Index), chain, NotFound: isDefault, IsSame: s_isSame);

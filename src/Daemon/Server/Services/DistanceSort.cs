@@ -13,19 +13,19 @@ internal static class DistanceSort
     /// </summary>
     /// <param name="source">The node that distances are measured from.</param>
     /// <param name="datacenter">The datacenter of the rows.</param>
-    /// <param name="nodeOf">Returns the name of a row's node.</param>
+    /// <param name="getNode">Returns the name of a row's node.</param>
     public static IReadOnlyList<T> Apply<T>(
-        IReadOnlyList<T> rows, QuerySource source, string datacenter, ClusterState state, Func<T, string> nodeOf)
+        IReadOnlyList<T> rows, QuerySource source, string datacenter, ClusterState state, Func<T, string> getNode)
     {
         if (source.Node.Length == 0 || source.Datacenter != datacenter || rows.Count == 0) return rows;
         IReadOnlyList<Coordinate> from = state.NodeCoordinates(source.Node, null).Value;
-        return from.Count == 0 ? rows : Sort(rows, nodeOf, node => Measure(from, node, state), out _);
+        return from.Count == 0 ? rows : Sort(rows, getNode, node => Measure(from, node, state), out _);
     }
 
     /// <summary>Sorts rows by their node's distance. The sort is stable.</summary>
     /// <param name="keys">The distance and the original position of each sorted row.</param>
     public static T[] Sort<T>(
-        IReadOnlyList<T> rows, Func<T, string> nodeOf, Func<string, double> measure, out (double Distance, int Position)[] keys)
+        IReadOnlyList<T> rows, Func<T, string> getNode, Func<string, double> measure, out (double Distance, int Position)[] keys)
     {
         keys = new (double, int)[rows.Count];
         T[] sorted = [.. rows];
@@ -34,7 +34,7 @@ internal static class DistanceSort
         for (int i = 0; i < sorted.Length; i++)
         {
             // Rows are ordered by node, so the distance is computed once per node.
-            if (nodeOf(sorted[i]) is var name && name != node) (node, distance) = (name, measure(name));
+            if (getNode(sorted[i]) is var name && name != node) (node, distance) = (name, measure(name));
             keys[i] = (distance, i);
         }
 

@@ -10,8 +10,8 @@ internal sealed class EventService(IGossipPool pool, LeaderGate gate)
 {
     public async ValueTask<RpcResult<bool>> FireAsync(EventFireRequest request)
     {
-        if (await BroadcastAsync(request) is { } refused)
-            return RpcResult<bool>.Fail($"1 error occurred:\n\t* error broadcasting event to segment \"\": {refused}\n\n");
+        if (await BroadcastAsync(request) is { } rejection)
+            return RpcResult<bool>.Fail($"1 error occurred:\n\t* error broadcasting event to segment \"\": {rejection}\n\n");
         return RpcResult<bool>.Ok(true, gate.Meta(0));
     }
 
@@ -23,7 +23,7 @@ internal sealed class EventService(IGossipPool pool, LeaderGate gate)
         }
         catch (OperationCanceledException)
         {
-            return PoolFaults.Stopped;
+            return PoolErrors.Stopped;
         }
     }
 }

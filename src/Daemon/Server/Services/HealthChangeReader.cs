@@ -15,7 +15,7 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
     internal const int ReplyUpdates = 1024;
 
     private readonly string _service = request.ServiceName;
-    private readonly Authorizer _rights = caller.Authorizer;
+    private readonly Authorizer _authorizer = caller.Authorizer;
 
     protected override bool TryReadChanges(ClusterState state, out HealthChangeSet? changes)
     {
@@ -63,7 +63,8 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
     private CheckServiceNode? Authorize(CheckServiceNode? instance)
     {
         if (instance is null) return null;
-        if (_rights.MayRead(AccessResource.Node, instance.Node.Name) && _rights.MayRead(AccessResource.Service, instance.Service.Service))
+        if (_authorizer.MayRead(AccessResource.Node, instance.Node.Name)
+            && _authorizer.MayRead(AccessResource.Service, instance.Service.Service))
             return instance;
         HasHidden = true;
         return null;

@@ -22,30 +22,30 @@ internal sealed class HealthService
         Selectable<HealthCheck> checks = FilterSelectors.HealthCheck;
         _inState = new(queries, datacenter, checks, static (state, request, watches) => state.ChecksInState(request.State, watches))
         {
-            NodeOf = static (state, check) => state.FindNode(check.Node),
-            NodeNameOf = static check => check.Node,
+            GetNode = static (state, check) => state.FindNode(check.Node),
+            GetNodeName = static check => check.Node,
         };
         _ofNode = new(queries, datacenter, checks, static (state, request, watches) => state.NodeChecks(request.Node, watches))
         {
             IsShort = BlockingQuery.AlwaysShort,
-            NodeNameOf = static check => check.Node,
+            GetNodeName = static check => check.Node,
         };
         _ofService = new(queries, datacenter, checks, FindChecks)
         {
-            NodeOf = static (state, check) => state.FindNode(check.Node),
-            NodeNameOf = static check => check.Node,
+            GetNode = static (state, check) => state.FindNode(check.Node),
+            GetNodeName = static check => check.Node,
         };
         var counters = new ServiceQueryCounters(server.Metrics, "health");
         _instances = new(queries, datacenter, FilterSelectors.CheckServiceNode, FindInstances)
         {
             Narrow = Narrow,
             Service = (static instance => instance.Service, static (instance, service) => instance with { Service = service }),
-            NodeOf = static (_, instance) => instance.Node,
-            NodeNameOf = static instance => instance.Node.Name,
+            GetNode = static (_, instance) => instance.Node,
+            GetNodeName = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.Ingress
                 ? state.HasFewInstances
                 : state.HasFewInstancesOf(request.ServiceName),
-            Asked = counters.Asked,
+            OnRequest = counters.Record,
             Found = counters.Found,
         };
     }

@@ -20,18 +20,18 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
         queries, server.Datacenter, FilterSelectors.NodeInfo, static (state, _, watches) => state.NodeDump(watches));
 
     private readonly PackedListing<ServiceSummary> _summaries =
-        new(new(ServiceSummaries.Of, static service => service.Name, RecordJson.Write));
+        new(new(ServiceSummaries.Summarize, static service => service.Name, RecordJson.Write));
 
     private readonly PackedListing<ServiceBrief> _briefs =
-        new(new(static (instances, _) => ServiceSummaries.InBrief(instances), static service => service.Name, RecordJson.Write));
+        new(new(static (instances, _) => ServiceSummaries.SummarizeBriefly(instances), static service => service.Name, RecordJson.Write));
 
     public void AddTo(MethodTable table) => table
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
         .ServeNarrowed(InternalMethods.NodeDump, _nodes.RunAsync)
         .ServeNarrowed(InternalMethods.ServiceDump, ServiceDumpAsync)
         // Calling the dump through the method table applies the caller's ACL filtering.
-        .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
-        .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
+        .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
+        .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.KeyPage, KeyPageAsync)
         .Serve(InternalMethods.EventFire, events.FireAsync)
         .Serve(InternalMethods.KeyringOperation, keyrings.OperateAsync);
@@ -62,13 +62,13 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
             return new(RpcResult<KeyPage>.Fail(AccessErrors.PermissionDenied));
         return queries.RunAsync(
             request,
-            (Request: request, Rights: caller.Authorizer),
+            (Request: request, Authorizer: caller.Authorizer),
             static (state, a, watches) =>
             {
                 ReadOnlySpan<byte> prefix = a.Request.Prefix.Span;
                 watches?.AddPrefix(WatchTable.Kv, prefix);
                 return new QueryOutcome<KeyPage>(
-                    state.KvPrefixIndex(prefix, KeyPages.ExactIndexMost), KeyPages.Read(state, a.Request, a.Rights));
+                    state.KvPrefixIndex(prefix, KeyPages.ExactIndexMost), KeyPages.Read(state, a.Request, a.Authorizer));
             });
     }
 

@@ -17,12 +17,13 @@ internal static class KeyPages
     /// <summary>The maximum number of keys for which a folder's exact index is computed.</summary>
     public const int ExactIndexMost = 10_000;
 
-    private const int EntriesPerLook = 16;
+    private const int EntriesPerScan = 16;
 
     private static readonly TimeSpan s_longest = TimeSpan.FromMilliseconds(20);
 
-    /// <param name="rights">The caller's authorizer. Keys that it cannot read are omitted and are never returned as the cursor.</param>
-    public static KeyPage Read(ClusterState state, KeyPageRequest request, Authorizer rights) => new Page(request, rights).Read(state);
+    /// <param name="authorizer">The caller's authorizer. Keys that it cannot read are omitted and are never returned as the cursor.</param>
+    public static KeyPage Read(ClusterState state, KeyPageRequest request, Authorizer authorizer) =>
+        new Page(request, authorizer).Read(state);
 
     /// <summary>Returns the first key after all keys that start with <paramref name="prefix"/>, or null if there is no such key.</summary>
     internal static byte[]? Behind(ReadOnlySpan<byte> prefix)
@@ -53,12 +54,12 @@ internal static class KeyPages
 
     private static byte Lower(byte letter) => letter is >= (byte)'A' and <= (byte)'Z' ? (byte)(letter + 32) : letter;
 
-    private sealed class Page(KeyPageRequest request, Authorizer rights)
+    private sealed class Page(KeyPageRequest request, Authorizer authorizer)
     {
         private readonly long _start = Stopwatch.GetTimestamp();
         private readonly List<ReadOnlyMemory<byte>> _keys = [];
         private ReadOnlyMemory<byte> _last;
-        private int _looked;
+        private int _scanned;
 
         public KeyPage Read(ClusterState state)
         {
@@ -70,9 +71,9 @@ internal static class KeyPages
                 foreach (DirEntry entry in state.KvWalkFrom(prefix, from))
                 {
                     if (IsOver()) return new KeyPage(_keys, _last);
-                    if (!rights.ReadsKeys && !rights.MayReadKey(entry.Key)) continue;
+                    if (!authorizer.ReadsKeys && !authorizer.MayReadKey(entry.Key)) continue;
                     _last = entry.Key;
-                    if (!IsSought(entry)) continue;
+                    if (!Matches(entry)) continue;
                     _last = Cut(entry.Key);
                     _keys.Add(_last);
                     if (!IsFolder(_last.Span)) continue;
@@ -105,7 +106,7 @@ internal static class KeyPages
             return at < 0 ? key : key[..(request.Prefix.Length + at + separator.Length)];
         }
 
-        private bool IsSought(DirEntry entry)
+        private bool Matches(DirEntry entry)
         {
             ReadOnlySpan<byte> text = request.Contains.Span;
             return text.IsEmpty
@@ -120,7 +121,7 @@ internal static class KeyPages
         private bool IsOver()
         {
             bool isFull = _keys.Count >= request.Limit;
-            bool isLate = ++_looked % EntriesPerLook == 0 && Stopwatch.GetElapsedTime(_start) > s_longest;
+            bool isLate = ++_scanned % EntriesPerScan == 0 && Stopwatch.GetElapsedTime(_start) > s_longest;
             return (isFull || isLate) && !_last.IsEmpty && Utf8.IsValid(_last.Span);
         }
     }

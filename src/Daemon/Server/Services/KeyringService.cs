@@ -51,7 +51,7 @@ internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string d
     private async ValueTask<RpcResult<IReadOnlyList<KeyringResponse>>> OperateElsewhereAsync(
         IReadOnlyList<KeyringResponse> here, KeyringRequest request)
     {
-        IEnumerable<string> elsewhere = others is null ? [] : KnownDatacenters.Of(datacenter, wan).Where(each => each != datacenter);
+        IEnumerable<string> elsewhere = others is null ? [] : KnownDatacenters.Get(datacenter, wan).Where(each => each != datacenter);
         RpcResult<IReadOnlyList<KeyringResponse>>[] results = await Task.WhenAll(
             elsewhere.Select(each => others!.CallAsync(InternalMethods.KeyringOperation, CopyFor(each, request), each).AsTask()));
         return results.Any(static result => result.Error is not null)
@@ -80,11 +80,11 @@ internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string d
             KeyReport? report = request.Operation == KeyringOperations.List
                 ? await pool.ListKeysAsync(request.RelayFactor)
                 : await ChangeAsync(pool, turn, key, request);
-            return Describe(isWan, report, ErrorOf(report));
+            return Describe(isWan, report, GetError(report));
         }
         catch (OperationCanceledException)
         {
-            return Describe(isWan, null, PoolFaults.Stopped);
+            return Describe(isWan, null, PoolErrors.Stopped);
         }
     }
 
@@ -106,11 +106,11 @@ internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string d
         }
     }
 
-    private static string ErrorOf(KeyReport? report) => report switch
+    private static string GetError(KeyReport? report) => report switch
     {
         null => "query exceeds limit of 1024 bytes",
         { Errors: > 0 } => $"{report.Errors}/{report.Nodes} nodes reported failure",
-        _ when report.Answers != report.Nodes => $"{report.Answers}/{report.Nodes} nodes reported success",
+        _ when report.ResponseCount != report.Nodes => $"{report.ResponseCount}/{report.Nodes} nodes reported success",
         _ => "",
     };
 

@@ -36,7 +36,7 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
         if (request.Op == KvHistoryRequest.DeleteRule && server.Store.Current.Level < KvHistoryRule.Feature.Level)
             return RpcResult<bool>.Ok(false);
         ProposalResult result = await ProposeAsync(request);
-        return ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(result.Value is true);
+        return ProposalError.Describe(result) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(result.Value is true);
     }
 
     private ValueTask<RpcResult<IReadOnlyList<KvVersion>>> ListVersionsAsync(KvHistoryQuery request, ResolvedToken caller) =>
@@ -63,7 +63,7 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
     /// <summary>Runs a read on the part of a history that the caller may see, under the rules for reading current keys.</summary>
     private ValueTask<RpcResult<T>> QueryAsync<T>(KvHistoryQuery request, ResolvedToken caller, Func<KvHistoryView, QueryOutcome<T>> read)
     {
-        if (!MayQuery(caller.Authorizer, request)) return new(RpcResult<T>.Fail(Denial.Of(caller, request, MayQuery)));
+        if (!MayQuery(caller.Authorizer, request)) return new(RpcResult<T>.Fail(Denial.Evaluate(caller, request, MayQuery)));
         return queries.RunAsync<KvHistoryQuery, T>(request, request, (state, query, watches) =>
         {
             if (state.KvHistory(query.Key, query.Recurse, watches) is not { } history)
@@ -73,24 +73,26 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
         });
     }
 
-    private bool MayQuery(Authorizer rights, KvHistoryQuery request) =>
-        request.Recurse ? !server.Config.Acl.EnableKeyListPolicy || rights.MayListKeys(request.Key) : rights.MayReadKey(request.Key);
+    private bool MayQuery(Authorizer authorizer, KvHistoryQuery request) =>
+        request.Recurse
+            ? !server.Config.Acl.EnableKeyListPolicy || authorizer.MayListKeys(request.Key)
+            : authorizer.MayReadKey(request.Key);
 
     private async ValueTask<RpcResult<KvRollbackResult>> RollBackAsync(KvHistoryRequest request, WriteAttempt attempt)
     {
         if (CheckReached(Math.Max(request.At, request.Cas)) is { } future) return RpcResult<KvRollbackResult>.Fail(future);
         // Without rules, the preview reports the error; a command would raise the state level.
         if (request.DryRun || !server.Store.Current.HasKvHistory)
-            return await queries.RunAsync(new KvHistoryQuery(), request, static (state, asked, _) => Preview(state, asked));
+            return await queries.RunAsync(new KvHistoryQuery(), request, static (state, query, _) => Preview(state, query));
         long start = Stopwatch.GetTimestamp();
         ProposalResult result = await ProposeAsync(request with { Op = KvHistoryRequest.Rollback }, attempt);
-        if (ProposalError.Of(result) is { } error) return RpcResult<KvRollbackResult>.Fail(error);
+        if (ProposalError.Describe(result) is { } error) return RpcResult<KvRollbackResult>.Fail(error);
         server.Metrics.MeasureSince("kvs.rollback", start);
         return RpcResult<KvRollbackResult>.Ok((KvRollbackResult)result.Value!);
     }
 
     private ValueTask<ProposalResult> ProposeAsync(KvHistoryRequest request, WriteAttempt attempt = default) => commands.ProposeAsync(
-        request with { Now = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) }, attempt);
+        request with { Now = GoTime.From(server.Time.GetUtcNow().UtcDateTime) }, attempt);
 
     private static QueryOutcome<KvRollbackResult> Preview(ClusterState state, KvHistoryRequest request)
     {

@@ -14,11 +14,11 @@ internal static class KvKeys
     /// the caller can read any key in it.
     /// </summary>
     public static QueryResult<KeyNames> List(
-        ClusterState state, KeyListRequest request, Authorizer rights, WatchSet? watches, out bool hasHidden)
+        ClusterState state, KeyListRequest request, Authorizer authorizer, WatchSet? watches, out bool hasHidden)
     {
         ReadOnlySpan<byte> prefix = request.Prefix.Span;
         ReadOnlySpan<byte> separator = request.Separator.Span;
-        bool readsAll = rights.ReadsKeysBelow(prefix);
+        bool readsAll = authorizer.ReadsKeysBelow(prefix);
         hasHidden = false;
         ulong latest = 0;
         var names = new KeyNames();
@@ -26,7 +26,7 @@ internal static class KvKeys
         {
             latest = Math.Max(latest, entry.ModifyIndex);
             ReadOnlySpan<byte> key = entry.Key;
-            if (!readsAll && !rights.MayReadKey(key))
+            if (!readsAll && !authorizer.MayReadKey(key))
             {
                 hasHidden = true;
                 continue;

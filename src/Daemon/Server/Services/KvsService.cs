@@ -37,7 +37,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request)
     {
         long start = Stopwatch.GetTimestamp();
-        if (Check(server.Store, request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
+        if (Check(server.Store, request.Op, request.DirEnt) is { } error) return RpcResult<bool>.Fail(error);
         if (IsDelayed(server.Store, request.Op, request.DirEnt))
             return commands.FindResult(request) is { } first ? ToReply(first) : RpcResult<bool>.Ok(false);
         if (request.DirEnt.Expiry is not null) request = request with { DirEnt = KvTtl.Stamp(request.DirEnt, server.Time) };
@@ -47,25 +47,25 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     }
 
     private static RpcResult<bool> ToReply(in ProposalResult result) =>
-        ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(ApplyPrefix + error) : RpcResult<bool>.Ok(result.Value is true);
+        ProposalError.Describe(result) is { } error ? RpcResult<bool>.Fail(ApplyPrefix + error) : RpcResult<bool>.Ok(result.Value is true);
 
     private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
         queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
 
     private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
     {
-        if (RefuseList(server, caller, request.Key) is { } refusal) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(refusal));
+        if (AuthorizeList(server, caller, request.Key) is { } rejection) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(rejection));
         return queries.RunAsync(
             request,
-            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
+            (Request: request, Authorizer: caller.Authorizer, IsReported: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<DirEntry>> found = state.KvList(a.Request.Key.Span, watches);
-                IReadOnlyList<DirEntry> shown = a.Rights.ReadsKeysBelow(a.Request.Key.Span)
-                    ? found.Value : [.. found.Value.Where(entry => a.Rights.MayReadKey(entry.Key))];
+                IReadOnlyList<DirEntry> shown = a.Authorizer.ReadsKeysBelow(a.Request.Key.Span)
+                    ? found.Value : [.. found.Value.Where(entry => a.Authorizer.MayReadKey(entry.Key))];
                 return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
                 {
-                    FilteredByAcls = a.IsTold && shown.Count < found.Value.Count,
+                    FilteredByAcls = a.IsReported && shown.Count < found.Value.Count,
                 };
             },
             static (state, a) => state.HasFewKeys(a.Request.Key.Span));
@@ -73,21 +73,21 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 
     private ValueTask<RpcResult<KeyNames>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
     {
-        if (RefuseList(server, caller, request.Prefix) is { } refusal) return new(RpcResult<KeyNames>.Fail(refusal));
+        if (AuthorizeList(server, caller, request.Prefix) is { } rejection) return new(RpcResult<KeyNames>.Fail(rejection));
         return queries.RunAsync(
             request,
-            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
+            (Request: request, Authorizer: caller.Authorizer, IsReported: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
-                QueryResult<KeyNames> found = KvKeys.List(state, a.Request, a.Rights, watches, out bool hasHidden);
-                return new QueryOutcome<KeyNames>(found.Index, found.Value) { FilteredByAcls = a.IsTold && hasHidden };
+                QueryResult<KeyNames> found = KvKeys.List(state, a.Request, a.Authorizer, watches, out bool hasHidden);
+                return new QueryOutcome<KeyNames>(found.Index, found.Value) { FilteredByAcls = a.IsReported && hasHidden };
             },
             static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
     }
 
-    internal static string? RefuseList(IServerContext server, ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
+    internal static string? AuthorizeList(IServerContext server, ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
         server.Config.Acl.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
-            ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
+            ? Denial.Evaluate(caller, prefix, static (authorizer, requested) => authorizer.MayListKeys(requested.Span)) : null;
 
     /// <summary>Validates an operation before it is proposed.</summary>
     /// <returns>The error, or null.</returns>

@@ -32,17 +32,17 @@ internal sealed class ListFilter<T>
     /// Returns the matching rows in order, or the same list if there is no filter. An empty result is an unset (nil) list, unless a filter
     /// expression produced it.
     /// </summary>
-    /// <param name="nodeOf">Returns a row's node, or null if the node no longer exists.</param>
-    public IReadOnlyList<T> Keep<TState>(IReadOnlyList<T> rows, TState state, Func<TState, T, Node?> nodeOf)
+    /// <param name="getNode">Returns a row's node, or null if the node no longer exists.</param>
+    public IReadOnlyList<T> Keep<TState>(IReadOnlyList<T> rows, TState state, Func<TState, T, Node?> getNode)
     {
         if (_expression is null && NodeMeta is null) return Unset.IfEmpty(rows);
-        var kept = new List<T>();
+        var filtered = new List<T>();
         foreach (T row in rows)
         {
-            if (Matches(row, NodeMeta is null ? null : nodeOf(state, row))) kept.Add(row);
+            if (Matches(row, NodeMeta is null ? null : getNode(state, row))) filtered.Add(row);
         }
 
-        return _expression is null ? Unset.IfEmpty<T>(kept) : kept;
+        return _expression is null ? Unset.IfEmpty<T>(filtered) : filtered;
     }
 
     /// <summary>Returns the rows that match the filter expression, ignoring node metadata.</summary>

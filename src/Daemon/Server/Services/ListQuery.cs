@@ -30,10 +30,10 @@ internal sealed class ListQuery<TRequest, TRow>(
     public (Func<TRow, NodeService> Get, Func<TRow, NodeService, TRow> Replace)? Service { get; init; }
 
     /// <summary>Returns a row's node, for node metadata filters. Null for a list that ignores node metadata.</summary>
-    public Func<ClusterState, TRow, Node?>? NodeOf { get; init; }
+    public Func<ClusterState, TRow, Node?>? GetNode { get; init; }
 
     /// <summary>Returns a row's node name, for sorting by distance. Null for a list that is not sorted.</summary>
-    public Func<TRow, string>? NodeNameOf { get; init; }
+    public Func<TRow, string>? GetNodeName { get; init; }
 
     /// <summary>Whether an unchanged list is omitted from the reply if the caller accepts a "not modified" reply.</summary>
     public bool MayBeNotModified { get; init; }
@@ -42,7 +42,7 @@ internal sealed class ListQuery<TRequest, TRow>(
     public Func<ClusterState, TRequest, bool>? IsShort { get; init; }
 
     /// <summary>Called once per request, to update the service query metrics.</summary>
-    public Action<TRequest>? Asked { get; init; }
+    public Action<TRequest>? OnRequest { get; init; }
 
     /// <summary>Called with the number of rows found.</summary>
     public Action<TRequest, int>? Found { get; init; }
@@ -51,7 +51,7 @@ internal sealed class ListQuery<TRequest, TRow>(
     {
         if (!ListFilter<TRow>.TryCreate(request, selectors, out ListFilter<TRow> filter, out string error))
             return new(RpcResult<IReadOnlyList<TRow>>.Fail(error));
-        Asked?.Invoke(request);
+        OnRequest?.Invoke(request);
         return queries.RunAsync(
             request,
             (List: this, Request: request, Filter: filter, Acl: acl),
@@ -64,19 +64,19 @@ internal sealed class ListQuery<TRequest, TRow>(
     {
         QueryResult<IReadOnlyList<TRow>> found = find(state, request, watches);
         if (MayBeNotModified && request.IsUnmodified(found.Index)) return new(found.Index, Unset.List<TRow>(), NotModified: true);
-        IReadOnlyList<TRow> kept = acl.Apply(found.Value, out bool isFiltered);
+        IReadOnlyList<TRow> filtered = acl.Apply(found.Value, out bool isFiltered);
         ulong index = found.Index;
         if (request is ServiceSpecificRequest { MergeCentralConfig: true } && Service is { } service)
         {
-            var merged = CentralConfigMerge.Apply(state, found with { Value = kept }, service.Get, service.Replace, watches);
+            var merged = CentralConfigMerge.Apply(state, found with { Value = filtered }, service.Get, service.Replace, watches);
             if (merged.Error is not null) return merged;
-            (index, kept) = (merged.Index, merged.Value);
+            (index, filtered) = (merged.Index, merged.Value);
         }
 
-        if (Narrow is not null) kept = Narrow(request, kept);
-        Found?.Invoke(request, kept.Count);
-        kept = NodeOf is null ? filter.Keep(kept) : filter.Keep(kept, state, NodeOf);
-        if (NodeNameOf is not null) kept = DistanceSort.Apply(kept, request.Source, datacenter, state, NodeNameOf);
-        return new QueryOutcome<IReadOnlyList<TRow>>(index, kept) { FilteredByAcls = isFiltered };
+        if (Narrow is not null) filtered = Narrow(request, filtered);
+        Found?.Invoke(request, filtered.Count);
+        filtered = GetNode is null ? filter.Keep(filtered) : filter.Keep(filtered, state, GetNode);
+        if (GetNodeName is not null) filtered = DistanceSort.Apply(filtered, request.Source, datacenter, state, GetNodeName);
+        return new QueryOutcome<IReadOnlyList<TRow>>(index, filtered) { FilteredByAcls = isFiltered };
     }
 }

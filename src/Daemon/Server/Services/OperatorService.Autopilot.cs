@@ -24,7 +24,7 @@ internal sealed partial class OperatorService
         // Only a warning, because Consul accepts any duration.
         if (request.Configuration.LastContactThresholdNs < 0) AutopilotLog.NegativeThreshold(logger);
         ProposalResult result = await commands.ProposeAsync(request);
-        return ProposalError.Of(result) is { } error
+        return ProposalError.Describe(result) is { } error
             ? RpcResult<bool>.Fail(ApplyPrefix + error)
             : RpcResult<bool>.Ok(result.Value is true);
     }
@@ -33,7 +33,7 @@ internal sealed partial class OperatorService
     {
         AutopilotState state = autopilot.State;
         return new(RpcResult<AutopilotHealth>.Ok(
-            new AutopilotHealth(state.Healthy, state.FailureTolerance, [.. state.Servers.Select(HealthOf)])));
+            new AutopilotHealth(state.Healthy, state.FailureTolerance, [.. state.Servers.Select(GetHealth)])));
     }
 
     private ValueTask<RpcResult<AutopilotReport>> AutopilotStateAsync(DcSpecificRequest request)
@@ -44,13 +44,13 @@ internal sealed partial class OperatorService
             Healthy = state.Healthy,
             FailureTolerance = state.FailureTolerance,
             Servers = state.Servers.Count == 0 ? null : SortedMap<AutopilotServer>.Create(
-                state.Servers.Select(static server => KeyValuePair.Create(server.Server.Id, ReportOf(server)))),
+                state.Servers.Select(static server => KeyValuePair.Create(server.Server.Id, CreateReport(server)))),
             Leader = state.Leader,
             Voters = state.Voters,
         }));
     }
 
-    private static AutopilotServer ReportOf(ServerState state) => new(
+    private static AutopilotServer CreateReport(ServerState state) => new(
         new AutopilotServerFacts
         {
             Id = state.Server.Id,
@@ -62,28 +62,28 @@ internal sealed partial class OperatorService
             RaftVersion = state.Server.RaftVersion,
             NodeType = state.NodeType,
         },
-        state.Standing,
+        state.Role,
         new AutopilotServerStats(state.Stats.LastContactNs, state.Stats.LastTerm, state.Stats.LastIndex),
-        new AutopilotServerVerdict(state.Healthy, GoTime.Of(state.StableSince.UtcDateTime)));
+        new AutopilotServerVerdict(state.Healthy, GoTime.From(state.StableSince.UtcDateTime)));
 
-    private static AutopilotServerHealth HealthOf(ServerState state) => new(
+    private static AutopilotServerHealth GetHealth(ServerState state) => new(
         state.Server.Id,
         state.Server.Name,
         state.Server.Address,
-        (int)SerfStatusOf(state.Server.Status),
+        (int)GetSerfStatus(state.Server.Status),
         state.Server.Version,
-        state.Standing == ServerStanding.Leader,
+        state.Role == AutopilotRole.Leader,
         state.Stats.LastContactNs,
         state.Stats.LastTerm,
         state.Stats.LastIndex,
         state.Healthy,
         state.HasVote,
-        GoTime.Of(state.StableSince.UtcDateTime))
+        GoTime.From(state.StableSince.UtcDateTime))
     {
         ReadReplica = state.Server.IsReadReplica,
     };
 
-    private static MemberStatus SerfStatusOf(string status) => status switch
+    private static MemberStatus GetSerfStatus(string status) => status switch
     {
         NodeStatus.Alive => MemberStatus.Alive,
         NodeStatus.Left => MemberStatus.Left,

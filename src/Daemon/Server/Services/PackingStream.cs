@@ -47,10 +47,10 @@ internal sealed class PackingStream : ForwardStream
         {
             // The reader has disposed the stream.
         }
-        catch (Exception fault)
+        catch (Exception ex)
         {
-            ServerLog.SnapshotSaveFailed(logger, fault);
-            failure = new IOException(Failed + FileErrorText.Of(fault), fault);
+            ServerLog.SnapshotSaveFailed(logger, ex);
+            failure = new IOException(Failed + FileErrorText.Describe(ex), ex);
         }
 
         await _pipe.Writer.CompleteAsync(failure);

@@ -40,7 +40,7 @@ internal sealed class PreparedQueryService(
             PreparedQueryMethods.ExecuteRemote,
             request => ExecuteRemoteAsync(request).MeasuredAsync(_executedForOthers, Stopwatch.GetTimestamp()));
 
-    private async ValueTask<RpcResult<string>> ApplyAsync(PreparedQueryRequest request, Authorizer rights, WriteAttempt attempt)
+    private async ValueTask<RpcResult<string>> ApplyAsync(PreparedQueryRequest request, Authorizer authorizer, WriteAttempt attempt)
     {
         PreparedQuery query = request.Query ?? new PreparedQuery();
         if (request.Op == PreparedQueryRequest.Create)
@@ -49,35 +49,35 @@ internal sealed class PreparedQueryService(
             query = query with { Id = NewId() };
         }
 
-        if (!PreparedQueryAuthorization.MayWrite(rights, query)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+        if (!PreparedQueryAuthorization.MayWrite(authorizer, query)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
         if (request.Op != PreparedQueryRequest.Create)
         {
             if (CheckExists(query.Id, out PreparedQuery? stored) is { } missing) return RpcResult<string>.Fail(missing);
-            if (!PreparedQueryAuthorization.MayWrite(rights, stored!)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+            if (!PreparedQueryAuthorization.MayWrite(authorizer, stored!)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
         }
 
         if (request.Op is not (PreparedQueryRequest.Create or PreparedQueryRequest.Update or PreparedQueryRequest.Delete))
             return RpcResult<string>.Fail($"Unknown prepared query operation: {request.Op}");
-        if (request.Op != PreparedQueryRequest.Delete && PreparedQueryRules.Check(query) is { } fault)
-            return RpcResult<string>.Fail("Invalid prepared query: " + fault);
+        if (request.Op != PreparedQueryRequest.Delete && PreparedQueryRules.Check(query) is { } problem)
+            return RpcResult<string>.Fail("Invalid prepared query: " + problem);
         // An unnamed query needs no permission.
-        attempt = attempt with { IsUnprivileged = !rights.MayWrite(AccessResource.Query, query.Name) };
+        attempt = attempt with { IsUnprivileged = !authorizer.MayWrite(AccessResource.Query, query.Name) };
         ProposalResult result = await commands.ProposeAsync(request with { Query = query }, attempt.Returning(query.Id));
-        return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok(query.Id);
+        return ProposalError.Describe(result) is { } error ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok(query.Id);
     }
 
     private ValueTask<RpcResult<PreparedQuery?>> GetAsync(PreparedQuerySpecificRequest request, ResolvedToken caller) => queries.RunAsync(
         request,
-        (Id: request.QueryId, Rights: caller.Authorizer),
-        static (ClusterState state, (string Id, Authorizer Rights) a, WatchSet? watches) =>
+        (Id: request.QueryId, Authorizer: caller.Authorizer),
+        static (ClusterState state, (string Id, Authorizer Authorizer) a, WatchSet? watches) =>
         {
-            if (UuidText.Check(a.Id) is { } fault) return QueryOutcome<PreparedQuery?>.Fail(LookupPrefix + fault);
+            if (UuidText.Check(a.Id) is { } error) return QueryOutcome<PreparedQuery?>.Fail(LookupPrefix + error);
             QueryResult<PreparedQuery?> found = state.PreparedQuery(a.Id, watches);
             if (found.Value is not { } query) return QueryOutcome<PreparedQuery?>.Fail(PreparedQueryMethods.NotFound);
             // Any caller that knows the ID of an unnamed query may read it.
-            return PreparedQueryAuthorization.IsNamed(query) && !PreparedQueryAuthorization.MayRead(a.Rights, query)
+            return PreparedQueryAuthorization.IsNamed(query) && !PreparedQueryAuthorization.MayRead(a.Authorizer, query)
                 ? QueryOutcome<PreparedQuery?>.Fail(AccessErrors.PermissionDenied)
-                : new QueryOutcome<PreparedQuery?>(found.Index, PreparedQueryAuthorization.Redact(a.Rights, query));
+                : new QueryOutcome<PreparedQuery?>(found.Index, PreparedQueryAuthorization.Redact(a.Authorizer, query));
         });
 
     private ValueTask<RpcResult<IReadOnlyList<PreparedQuery>>> ListAsync(DcSpecificRequest request) => queries.RunAsync(
@@ -89,15 +89,15 @@ internal sealed class PreparedQueryService(
             return new QueryOutcome<IReadOnlyList<PreparedQuery>>(found.Index, Unset.IfEmpty(found.Value));
         });
 
-    private ValueTask<RpcResult<PreparedQuery>> ExplainAsync(PreparedQueryExecuteRequest request, Authorizer rights)
+    private ValueTask<RpcResult<PreparedQuery>> ExplainAsync(PreparedQueryExecuteRequest request, Authorizer authorizer)
     {
         request.MinQueryIndex = 0;
-        return queries.RunAsync(request, (Request: request, Rights: rights), static (state, a, _) =>
+        return queries.RunAsync(request, (Request: request, Authorizer: authorizer), static (state, a, _) =>
         {
             QueryOutcome<PreparedQuery> resolved = Resolve(state, a.Request);
             if (resolved.Error is not null) return resolved;
-            return PreparedQueryAuthorization.MayRead(a.Rights, resolved.Value)
-                ? resolved with { Value = PreparedQueryAuthorization.Redact(a.Rights, resolved.Value) }
+            return PreparedQueryAuthorization.MayRead(a.Authorizer, resolved.Value)
+                ? resolved with { Value = PreparedQueryAuthorization.Redact(a.Authorizer, resolved.Value) }
                 : QueryOutcome<PreparedQuery>.Fail(AccessErrors.PermissionDenied);
         });
     }
@@ -106,14 +106,14 @@ internal sealed class PreparedQueryService(
     {
         request.MinQueryIndex = 0;
         RpcResult<(PreparedQuery Query, IReadOnlyList<CheckServiceNode> Found)> here = await queries.RunAsync(
-            request, request, static (state, asked, _) => Find(state, asked));
+            request, request, static (state, requested, _) => Find(state, requested));
         if (here.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, here.Meta);
         (PreparedQuery query, IReadOnlyList<CheckServiceNode> instances) = here.Value;
-        ResolvedToken rights = await RightsOfAsync(query, request);
-        if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
+        ResolvedToken caller = await ResolveQueryTokenAsync(query, request);
+        if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
         ClusterState state = server.Store.Current;
         (IReadOnlyList<CheckServiceNode> nearest, int[] ends) =
-            InstanceRanking.Create(Shown(instances, rights), Source(state, query, request), server.Datacenter, state);
+            InstanceRanking.Create(Shown(instances, caller), Source(state, query, request), server.Datacenter, state);
         // A limit selects from the shuffled instances, so only a complete list can be left to the caller.
         PreparedQueryExecuteResponse found = request.CallerShuffles && nearest.Count > 0 && !Exceeds(nearest, request.Limit)
             ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends }
@@ -125,21 +125,21 @@ internal sealed class PreparedQueryService(
     private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteRemoteAsync(PreparedQueryExecuteRemoteRequest request)
     {
         request.MinQueryIndex = 0;
-        RpcResult<IReadOnlyList<CheckServiceNode>> found = await queries.RunAsync(request, request, static (state, asked, _) =>
-            new QueryOutcome<IReadOnlyList<CheckServiceNode>>(1, ServiceQueryRun.Find(state, asked.Query.Service, asked.Connect)));
+        RpcResult<IReadOnlyList<CheckServiceNode>> found = await queries.RunAsync(request, request, static (state, query, _) =>
+            new QueryOutcome<IReadOnlyList<CheckServiceNode>>(1, ServiceQueryRun.Find(state, query.Query.Service, query.Connect)));
         if (found.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, found.Meta);
-        ResolvedToken rights = await RightsOfAsync(request.Query, request);
-        if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
-        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, rights), []), request.Limit);
+        ResolvedToken caller = await ResolveQueryTokenAsync(request.Query, request);
+        if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
+        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, caller), []), request.Limit);
         return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
     }
 
     /// <summary>Resolves the token used to filter the results. The query's own token takes precedence over the caller's.</summary>
-    private ValueTask<ResolvedToken> RightsOfAsync(PreparedQuery query, QueryRequest request) =>
+    private ValueTask<ResolvedToken> ResolveQueryTokenAsync(PreparedQuery query, QueryRequest request) =>
         server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
 
-    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, ResolvedToken rights) =>
-        rights.Authorizer.ReadsCatalog ? found : new ReplyFilter(rights.Authorizer, logger).Instances(found);
+    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, ResolvedToken caller) =>
+        caller.Authorizer.ReadsCatalog ? found : new ReplyFilter(caller.Authorizer, logger).Instances(found);
 
     private static QueryOutcome<PreparedQuery> Resolve(ClusterState state, PreparedQueryExecuteRequest request)
     {
@@ -178,14 +178,14 @@ internal sealed class PreparedQueryService(
         if (node == PreparedQueryExecuteRequest.NearAgent) node = request.Agent.Node;
         if (node != PreparedQueryExecuteRequest.NearIp) return source with { Node = node };
         if (source.Ip.Length == 0) PreparedQueryLog.SourceIpMissing(logger);
-        Node? asking = source.Ip.Length == 0 ? null : state.Nodes(null).Value.FirstOrDefault(each => each.Address == source.Ip);
-        return source with { Node = asking?.Name ?? "" };
+        Node? requester = source.Ip.Length == 0 ? null : state.Nodes(null).Value.FirstOrDefault(each => each.Address == source.Ip);
+        return source with { Node = requester?.Name ?? "" };
     }
 
     private string? CheckExists(string id, out PreparedQuery? stored)
     {
         stored = null;
-        if (UuidText.Check(id) is { } fault) return "Prepared Query lookup failed: " + LookupPrefix + fault;
+        if (UuidText.Check(id) is { } error) return "Prepared Query lookup failed: " + LookupPrefix + error;
         stored = server.Store.Current.PreparedQuery(id, null).Value;
         return stored is null ? $"Cannot modify non-existent prepared query: '{id}'" : null;
     }

@@ -13,17 +13,17 @@ internal static class RegistrationRules
     public static string? CheckNode(string name, string id)
     {
         if (name.Length == 0) return "Must provide node";
-        return id.Length == 0 || UuidText.CheckStrict(id) is not { } fault ? null : "Bad node ID: " + fault;
+        return id.Length == 0 || UuidText.CheckStrict(id) is not { } error ? null : "Bad node ID: " + error;
     }
 
     /// <summary>Validates a service, and defaults its ID to its name.</summary>
     /// <returns>An error message, or null if the service is valid.</returns>
     public static string? Prepare(ref NodeService service)
     {
-        if (ServiceKindRules.Check(service) is { } fault) return fault;
+        if (ServiceKindRules.Check(service) is { } error) return error;
         if (service.Id.Length > 0 && service.Service.Length == 0) return "Must provide service name with ID";
         if (service.Id.Length == 0) service = service with { Id = service.Service };
-        return ServiceAddress.Fault(service.Address);
+        return ServiceAddress.Validate(service.Address);
     }
 
     /// <summary>Fills in a check's node, ID and type if they are empty.</summary>
@@ -32,11 +32,11 @@ internal static class RegistrationRules
     {
         Node = check.Node.Length == 0 ? node : check.Node,
         CheckId = check.CheckId.Length == 0 ? check.Name : check.CheckId,
-        Type = check.Type.Length == 0 ? TypeOf(check.Definition) : check.Type,
+        Type = check.Type.Length == 0 ? GetType(check.Definition) : check.Type,
     };
 
     /// <summary>Returns the first check type that matches the definition, or an empty string if none does.</summary>
-    private static string TypeOf(HealthCheckDefinition definition)
+    private static string GetType(HealthCheckDefinition definition)
     {
         bool periodic = definition.IntervalNs > 0;
         bool script = definition.ScriptArgs is { Count: > 0 };

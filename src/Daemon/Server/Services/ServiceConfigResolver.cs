@@ -25,7 +25,7 @@ internal static class ServiceConfigResolver
         var found = state.ResolvedServiceConfig(CreateQuery(request, format), watches);
         return found.Value.Settings is { } settings
             ? new QueryOutcome<ServiceConfigResponse>(found.Index, CreateResponse(settings, format), NotFound: !found.Value.HasEntries)
-            : QueryOutcome<ServiceConfigResponse>.Fail(found.Value.Fault!);
+            : QueryOutcome<ServiceConfigResponse>.Fail(found.Value.Error!);
     }
 
     private static ServiceSettingsQuery CreateQuery(ServiceConfigRequest request, Format format)

@@ -13,7 +13,7 @@ internal sealed class ServiceQueryCounters(IMetrics metrics, string area)
     private readonly Kind _service = new(metrics, area + ".service");
     private readonly Kind _connect = new(metrics, area + ".connect");
 
-    public void Asked(ServiceSpecificRequest request)
+    public void Record(ServiceSpecificRequest request)
     {
         // A query by address has no service name.
         if (request.ServiceName.Length == 0) return;

@@ -13,14 +13,14 @@ internal static class ServiceQueryRun
         IReadOnlyList<CheckServiceNode> found = connect || query.Connect
             ? state.CheckConnectServiceNodes(query.Service, null).Value
             : state.CheckServiceNodes(query.Service, null).Value;
-        List<CheckServiceNode>? kept = null;
+        List<CheckServiceNode>? filtered = null;
         for (int i = 0; i < found.Count; i++)
         {
-            if (IsWanted(found[i], query)) kept?.Add(found[i]);
-            else kept ??= [.. found.Take(i)];
+            if (IsWanted(found[i], query)) filtered?.Add(found[i]);
+            else filtered ??= [.. found.Take(i)];
         }
 
-        return kept ?? found;
+        return filtered ?? found;
     }
 
     private static bool IsWanted(CheckServiceNode instance, ServiceQuery query) =>

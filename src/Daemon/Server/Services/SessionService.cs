@@ -40,7 +40,7 @@ internal sealed class SessionService(
     private async ValueTask<RpcResult<string>> ApplyAsync(SessionRequest request, ResolvedToken caller)
     {
         long start = Stopwatch.GetTimestamp();
-        if (Check(request) is { } fault) return RpcResult<string>.Fail(fault);
+        if (Check(request) is { } problem) return RpcResult<string>.Fail(problem);
         string? node = FindNode(request);
         if (node is null)
         {
@@ -54,7 +54,7 @@ internal sealed class SessionService(
         if (create) request = request with { Session = Complete(request.Session) };
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
-        if (ProposalError.Of(result) is { } error) return RpcResult<string>.Fail(ApplyPrefix + error);
+        if (ProposalError.Describe(result) is { } error) return RpcResult<string>.Fail(ApplyPrefix + error);
         if (!create)
         {
             timers.Clear(request.Session.Id);
@@ -84,12 +84,12 @@ internal sealed class SessionService(
     private ValueTask<RpcResult<Session?>> RenewAsync(SessionSpecificRequest request, ResolvedToken caller) =>
         new(Renew(request, caller.Authorizer));
 
-    private RpcResult<Session?> Renew(SessionSpecificRequest request, Authorizer rights)
+    private RpcResult<Session?> Renew(SessionSpecificRequest request, Authorizer authorizer)
     {
         long start = Stopwatch.GetTimestamp();
         QueryOutcome<Session?> found = Get(server.Store.Current, request, null);
         if (found.Error is not null) return RpcResult<Session?>.Fail(found.Error);
-        if (found.Value is not null && !rights.MayWrite(AccessResource.Session, found.Value.Node))
+        if (found.Value is not null && !authorizer.MayWrite(AccessResource.Session, found.Value.Node))
             return RpcResult<Session?>.Fail(AccessErrors.PermissionDenied);
         if (found.Value is not null) timers.Reset(found.Value);
         _renewed.RecordSince(start);
@@ -103,7 +103,7 @@ internal sealed class SessionService(
 
     /// <summary>Completes the destruction of an unknown session, unless its idempotency key belongs to a different request.</summary>
     private RpcResult<string> SkipDestroy(SessionRequest request) =>
-        commands.FindResult(request) is { } first && ProposalError.Of(first) is { } error
+        commands.FindResult(request) is { } first && ProposalError.Describe(first) is { } error
             ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok("");
 
     private static QueryOutcome<IReadOnlyList<Session>> Found(QueryResult<IReadOnlyList<Session>> found) =>
@@ -111,7 +111,7 @@ internal sealed class SessionService(
 
     private static QueryOutcome<Session?> Get(ClusterState state, SessionSpecificRequest request, WatchSet? watches)
     {
-        if (UuidText.Check(request.SessionId) is { } fault) return QueryOutcome<Session?>.Fail(LookupPrefix + fault);
+        if (UuidText.Check(request.SessionId) is { } error) return QueryOutcome<Session?>.Fail(LookupPrefix + error);
         QueryResult<Session?> found = state.Session(request.SessionId, watches);
         return new QueryOutcome<Session?>(found.Index, found.Value, NotFound: found.Value is null);
     }
@@ -122,7 +122,7 @@ internal sealed class SessionService(
         if (request.Op == SessionRequest.Destroy)
         {
             if (session.Id.Length == 0) return "Must provide ID";
-            return UuidText.Check(session.Id) is { } fault ? ApplyPrefix + LookupPrefix + fault : null;
+            return UuidText.Check(session.Id) is { } error ? ApplyPrefix + LookupPrefix + error : null;
         }
 
         if (request.Op != SessionRequest.Create) return null;

@@ -16,7 +16,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// </summary>
 /// <param name="snapshots">Raft's snapshot store.</param>
 /// <param name="temporaryDirectory">An existing directory with enough space for the state of a snapshot being restored.</param>
-/// <param name="retakeLeadership">
+/// <param name="reestablishLeadership">
 /// Re-establishes leadership, so that the timers match the restored state. Returns an error message or null.
 /// </param>
 /// <param name="adopt">Rewrites the state of another cluster's snapshot to belong to this cluster. Null if no rewrite is needed.</param>
@@ -27,7 +27,7 @@ internal sealed class SnapshotService(
     StateLevelGate levels,
     ISnapshotStore snapshots,
     string temporaryDirectory,
-    Func<CancellationToken, ValueTask<string?>> retakeLeadership,
+    Func<CancellationToken, ValueTask<string?>> reestablishLeadership,
     ILogger logger,
     Func<Stream, Stream>? adopt = null,
     ServerReadiness? readiness = null) : ISnapshots, IDisposable
@@ -45,8 +45,8 @@ internal sealed class SnapshotService(
             return RpcResult<Stream>.Fail(unconfirmed);
         (SnapshotMeta? snapshot, string? error) = await server.Consensus.SnapshotAsync(request.Cancellation);
         if (snapshot is null) return RpcResult<Stream>.Fail(SaveFailed + error);
-        (PackingStream? archive, string? fault) = await PackAsync(snapshot);
-        return archive is null ? RpcResult<Stream>.Fail(fault!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));
+        (PackingStream? archive, string? problem) = await PackAsync(snapshot);
+        return archive is null ? RpcResult<Stream>.Fail(problem!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));
     }
 
     public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive)
@@ -61,10 +61,10 @@ internal sealed class SnapshotService(
         {
             return RpcResult<IReadOnlyList<string>>.Fail(damage.Message);
         }
-        catch (SnapshotFileException fault)
+        catch (SnapshotFileException ex)
         {
-            ServerLog.SnapshotRestoreFailed(logger, fault);
-            return RpcResult<IReadOnlyList<string>>.Fail(fault.Message);
+            ServerLog.SnapshotRestoreFailed(logger, ex);
+            return RpcResult<IReadOnlyList<string>>.Fail(ex.Message);
         }
 
         using (read)
@@ -85,7 +85,7 @@ internal sealed class SnapshotService(
     public void Dispose() => _restoring.Dispose();
 
     /// <summary>Opens a snapshot as an archive stream, or returns an error.</summary>
-    private async Task<(PackingStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot)
+    private async Task<(PackingStream? Archive, string? Error)> PackAsync(SnapshotMeta snapshot)
     {
         string step = "failed to open snapshot: ";
         Stream? state = null;
@@ -98,11 +98,11 @@ internal sealed class SnapshotService(
             await _reads.RunAsync(() => trial.CopyTo(Stream.Null));
             return (new PackingStream(snapshot, state, logger), null);
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             if (state is not null) await state.DisposeAsync();
-            ServerLog.SnapshotSaveFailed(logger, fault);
-            return (null, step + FileErrorText.Of(fault));
+            ServerLog.SnapshotSaveFailed(logger, ex);
+            return (null, step + FileErrorText.Describe(ex));
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class SnapshotService(
             _readiness.IsRestoring = false;
         }
 
-        if (await retakeLeadership(cancellation) is { } failure) return RpcResult<IReadOnlyList<string>>.Fail(failure);
+        if (await reestablishLeadership(cancellation) is { } failure) return RpcResult<IReadOnlyList<string>>.Fail(failure);
         return RpcResult<IReadOnlyList<string>>.Ok(
             levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
 
@@ -156,7 +156,7 @@ internal sealed class SnapshotService(
         catch (Exception ex) when (ex is IOException or InvalidDataException)
         {
             ServerLog.SnapshotRestoreFailed(logger, ex);
-            return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {FileErrorText.Of(ex)}");
+            return RpcResult<int>.Fail($"{RestoreFailed}failed to restore snapshot: {FileErrorText.Describe(ex)}");
         }
 
         // Converting the state to a lower level would also rewrite the content that older servers stored, so all of it needs the level.

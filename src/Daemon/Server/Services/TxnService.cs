@@ -32,18 +32,18 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     {
         long start = Stopwatch.GetTimestamp();
         ProposalResult? first = null;
-        if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } faults)
+        if (Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) is { } errors)
         {
             // A lock delay that began after the first attempt does not change the result of a retry.
-            if (!faults.Errors!.Any(static each => RpcErrors.IsPermissionDenied(each.What))) first = commands.FindResult(request);
-            if (first is null) return RpcResult<TxnResponse>.Ok(faults);
+            if (!errors.Errors!.Any(static each => RpcErrors.IsPermissionDenied(each.What))) first = commands.FindResult(request);
+            if (first is null) return RpcResult<TxnResponse>.Ok(errors);
         }
 
         // Reads need no permission, so a transaction without writes must not reach the log.
         ProposalResult result = first
             ?? await (ops.Any(IsWrite) ? commands.ProposeAsync(request with { Ops = ops }) : ReadConsistentAsync(ops));
         _applied.RecordSince(start);
-        if (ProposalError.Of(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
+        if (ProposalError.Describe(result) is { } error) return RpcResult<TxnResponse>.Fail(ApplyPrefix + error);
         if (result.Value is not TxnResponse response)
             throw new InvalidOperationException($"a transaction was applied with the result {result.Value ?? "null"}");
         if (response.Errors is null && ops.Any(WritesTransparentProxy)) await virtualIps.EnableOrWarnAsync();
@@ -57,16 +57,17 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     {
         long start = Stopwatch.GetTimestamp();
         request.MinQueryIndex = 0;
-        TxnResponse? faults = Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) ?? ReadOnlyFaults(request.Ops);
+        TxnResponse? errors = Prepare(request.Ops, caller, out IReadOnlyList<TxnOp> ops) ?? FindReadOnlyErrors(request.Ops);
         return queries.RunAsync(
             request,
-            (Ops: ops, Faults: faults, Rights: caller.Authorizer),
-            static (state, a, _) => new QueryOutcome<TxnResponse>(1, a.Faults ?? TxnAuthorization.Shown(a.Rights, state.ReadTxn(a.Ops))))
+            (Ops: ops, Errors: errors, Authorizer: caller.Authorizer),
+            static (state, a, _) => new QueryOutcome<TxnResponse>(
+                1, a.Errors ?? TxnAuthorization.Shown(a.Authorizer, state.ReadTxn(a.Ops))))
             .MeasuredAsync(_read, start);
     }
 
     /// <summary>Returns errors for the write operations in a read-only transaction, or null if all operations are reads.</summary>
-    private static TxnResponse? ReadOnlyFaults(IReadOnlyList<TxnOp> ops)
+    private static TxnResponse? FindReadOnlyErrors(IReadOnlyList<TxnOp> ops)
     {
         List<TxnError>? errors = null;
         for (int i = 0; i < ops.Count; i++)
@@ -102,15 +103,17 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
     /// <returns>The errors found before any operation runs, or null if there are none.</returns>
     private TxnResponse? Prepare(IReadOnlyList<TxnOp> ops, ResolvedToken caller, out IReadOnlyList<TxnOp> prepared)
     {
-        var rights = new TxnAuthorization(caller.Authorizer, server.Store.Current, ops);
+        var authorization = new TxnAuthorization(caller.Authorizer, server.Store.Current, ops);
         List<TxnError>? errors = null;
         var all = new TxnOp[ops.Count];
         for (int i = 0; i < all.Length; i++)
         {
             all[i] = ops[i];
             string? error = Prepare(ref all[i]);
-            if (error is null && !rights.Allows(all[i]))
-                error = server.Config.ApiVersion.ExplainsDenialsInBody ? rights.Explain(all[i], caller) : AccessErrors.PermissionDenied;
+            if (error is null && !authorization.Allows(all[i]))
+                error = server.Config.ApiVersion.ExplainsDenialsInBody
+                    ? authorization.Explain(all[i], caller)
+                    : AccessErrors.PermissionDenied;
             if (error is not null) (errors ??= []).Add(new TxnError(i, error));
         }
 
@@ -133,7 +136,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         if (op.Service is { Verb: not KvsOp.Get } service)
         {
             NodeService completed = service.Service;
-            if (RegistrationRules.Prepare(ref completed) is { } fault) return fault;
+            if (RegistrationRules.Prepare(ref completed) is { } error) return error;
             op = op with { Service = service with { Service = completed } };
         }
 
@@ -145,7 +148,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
 
     private string? Check(TxnKvOp kv)
     {
-        if (KvsService.Check(server.Store, kv.Verb, kv.DirEnt) is { } fault) return fault;
+        if (KvsService.Check(server.Store, kv.Verb, kv.DirEnt) is { } error) return error;
         if (!KvsService.IsDelayed(server.Store, kv.Verb, kv.DirEnt)) return null;
         return $"failed to lock key {GoText.Quote(Encoding.UTF8.GetString(kv.DirEnt.Key))} due to lock delay";
     }

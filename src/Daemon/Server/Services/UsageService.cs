@@ -56,7 +56,7 @@ internal sealed partial class UsageService(IServerContext server, BlockingQuery 
 
     /// <param name="serviceId">Empty for the node's own checks.</param>
     private static string WorstStatus(NodeInfo node, string serviceId) =>
-        CheckCounts.Of(node.Checks.Where(check => check.ServiceId == serviceId)) switch
+        CheckCounts.Create(node.Checks.Where(check => check.ServiceId == serviceId)) switch
         {
             { Critical: > 0 } => CheckStatus.Critical,
             { Warning: > 0 } => CheckStatus.Warning,

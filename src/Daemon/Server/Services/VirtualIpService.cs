@@ -19,7 +19,7 @@ internal sealed class VirtualIpService(BlockingQuery queries, CommandProposer co
         request.MinQueryIndex = 0;
         return queries.RunAsync(request, request.ServiceName, static (state, service, _) =>
         {
-            QueryResult<ServiceAddresses?> found = state.VirtualIpsOf(service, watches: null);
+            QueryResult<ServiceAddresses?> found = state.GetVirtualIps(service, watches: null);
             return new QueryOutcome<string>(found.Index, found.Value?.Automatic ?? "");
         });
     }
@@ -29,7 +29,7 @@ internal sealed class VirtualIpService(BlockingQuery queries, CommandProposer co
         if (await virtualIps.EnableAsync() is { } disabled) return RpcResult<ManualVirtualIpsResult>.Fail(disabled);
         var command = new ServiceVirtualIp { Service = PeeredServiceName.Local(request.Service), ManualIps = request.ManualVips };
         ProposalResult result = await commands.ProposeAsync(command);
-        return ProposalError.Of(result) is { } error
+        return ProposalError.Describe(result) is { } error
             ? RpcResult<ManualVirtualIpsResult>.Fail(error)
             : RpcResult<ManualVirtualIpsResult>.Ok((ManualVirtualIpsResult)result.Value!);
     }

@@ -29,7 +29,7 @@ internal sealed partial class VirtualIpSwitch(IServerContext server, CommandProp
         {
             if (server.Store.Current.HasVirtualIps) return null;
             var request = new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = new SystemMetadataEntry(key, "true") };
-            if (ProposalError.Of(await commands.ProposeAsync(request)) is { } error) return error;
+            if (ProposalError.Describe(await commands.ProposeAsync(request)) is { } error) return error;
         }
 
         return null;

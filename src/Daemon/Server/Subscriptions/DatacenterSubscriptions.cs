@@ -30,23 +30,23 @@ internal sealed class DatacenterSubscriptions : IDisposable
 
     /// <summary>Relays a subscription until it ends.</summary>
     /// <param name="frame">The original request frame.</param>
-    /// <param name="gone">Cancelled when the subscriber disconnects.</param>
-    public async ValueTask<GrpcStatus> PassAsync(string datacenter, byte[] frame, Http2Stream output, CancellationToken gone)
+    /// <param name="aborted">Cancelled when the subscriber disconnects.</param>
+    public async ValueTask<GrpcStatus> PassAsync(string datacenter, byte[] frame, Http2Stream output, CancellationToken aborted)
     {
         if (_routes.Next(datacenter).Error is { } unreachable) return new GrpcStatus(GrpcCode.Unavailable, unreachable);
         try
         {
             using HttpRequestMessage request = SubscriptionCall.Request(datacenter, frame);
             request.Options.Set(s_datacenter, datacenter);
-            using HttpResponseMessage response = await _client.SendAsync(request, gone);
-            await CopyAsync(await response.Content.ReadAsStreamAsync(gone), output, gone);
-            return SubscriptionCall.StatusOf(response);
+            using HttpResponseMessage response = await _client.SendAsync(request, aborted);
+            await CopyAsync(await response.Content.ReadAsStreamAsync(aborted), output, aborted);
+            return SubscriptionCall.GetStatus(response);
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
             return new GrpcStatus(GrpcCode.Unavailable, exception.GetBaseException().Message);
         }
-        catch (OperationCanceledException) when (gone.IsCancellationRequested)
+        catch (OperationCanceledException) when (aborted.IsCancellationRequested)
         {
             return new GrpcStatus(GrpcCode.Canceled, "the subscriber disconnected");
         }
@@ -54,14 +54,14 @@ internal sealed class DatacenterSubscriptions : IDisposable
 
     public void Dispose() => _client.Dispose();
 
-    private static async ValueTask CopyAsync(Stream events, Http2Stream output, CancellationToken gone)
+    private static async ValueTask CopyAsync(Stream events, Http2Stream output, CancellationToken aborted)
     {
         while (true)
         {
             // Wait with a zero-byte read, so that an idle subscription holds no buffer.
-            int read = await events.ReadAsync(Memory<byte>.Empty, gone);
+            int read = await events.ReadAsync(Memory<byte>.Empty, aborted);
             using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(ReadBytes);
-            read += await events.ReadAsync(buffer.Memory, gone);
+            read += await events.ReadAsync(buffer.Memory, aborted);
             if (read == 0 || !await output.WriteAsync(buffer.Memory[..read])) return;
         }
     }
@@ -76,7 +76,7 @@ internal sealed class DatacenterSubscriptions : IDisposable
             if (choice.Server is not { } server) throw new HttpRequestException(choice.Error);
             DialResult dialed = await _dialer.DialAsync(server.EndPoint, datacenter, ProtocolMode.Grpc, cancellation);
             if (dialed.Connection is { } connection)
-                return new ServerStream(connection, onRefused: () => _routes.NotifyFailed(server), onClosed: static () => { });
+                return new ServerStream(connection, onRejected: () => _routes.NotifyFailed(server), onClosed: static () => { });
             _routes.NotifyFailed(server);
             if (tried >= choice.Servers) throw new HttpRequestException(dialed.Error);
         }

@@ -13,9 +13,9 @@ internal static class EventAuthorization
 {
     /// <param name="messages">One or more gRPC frames.</param>
     /// <returns>The remaining frames, or the same array if nothing was filtered.</returns>
-    public static byte[] Shown(Authorizer rights, byte[] messages)
+    public static byte[] Shown(Authorizer authorizer, byte[] messages)
     {
-        if (rights.ReadsCatalog) return messages;
+        if (authorizer.ReadsCatalog) return messages;
         var shown = new List<byte>(messages.Length);
         var writer = new ProtobufWriter();
         ReadOnlySpan<byte> rest = messages;
@@ -24,28 +24,28 @@ internal static class EventAuthorization
             int length = GrpcFrame.HeaderBytes + BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
             ReadOnlySpan<byte> frame = rest[..length];
             rest = rest[length..];
-            SubscriptionEvent told = EventCodec.Read(frame[GrpcFrame.HeaderBytes..])
+            SubscriptionEvent update = EventCodec.Read(frame[GrpcFrame.HeaderBytes..])
                 ?? throw new InvalidOperationException("an event that this server wrote cannot be read");
-            SubscriptionEvent? left = Shown(rights, told);
-            if (ReferenceEquals(left, told)) shown.AddRange(frame);
+            SubscriptionEvent? left = Shown(authorizer, update);
+            if (ReferenceEquals(left, update)) shown.AddRange(frame);
             else if (left is not null) shown.AddRange(GrpcFrame.Encode(writer, left, EventCodec.Write));
         }
 
         return shown.Count == messages.Length ? messages : [.. shown];
     }
 
-    private static SubscriptionEvent? Shown(Authorizer rights, SubscriptionEvent told)
+    private static SubscriptionEvent? Shown(Authorizer authorizer, SubscriptionEvent update)
     {
-        if (told.Instance is { } instance)
+        if (update.Instance is { } instance)
         {
-            bool isShown = rights.MayRead(AccessResource.Node, instance.Node.Name)
-                && rights.MayRead(AccessResource.Service, instance.Service.Service);
-            return isShown ? told : null;
+            bool isShown = authorizer.MayRead(AccessResource.Node, instance.Node.Name)
+                && authorizer.MayRead(AccessResource.Service, instance.Service.Service);
+            return isShown ? update : null;
         }
 
-        if (told.Kind != EventKind.Batch) return told;
-        SubscriptionEvent[] left = [.. told.Events.Where(each => Shown(rights, each) is not null)];
-        if (left.Length == told.Events.Count) return told;
-        return left.Length == 0 ? null : SubscriptionEvent.Batch(told.Index, left);
+        if (update.Kind != EventKind.Batch) return update;
+        SubscriptionEvent[] left = [.. update.Events.Where(each => Shown(authorizer, each) is not null)];
+        if (left.Length == update.Events.Count) return update;
+        return left.Length == 0 ? null : SubscriptionEvent.Batch(update.Index, left);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class EventSubscription(ServiceEvents service) : IValueTaskSourc
     public ulong Next { get; set; }
 
     /// <summary>The index in the list of parked subscriptions, or -1 if not parked.</summary>
-    public int Place { get; set; } = -1;
+    public int ParkedIndex { get; set; } = -1;
 
     public bool IsEnded { get; set; }
 

@@ -19,22 +19,22 @@ internal static class InstanceChanges
             if (HasChanged(before[start], now[start])) events.Add(SubscriptionEvent.Register(index, now[start]));
         if (start == before.Count && start == now.Count) return events;
         var left = new Dictionary<(string Node, string Service), CheckServiceNode>();
-        for (int i = start; i < before.Count; i++) left.Add(KeyOf(before[i]), before[i]);
+        for (int i = start; i < before.Count; i++) left.Add(GetKey(before[i]), before[i]);
         var registered = new List<SubscriptionEvent>();
         for (int i = start; i < now.Count; i++)
         {
-            if (!left.Remove(KeyOf(now[i]), out CheckServiceNode? earlier) || HasChanged(earlier, now[i]))
+            if (!left.Remove(GetKey(now[i]), out CheckServiceNode? earlier) || HasChanged(earlier, now[i]))
                 registered.Add(SubscriptionEvent.Register(index, now[i]));
         }
 
-        events.InsertRange(0, left.Values.Select(gone => SubscriptionEvent.Deregister(index, gone.Node.Name, gone.Service)));
+        events.InsertRange(0, left.Values.Select(departed => SubscriptionEvent.Deregister(index, departed.Node.Name, departed.Service)));
         events.AddRange(registered);
         return events;
     }
 
-    private static (string Node, string Service) KeyOf(CheckServiceNode instance) => (instance.Node.Name, instance.Service.Id);
+    private static (string Node, string Service) GetKey(CheckServiceNode instance) => (instance.Node.Name, instance.Service.Id);
 
-    private static bool IsSameInstance(CheckServiceNode left, CheckServiceNode right) => KeyOf(left) == KeyOf(right);
+    private static bool IsSameInstance(CheckServiceNode left, CheckServiceNode right) => GetKey(left) == GetKey(right);
 
     private static bool HasChanged(CheckServiceNode before, CheckServiceNode now) => !before.HasSameRows(now);
 }

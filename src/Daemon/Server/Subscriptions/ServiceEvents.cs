@@ -102,7 +102,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         {
             if (subscription.IsEnded) return new ValueTask<bool>(false);
             if (subscription.Snapshot is not null || subscription.Next != _recent.End) return new ValueTask<bool>(true);
-            subscription.Place = _asleep.Count;
+            subscription.ParkedIndex = _asleep.Count;
             _asleep.Add(subscription);
             if (_asleep.Count == _subscribers.Count) _recent.RemoveThrough(_recent.End);
             return subscription.Sleep();
@@ -115,12 +115,12 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         lock (Gate)
         {
             subscription.IsEnded = true;
-            if (subscription.Place < 0) return;
+            if (subscription.ParkedIndex < 0) return;
             EventSubscription last = _asleep[^1];
-            _asleep[subscription.Place] = last;
-            last.Place = subscription.Place;
+            _asleep[subscription.ParkedIndex] = last;
+            last.ParkedIndex = subscription.ParkedIndex;
             _asleep.RemoveAt(_asleep.Count - 1);
-            subscription.Place = -1;
+            subscription.ParkedIndex = -1;
         }
 
         subscription.Wake(hasMore: false);
@@ -191,7 +191,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
 
             woken = [.. _asleep];
             _asleep.Clear();
-            foreach (EventSubscription subscription in woken) subscription.Place = -1;
+            foreach (EventSubscription subscription in woken) subscription.ParkedIndex = -1;
         }
 
         foreach (EventSubscription subscription in woken) subscription.Wake(hasMore);

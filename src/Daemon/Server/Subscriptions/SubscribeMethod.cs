@@ -33,14 +33,14 @@ internal sealed class SubscribeMethod(
         if (SubscribeRequest.Read(message.Span) is not { } request) return GrpcStatus.Undecodable;
         if (requests?.Admit(RequestClass.Read, Path) is { } exceeded) return GrpcErrors.ToStatus(exceeded);
         if (request.Datacenter.Length > 0 && request.Datacenter != datacenter)
-            return await others.PassAsync(request.Datacenter, await FrameForOthersAsync(request, stream.Body), stream, stream.Gone);
-        if (FaultOf(request) is { } refused) return refused;
-        if (await awaitState(stream.Gone) is { } unready) return new GrpcStatus(GrpcCode.Unavailable, unready);
+            return await others.PassAsync(request.Datacenter, await FrameForOthersAsync(request, stream.Body), stream, stream.Aborted);
+        if (FindError(request) is { } rejected) return rejected;
+        if (await awaitState(stream.Aborted) is { } unready) return new GrpcStatus(GrpcCode.Unavailable, unready);
         ResolvedToken caller = await tokens.ResolveAsync(request.Token);
         if (caller.Error is { } unresolved) return new GrpcStatus(GrpcCode.Unknown, unresolved);
         using EventSubscription subscription = _events.Subscribe(request.Topic, request.Key, request.Index);
         await using CancellationTokenRegistration end =
-            stream.Gone.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
+            stream.Aborted.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
         if (tokens.IsEnabled) await SendGuardedAsync(subscription, request.Token, caller, stream);
         else await SendAsync(subscription, request.Token, caller, stream);
         return Reset;
@@ -66,7 +66,7 @@ internal sealed class SubscribeMethod(
         (await tokens.ResolveAsync(request.Token)).Token is { Local: true }
             ? GrpcFrame.Encode(new ProtobufWriter(), request with { Token = "" }, SubscribeRequest.Write) : frame.ToArray();
 
-    private static GrpcStatus? FaultOf(SubscribeRequest request)
+    private static GrpcStatus? FindError(SubscribeRequest request)
     {
         if (request.PeerName.Length > 0) return new GrpcStatus(GrpcCode.InvalidArgument, "cluster peering is not supported");
         if (request.IsWildcard) return new GrpcStatus(GrpcCode.InvalidArgument, "subscriptions to all services are not supported");
@@ -83,11 +83,11 @@ internal sealed class SubscribeMethod(
     {
         do
         {
-            while (subscription.Take() is { } told)
+            while (subscription.Take() is { } reported)
             {
                 // The guard runs concurrently and does not detect token expiry, so the token is also checked before every delivery.
                 if (!await guard.IsUnchangedAsync(secret, caller)) return;
-                byte[] messages = EventAuthorization.Shown(caller.Authorizer, told);
+                byte[] messages = EventAuthorization.Shown(caller.Authorizer, reported);
                 if (messages.Length > 0 && !await output.WriteAsync(messages)) return;
             }
         }

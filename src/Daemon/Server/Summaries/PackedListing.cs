@@ -16,7 +16,7 @@ internal sealed class PackedListing<T>(ServiceListing<T> listing)
     private Packed? _last;
 
     /// <param name="dump">The pending service dump, already filtered by the caller's ACLs.</param>
-    public async ValueTask<RpcResult<PackedJson>> OfAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump)
+    public async ValueTask<RpcResult<PackedJson>> GetAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump)
     {
         RpcResult<IndexedNodesWithGateways> found = await dump;
         if (found.Error is { } error) return RpcResult<PackedJson>.Fail(error, found.Meta);

@@ -11,11 +11,11 @@ namespace Consul.Fast.Daemon.Server.Summaries;
 /// call. Inspecting each of ten thousand instances would cost several times as much as the rest of the response. Thread safe.
 /// </summary>
 /// <param name="sum">Returns one item per service, ordered by name.</param>
-/// <param name="nameOf">Returns an item's service name.</param>
+/// <param name="getName">Returns an item's service name.</param>
 /// <param name="write">Writes an item.</param>
 internal sealed class ServiceListing<T>(
     Func<IReadOnlyList<CheckServiceNode>, IReadOnlyList<GatewayService>, IEnumerable<T>> sum,
-    Func<T, string> nameOf,
+    Func<T, string> getName,
     Action<Utf8JsonWriter, T> write)
 {
     private volatile Listing? _last;
@@ -27,7 +27,7 @@ internal sealed class ServiceListing<T>(
     {
         Listing listing = _last = _last is { } last
             ? Update(last, instances, links)
-            : new Listing([.. instances.Select(RowOf)], links, LinesOf(sum(instances, links)));
+            : new Listing([.. instances.Select(GetRow)], links, GetLines(sum(instances, links)));
         output.WriteByte((byte)'[');
         for (int i = 0; i < listing.Lines.Count; i++)
         {
@@ -43,14 +43,14 @@ internal sealed class ServiceListing<T>(
         // Always recompute both ends of a gateway link, because their summaries depend on each other.
         HashSet<string> changed = [.. last.Links.Concat(links).SelectMany(static link => new[] { link.Gateway, link.Service })];
         Row[] rows = Align(last.Rows, instances, changed);
-        HashSet<int> hashes = [.. changed.Select(HashOf)];
+        HashSet<int> hashes = [.. changed.Select(ComputeHash)];
         var concerned = new List<CheckServiceNode>();
         foreach (Row row in rows)
             if (hashes.Contains(row.Service) || hashes.Contains(row.Destination)) concerned.Add(row.Instance);
         // Keep only the changed services: other services that these instances contribute to were summed from partial data.
-        List<Line> fresh = LinesOf(sum(concerned, links).Where(item => changed.Contains(nameOf(item))));
-        List<Line> kept = last.Lines.FindAll(line => !hashes.Contains(line.Hash) || !changed.Contains(line.Name));
-        return new Listing(rows, links, Merge(kept, fresh));
+        List<Line> fresh = GetLines(sum(concerned, links).Where(item => changed.Contains(getName(item))));
+        List<Line> retained = last.Lines.FindAll(line => !hashes.Contains(line.Hash) || !changed.Contains(line.Name));
+        return new Listing(rows, links, Merge(retained, fresh));
     }
 
     /// <summary>
@@ -64,9 +64,9 @@ internal sealed class ServiceListing<T>(
         {
             CheckServiceNode instance = instances[i];
             while (old < before.Length && Precedes(before[old].Instance, instance)) Note(before[old++].Instance, changed);
-            bool isKept = old < before.Length && ReferenceEquals(before[old].Instance, instance);
-            rows[i] = isKept ? before[old++] : RowOf(instance);
-            if (!isKept) Note(instance, changed);
+            bool isRetained = old < before.Length && ReferenceEquals(before[old].Instance, instance);
+            rows[i] = isRetained ? before[old++] : GetRow(instance);
+            if (!isRetained) Note(instance, changed);
         }
 
         while (old < before.Length) Note(before[old++].Instance, changed);
@@ -84,18 +84,18 @@ internal sealed class ServiceListing<T>(
     private static void Note(CheckServiceNode instance, HashSet<string> changed)
     {
         changed.Add(instance.Service.Service);
-        changed.Add(DestinationOf(instance.Service));
+        changed.Add(GetDestination(instance.Service));
     }
 
-    private static Row RowOf(CheckServiceNode instance) =>
-        new(instance, HashOf(instance.Service.Service), HashOf(DestinationOf(instance.Service)));
+    private static Row GetRow(CheckServiceNode instance) =>
+        new(instance, ComputeHash(instance.Service.Service), ComputeHash(GetDestination(instance.Service)));
 
-    private static string DestinationOf(NodeService service) =>
+    private static string GetDestination(NodeService service) =>
         service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : service.Service;
 
-    private static int HashOf(string name) => name.GetHashCode(StringComparison.Ordinal);
+    private static int ComputeHash(string name) => name.GetHashCode(StringComparison.Ordinal);
 
-    private List<Line> LinesOf(IEnumerable<T> items)
+    private List<Line> GetLines(IEnumerable<T> items)
     {
         var lines = new List<Line>();
         var buffer = new ArrayBufferWriter<byte>();
@@ -104,7 +104,7 @@ internal sealed class ServiceListing<T>(
         {
             write(writer, item);
             writer.Flush();
-            lines.Add(new Line(nameOf(item), HashOf(nameOf(item)), buffer.WrittenSpan.ToArray()));
+            lines.Add(new Line(getName(item), ComputeHash(getName(item)), buffer.WrittenSpan.ToArray()));
             buffer.ResetWrittenCount();
             writer.Reset();
         }
@@ -112,10 +112,10 @@ internal sealed class ServiceListing<T>(
         return lines;
     }
 
-    private static List<Line> Merge(List<Line> kept, List<Line> fresh)
+    private static List<Line> Merge(List<Line> retained, List<Line> fresh)
     {
-        var lines = new List<Line>(kept.Count + fresh.Count);
-        ReadOnlySpan<Line> rest = CollectionsMarshal.AsSpan(kept);
+        var lines = new List<Line>(retained.Count + fresh.Count);
+        ReadOnlySpan<Line> rest = CollectionsMarshal.AsSpan(retained);
         foreach (Line line in fresh)
         {
             int position = ~rest.BinarySearch(line);

@@ -16,7 +16,7 @@ internal static class ServiceSummaries
     /// <param name="instances">The instances, ordered by node.</param>
     /// <param name="links">The links between gateways and services.</param>
     /// <returns>The summaries, ordered by name and computed lazily.</returns>
-    public static IEnumerable<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    public static IEnumerable<ServiceSummary> Summarize(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
         Dictionary<string, Service> services = Group(instances, namesNodes: true);
         ILookup<string, string> linked = links.ToLookup(static link => link.Gateway, static link => link.Service);
@@ -33,7 +33,7 @@ internal static class ServiceSummaries
     /// <summary>Summarizes regular services and ingress gateways, omitting proxies and other gateways.</summary>
     /// <param name="instances">The instances, in any order.</param>
     /// <returns>The summaries, ordered by name.</returns>
-    public static IReadOnlyList<ServiceSummary> Alone(IEnumerable<CheckServiceNode> instances) =>
+    public static IReadOnlyList<ServiceSummary> SummarizeWithoutProxies(IEnumerable<CheckServiceNode> instances) =>
     [
         .. Group([.. instances.OrderBy(static one => one.Node.Name, StringComparer.Ordinal)], namesNodes: true).Values
             .Select(static service => service.Sum()).Where(static service => service.Kind is "" or ServiceKinds.IngressGateway)
@@ -41,7 +41,7 @@ internal static class ServiceSummaries
     ];
 
     /// <summary>Returns a brief summary of each service, ordered by name.</summary>
-    public static IEnumerable<ServiceBrief> InBrief(IReadOnlyList<CheckServiceNode> instances) =>
+    public static IEnumerable<ServiceBrief> SummarizeBriefly(IReadOnlyList<CheckServiceNode> instances) =>
         Sort(Group(instances, namesNodes: false)).Select(static service => service.SumInBrief());
 
     private static Dictionary<string, Service> Group(IReadOnlyList<CheckServiceNode> instances, bool namesNodes)

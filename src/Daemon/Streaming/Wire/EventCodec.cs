@@ -111,18 +111,18 @@ internal static class EventCodec
     /// <summary>Decodes a service health update. An update without an instance is malformed.</summary>
     private static SubscriptionEvent ReadHealth(ref ProtobufReader reader, SubscriptionEvent value)
     {
-        bool isGone = false;
+        bool isRemoved = false;
         CheckServiceNode? instance = null;
         int outer = reader.Enter();
         while (reader.ReadTag() is > 0 and var number)
         {
-            if (number == 1) isGone = reader.ReadFlag();
+            if (number == 1) isRemoved = reader.ReadFlag();
             else if (number == 2) instance = ProtobufParts.Read(ref reader, CheckServiceNodeProtobuf.Read);
             else reader.Skip();
         }
 
         reader.Leave(outer);
         if (instance is null) reader.Fail();
-        return value with { Kind = isGone ? EventKind.Deregister : EventKind.Register, Instance = instance };
+        return value with { Kind = isRemoved ? EventKind.Deregister : EventKind.Register, Instance = instance };
     }
 }

@@ -36,7 +36,7 @@ internal static class GrpcFrame
     }
 
     /// <summary>Prepends the frame header to a message that is already encoded.</summary>
-    public static byte[] Of(ReadOnlySpan<byte> message)
+    public static byte[] Wrap(ReadOnlySpan<byte> message)
     {
         byte[] frame = new byte[HeaderBytes + message.Length];
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.Length);
@@ -47,8 +47,8 @@ internal static class GrpcFrame
     /// <summary>Inspects the frame at the start of the buffer without consuming it. The message follows the header.</summary>
     /// <param name="maxBytes">The maximum message size. An oversized message is detected from its header alone.</param>
     /// <param name="length">The message length, set once the header is complete.</param>
-    public static GrpcFrameStatus Look(ReadOnlySpan<byte> bytes, int maxBytes, out uint length) =>
-        Look(bytes, bytes.Length, maxBytes, out length);
+    public static GrpcFrameStatus Peek(ReadOnlySpan<byte> bytes, int maxBytes, out uint length) =>
+        Peek(bytes, bytes.Length, maxBytes, out length);
 
     /// <summary>
     /// Consumes the next message from <paramref name="input"/>, which is left unchanged if it does not start with a complete, valid
@@ -64,7 +64,7 @@ internal static class GrpcFrame
         if (input.Length < HeaderBytes) return GrpcFrameStatus.Incomplete;
         Span<byte> header = stackalloc byte[HeaderBytes];
         input.Slice(0, HeaderBytes).CopyTo(header);
-        GrpcFrameStatus found = Look(header, input.Length, maxBytes, out length);
+        GrpcFrameStatus found = Peek(header, input.Length, maxBytes, out length);
         if (found != GrpcFrameStatus.Message) return found;
         message = input.Slice(HeaderBytes, length);
         input = input.Slice(HeaderBytes + (long)length);
@@ -72,14 +72,14 @@ internal static class GrpcFrame
     }
 
     /// <summary>Returns the status with which a server rejects an invalid frame; null if the frame is valid or incomplete.</summary>
-    public static GrpcStatus? ErrorOf(GrpcFrameStatus status, uint length, int maxBytes) => status switch
+    public static GrpcStatus? GetError(GrpcFrameStatus status, uint length, int maxBytes) => status switch
     {
         GrpcFrameStatus.Compressed => new(GrpcCode.Internal, "grpc: compressed flag set with identity or empty encoding"),
         GrpcFrameStatus.TooLong => new(GrpcCode.ResourceExhausted, $"grpc: received message larger than max ({length} vs. {maxBytes})"),
         _ => null,
     };
 
-    private static GrpcFrameStatus Look(ReadOnlySpan<byte> header, long available, int maxBytes, out uint length)
+    private static GrpcFrameStatus Peek(ReadOnlySpan<byte> header, long available, int maxBytes, out uint length)
     {
         length = 0;
         if (available < HeaderBytes) return GrpcFrameStatus.Incomplete;

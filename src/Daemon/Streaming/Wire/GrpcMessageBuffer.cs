@@ -36,8 +36,8 @@ internal sealed class GrpcMessageBuffer(int maxBytes)
     public bool TryTake(out ReadOnlySpan<byte> message, out GrpcStatus? invalid)
     {
         message = default;
-        GrpcFrameStatus status = GrpcFrame.Look(_unread.Span, maxBytes, out uint length);
-        invalid = GrpcFrame.ErrorOf(status, length, maxBytes);
+        GrpcFrameStatus status = GrpcFrame.Peek(_unread.Span, maxBytes, out uint length);
+        invalid = GrpcFrame.GetError(status, length, maxBytes);
         if (status != GrpcFrameStatus.Message) return false;
         message = _unread.Span.Slice(GrpcFrame.HeaderBytes, (int)length);
         _unread = _unread[(GrpcFrame.HeaderBytes + (int)length)..];

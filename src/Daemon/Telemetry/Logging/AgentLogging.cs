@@ -30,7 +30,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
         _json = json;
         _level = _lowest = level;
         ILogger logger = CreateLogger("agent");
-        _pumps = [.. outputs.Select(output => new LogPump(output, (name, fault) => TelemetryLog.LogSinkFailed(logger, name, fault)))];
+        _pumps = [.. outputs.Select(output => new LogPump(output, (name, error) => TelemetryLog.LogSinkFailed(logger, name, error)))];
     }
 
     /// <summary>The log level of the outputs. A change takes effect immediately.</summary>
@@ -64,7 +64,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
             {
                 outputs.Add(new FileLogOutput(config, time));
             }
-            catch (Exception e) when (GoErrors.IsFileFault(e))
+            catch (Exception e) when (GoErrors.IsFileError(e))
             {
                 throw new ConfigException($"Failed to setup logging: {GoErrors.File("open", config.File, e)}", e);
             }

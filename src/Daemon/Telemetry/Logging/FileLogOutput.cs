@@ -27,7 +27,7 @@ internal sealed class FileLogOutput : ILogOutput
     private FileStream? _file;
     private long _created;
     private long _written;
-    private string? _pruneFault;
+    private string? _pruneError;
 
     /// <exception cref="IOException">The file cannot be created, for any reason other than a full disk.</exception>
     /// <exception cref="UnauthorizedAccessException">Permission to create the file is denied.</exception>
@@ -52,9 +52,9 @@ internal sealed class FileLogOutput : ILogOutput
     public string Name => "file";
 
     /// <summary>Failed writes are retried, because a full disk may get free space again.</summary>
-    public TimeSpan RetryPause => TimeSpan.FromSeconds(1);
+    public TimeSpan RetryInterval => TimeSpan.FromSeconds(1);
 
-    public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+    public int Write(ReadOnlySpan<LogLine> lines, out string? error)
     {
         int done = 0;
         try
@@ -70,12 +70,12 @@ internal sealed class FileLogOutput : ILogOutput
                 done += taken;
             }
 
-            fault = _pruneFault;
-            _pruneFault = null;
+            error = _pruneError;
+            _pruneError = null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            fault = FileErrorText.Of(e);
+            error = FileErrorText.Describe(e);
         }
 
         return done;
@@ -132,7 +132,7 @@ internal sealed class FileLogOutput : ILogOutput
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _pruneFault = $"old log files cannot be removed: {FileErrorText.Of(e)}";
+            _pruneError = $"old log files cannot be removed: {FileErrorText.Describe(e)}";
         }
     }
 }

@@ -9,11 +9,11 @@ internal interface ILogOutput : IDisposable
     string Name { get; }
 
     /// <summary>The delay before failed lines are retried. Zero if retrying is pointless, in which case the lines are dropped.</summary>
-    TimeSpan RetryPause { get; }
+    TimeSpan RetryInterval { get; }
 
     /// <summary>Writes the lines in order, and returns the number written. All lines are written unless an error occurs.</summary>
-    /// <param name="fault">The error, or null. It may be set even if all lines were written.</param>
-    int Write(ReadOnlySpan<LogLine> lines, out string? fault);
+    /// <param name="error">The error, or null. It may be set even if all lines were written.</param>
+    int Write(ReadOnlySpan<LogLine> lines, out string? error);
 }
 
 /// <summary>A formatted log line, shared by all outputs.</summary>

@@ -135,11 +135,11 @@ internal sealed class LogPump : ITelemetrySink
     {
         while (true)
         {
-            lines = lines[WriteToOutput(lines, out string? fault)..];
-            if (fault is not null && !_isFailing) _failed(Name, fault);
-            _isFailing = fault is not null;
+            lines = lines[WriteToOutput(lines, out string? error)..];
+            if (error is not null && !_isFailing) _failed(Name, error);
+            _isFailing = error is not null;
             if (lines.IsEmpty) return;
-            if (_output.RetryPause > TimeSpan.Zero && Pause(_output.RetryPause)) continue;
+            if (_output.RetryInterval > TimeSpan.Zero && Pause(_output.RetryInterval)) continue;
             Interlocked.Add(ref _dropped, lines.Length);
             return;
         }
@@ -161,9 +161,9 @@ internal sealed class LogPump : ITelemetrySink
     }
 
     /// <summary>Waits before a retry. Returns false if the pump ends during the wait.</summary>
-    private bool Pause(TimeSpan pause)
+    private bool Pause(TimeSpan delay)
     {
-        long until = Environment.TickCount64 + (long)pause.TotalMilliseconds;
+        long until = Environment.TickCount64 + (long)delay.TotalMilliseconds;
         lock (_gate)
         {
             while (!_isEnding)

@@ -14,7 +14,7 @@ internal sealed class QueuedTextWriter : TextWriter
     public QueuedTextWriter(TextWriter target, ILogger logger)
     {
         NewLine = target.NewLine;
-        _pump = new LogPump(new Output(target), (name, fault) => TelemetryLog.LogSinkFailed(logger, name, fault));
+        _pump = new LogPump(new Output(target), (name, error) => TelemetryLog.LogSinkFailed(logger, name, error));
     }
 
     public ITelemetrySink Sink => _pump;
@@ -44,19 +44,19 @@ internal sealed class QueuedTextWriter : TextWriter
     {
         public string Name => "stderr";
 
-        public TimeSpan RetryPause => TimeSpan.Zero;
+        public TimeSpan RetryInterval => TimeSpan.Zero;
 
-        public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+        public int Write(ReadOnlySpan<LogLine> lines, out string? error)
         {
             try
             {
                 foreach (LogLine line in lines) target.Write(Encoding.UTF8.GetString(line.Text));
-                fault = null;
+                error = null;
                 return lines.Length;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                fault = FileErrorText.Of(e);
+                error = FileErrorText.Describe(e);
                 return 0;
             }
         }

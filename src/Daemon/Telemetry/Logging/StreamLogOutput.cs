@@ -10,9 +10,9 @@ internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : I
 
     public string Name => name;
 
-    public TimeSpan RetryPause => TimeSpan.Zero;
+    public TimeSpan RetryInterval => TimeSpan.Zero;
 
-    public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+    public int Write(ReadOnlySpan<LogLine> lines, out string? error)
     {
         _joined.ResetWrittenCount();
         foreach (LogLine line in lines) _joined.Write(line.Text);
@@ -20,12 +20,12 @@ internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : I
         {
             stream.Write(_joined.WrittenSpan);
             stream.Flush();
-            fault = null;
+            error = null;
             return lines.Length;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            fault = FileErrorText.Of(e);
+            error = FileErrorText.Describe(e);
             return 0;
         }
     }

@@ -32,19 +32,19 @@ internal sealed class SyslogOutput : ILogOutput
 
     public string Name => "syslog";
 
-    public TimeSpan RetryPause => TimeSpan.FromSeconds(5);
+    public TimeSpan RetryInterval => TimeSpan.FromSeconds(5);
 
-    public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
+    public int Write(ReadOnlySpan<LogLine> lines, out string? error)
     {
         for (int i = 0; i < lines.Length; i++)
         {
             byte[] message = Message(lines[i]);
             if (_socket is not null && Send(message) is null) continue;
-            fault = Connect() ?? Send(message);
-            if (fault is not null) return i;
+            error = Connect() ?? Send(message);
+            if (error is not null) return i;
         }
 
-        fault = null;
+        error = null;
         return lines.Length;
     }
 
@@ -88,7 +88,7 @@ internal sealed class SyslogOutput : ILogOutput
     /// <summary>Connects to the daemon. Returns an error message, or null on success.</summary>
     private string? Connect()
     {
-        string fault = "";
+        string error = "";
         foreach (SocketType type in new[] { SocketType.Dgram, SocketType.Stream })
         {
             foreach (string path in _paths)
@@ -103,12 +103,12 @@ internal sealed class SyslogOutput : ILogOutput
                 catch (SocketException e)
                 {
                     socket.Dispose();
-                    if (fault.Length == 0) fault = GoErrors.Dial("unixgram", path, e);
+                    if (error.Length == 0) error = GoErrors.Dial("unixgram", path, e);
                 }
             }
         }
 
-        return fault;
+        return error;
     }
 
     private void Disconnect()

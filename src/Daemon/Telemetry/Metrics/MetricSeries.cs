@@ -12,10 +12,10 @@ internal sealed class MetricSeries : IMetricSeries
     public static readonly TimeSpan IntervalLength = TimeSpan.FromSeconds(10);
 
     /// <summary>One minute of complete intervals, plus the current interval.</summary>
-    internal const int KeptIntervals = 7;
+    internal const int RetainedIntervals = 7;
 
     private readonly Lock _gate = new();
-    private readonly Aggregate[] _ring = new Aggregate[KeptIntervals];
+    private readonly Aggregate[] _ring = new Aggregate[RetainedIntervals];
     private readonly MetricsRegistry _registry;
     private readonly QuantileWindow? _quantiles;
     private double _total;
@@ -56,7 +56,7 @@ internal sealed class MetricSeries : IMetricSeries
         long interval = ticks / IntervalLength.Ticks;
         lock (_gate)
         {
-            ref Aggregate slot = ref _ring[interval % KeptIntervals];
+            ref Aggregate slot = ref _ring[interval % RetainedIntervals];
             if (slot.Interval != interval) slot = new Aggregate { Interval = interval };
             slot.Add(value);
             _lastUpdateTicks = ticks;
@@ -72,7 +72,7 @@ internal sealed class MetricSeries : IMetricSeries
     /// <summary>Reads one interval's aggregate. Returns false if the series had no values in that interval.</summary>
     internal bool TryRead(long interval, out Aggregate aggregate)
     {
-        lock (_gate) aggregate = _ring[interval % KeptIntervals];
+        lock (_gate) aggregate = _ring[interval % RetainedIntervals];
         return aggregate.Interval == interval;
     }
 

@@ -103,7 +103,7 @@ internal sealed class MetricsRegistry : IMetrics
     public IEnumerable<MetricsSnapshot> CompleteIntervals()
     {
         long current = CurrentInterval;
-        for (long interval = Math.Max(current - MetricSeries.KeptIntervals + 1, _firstInterval); interval < current; interval++)
+        for (long interval = Math.Max(current - MetricSeries.RetainedIntervals + 1, _firstInterval); interval < current; interval++)
         {
             yield return Snapshot(interval);
         }

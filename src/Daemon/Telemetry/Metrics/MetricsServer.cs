@@ -5,7 +5,7 @@ using Consul.Fast.Net.Names;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>Resolves a host name to its addresses.</summary>
-internal delegate ValueTask<NameAnswer> ResolveName(string host, CancellationToken cancellation);
+internal delegate ValueTask<NameLookupResult> ResolveName(string host, CancellationToken cancellation);
 
 /// <summary>
 /// A UDP or TCP connection to a metrics server. It reconnects when the server's name resolves to a new address. Not thread safe. No method
@@ -18,12 +18,12 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
 
     /// <summary>The timeout for connecting and for sending one 100 ms batch. A slower server is considered hung.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LookUpInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(30);
 
     private Socket? _socket;
     private IPAddress? _address;
-    private Task<NameAnswer>? _lookUp;
-    private long _lookedUp;
+    private Task<NameLookupResult>? _lookup;
+    private long _lastLookupAt;
     private int _failures;
 
     public bool IsOpen => _socket is not null;
@@ -38,11 +38,11 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         Socket? socket = null;
         try
         {
-            _lookedUp = time.GetTimestamp();
-            NameAnswer answer = await resolve(host, limit.Token);
-            if (answer.Fault is not null) return answer.Fault;
+            _lastLookupAt = time.GetTimestamp();
+            NameLookupResult result = await resolve(host, limit.Token);
+            if (result.Error is not null) return result.Error;
             // Prefer IPv4, because most servers listen only on IPv4. After a failure, try the next address.
-            IPAddress[] addresses = [.. answer.Addresses.OrderBy(static address => address.AddressFamily == AddressFamily.InterNetworkV6)];
+            IPAddress[] addresses = [.. result.Addresses.OrderBy(static address => address.AddressFamily == AddressFamily.InterNetworkV6)];
             IPAddress address = addresses[_failures % addresses.Length];
             socket = tcp
                 ? new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
@@ -60,7 +60,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
     }
 
     /// <summary>Sends complete lines. On error, closes the connection and returns the unsent data.</summary>
-    public async ValueTask<(string? Fault, ReadOnlyMemory<byte> Unsent)> SendAsync(
+    public async ValueTask<(string? Error, ReadOnlyMemory<byte> Unsent)> SendAsync(
         ReadOnlyMemory<byte> lines, CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -84,13 +84,13 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
     }
 
     /// <summary>Closes the connection if the server has closed it, or if the server's name no longer resolves to its address.</summary>
-    public void CloseWhenGone(CancellationToken cancellation)
+    public void CloseOnDisconnect(CancellationToken cancellation)
     {
         if (_socket is null) return;
         // A readable socket with no data has been closed. Data from the server is ignored.
         if (tcp && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0) Dispose();
-        else if (_lookUp is { IsCompleted: true }) TakeLookUp(_lookUp);
-        else if (_lookUp is null && time.GetElapsedTime(_lookedUp) >= LookUpInterval) _lookUp = resolve(host, cancellation).AsTask();
+        else if (_lookup is { IsCompleted: true }) ApplyLookup(_lookup);
+        else if (_lookup is null && time.GetElapsedTime(_lastLookupAt) >= LookupInterval) _lookup = resolve(host, cancellation).AsTask();
     }
 
     /// <summary>Closes the connection; it can be opened again.</summary>
@@ -100,12 +100,12 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         _socket = null;
     }
 
-    private void TakeLookUp(Task<NameAnswer> done)
+    private void ApplyLookup(Task<NameLookupResult> done)
     {
-        _lookUp = null;
-        _lookedUp = time.GetTimestamp();
+        _lookup = null;
+        _lastLookupAt = time.GetTimestamp();
         // Keep the connection if the DNS lookup failed.
-        if (done.IsCompletedSuccessfully && done.Result.Fault is null && !done.Result.Addresses.Contains(_address!)) Dispose();
+        if (done.IsCompletedSuccessfully && done.Result.Error is null && !done.Result.Addresses.Contains(_address!)) Dispose();
     }
 
     private static int DatagramLength(ReadOnlySpan<byte> lines)
@@ -115,5 +115,5 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         return (end < 0 ? lines.IndexOf((byte)'\n') : end) + 1;
     }
 
-    private static string Text(Exception fault) => fault is OperationCanceledException ? "i/o timeout" : fault.Message;
+    private static string Text(Exception ex) => ex is OperationCanceledException ? "i/o timeout" : ex.Message;
 }

@@ -14,7 +14,7 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
         writer.WriteStartObject();
         writer.WriteString("Timestamp", start.ToString("yyyy-MM-dd HH:mm:ss '+0000 UTC'", CultureInfo.InvariantCulture));
         writer.WriteStartArray("Gauges");
-        foreach ((MetricSeries series, Aggregate aggregate) in Of(MetricKind.Gauge))
+        foreach ((MetricSeries series, Aggregate aggregate) in Get(MetricKind.Gauge))
         {
             // Skip gauges without a value, because JSON cannot represent NaN.
             if (double.IsNaN(aggregate.Last)) continue;
@@ -37,7 +37,7 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
     public void WriteText(TextWriter output)
     {
         string time = start.ToString("yyyy-MM-dd HH:mm:ss '+0000 UTC'", CultureInfo.InvariantCulture);
-        foreach ((MetricSeries series, Aggregate aggregate) in Of(MetricKind.Gauge))
+        foreach ((MetricSeries series, Aggregate aggregate) in Get(MetricKind.Gauge))
         {
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"[{time}][G] '{FlatName(series)}': {aggregate.Last:F3}"));
         }
@@ -48,18 +48,18 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
 
     private void WriteSampledText(TextWriter output, string time, char letter, MetricKind kind)
     {
-        foreach ((MetricSeries series, Aggregate aggregate) in Of(kind))
+        foreach ((MetricSeries series, Aggregate aggregate) in Get(kind))
         {
             output.WriteLine($"[{time}][{letter}] '{FlatName(series)}': {Text(aggregate)}");
         }
     }
 
-    private IEnumerable<(MetricSeries Series, Aggregate Values)> Of(MetricKind kind) => values.Where(value => value.Series.Kind == kind);
+    private IEnumerable<(MetricSeries Series, Aggregate Values)> Get(MetricKind kind) => values.Where(value => value.Series.Kind == kind);
 
     private void WriteSampled(Utf8JsonWriter writer, string list, MetricKind kind)
     {
         writer.WriteStartArray(list);
-        foreach ((MetricSeries series, Aggregate aggregate) in Of(kind))
+        foreach ((MetricSeries series, Aggregate aggregate) in Get(kind))
         {
             writer.WriteStartObject();
             writer.WriteString("Name", series.Name);

@@ -27,7 +27,7 @@ internal static class PrometheusText
             Append(text, name, series, totals);
         }
 
-        ProcessFigures.Append(text);
+        ProcessMetrics.Append(text);
         return text.ToString();
     }
 

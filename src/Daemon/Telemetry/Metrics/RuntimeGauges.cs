@@ -39,16 +39,16 @@ internal sealed class RuntimeGauges : IDisposable
         if (!_gate.TryEnter()) return;
         try
         {
-            TimeSpan pause = GC.GetTotalPauseDuration();
-            _metrics.SetGauge("runtime.num_goroutines", ProcessFigures.WorkCount());
+            TimeSpan delay = GC.GetTotalPauseDuration();
+            _metrics.SetGauge("runtime.num_goroutines", ProcessMetrics.WorkCount());
             _metrics.SetGauge("runtime.alloc_bytes", GC.GetTotalMemory(false));
             _metrics.SetGauge("runtime.sys_bytes", Environment.WorkingSet);
             _metrics.SetGauge("runtime.total_gc_runs", GC.CollectionCount(0));
-            _metrics.SetGauge("runtime.total_gc_pause_ns", pause.TotalNanoseconds);
-            if (pause > _lastPause) _metrics.AddSample("runtime.gc_pause_ns", (pause - _lastPause).TotalNanoseconds);
-            _lastPause = pause;
+            _metrics.SetGauge("runtime.total_gc_pause_ns", delay.TotalNanoseconds);
+            if (delay > _lastPause) _metrics.AddSample("runtime.gc_pause_ns", (delay - _lastPause).TotalNanoseconds);
+            _lastPause = delay;
             _version.Record(1);
-            if (_seconds++ % SecondsPerCount == 0) _metrics.SetGauge("runtime.open_fds", ProcessFigures.OpenDescriptors());
+            if (_seconds++ % SecondsPerCount == 0) _metrics.SetGauge("runtime.open_fds", ProcessMetrics.OpenDescriptors());
             _drops?.Report();
         }
         finally

@@ -97,8 +97,8 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
     /// <param name="cancellation">Aborts this flush.</param>
     private async ValueTask FlushAsync(CancellationToken stop, CancellationToken cancellation)
     {
-        _server.CloseWhenGone(stop);
-        string? fault = null;
+        _server.CloseOnDisconnect(stop);
+        string? error = null;
         if (!_server.IsOpen)
         {
             if (_attempted is { } last && _time.GetElapsedTime(last) < ReconnectDelay)
@@ -108,15 +108,15 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
             }
 
             _attempted = _time.GetTimestamp();
-            fault = await _server.OpenAsync(cancellation);
+            error = await _server.OpenAsync(cancellation);
         }
 
         ReadOnlyMemory<byte> lines = TakeGathered();
-        if (fault is null && !lines.IsEmpty) (fault, lines) = await _server.SendAsync(lines, cancellation);
-        if (fault is not null) Drop(lines.Span.Count((byte)'\n'));
-        if (fault is not null && !_isFailing && !stop.IsCancellationRequested)
-            TelemetryLog.MetricSinkFailed(_logger, Name, _server.Address, fault);
-        _isFailing = fault is not null;
+        if (error is null && !lines.IsEmpty) (error, lines) = await _server.SendAsync(lines, cancellation);
+        if (error is not null) Drop(lines.Span.Count((byte)'\n'));
+        if (error is not null && !_isFailing && !stop.IsCancellationRequested)
+            TelemetryLog.MetricSinkFailed(_logger, Name, _server.Address, error);
+        _isFailing = error is not null;
     }
 
     private ReadOnlyMemory<byte> TakeGathered()

@@ -69,8 +69,8 @@ internal sealed class ProfileWriter
 
     private int Text(string text)
     {
-        if (!_texts.TryGetValue(text, out int place)) _texts.Add(text, place = _texts.Count);
-        return place;
+        if (!_texts.TryGetValue(text, out int index)) _texts.Add(text, index = _texts.Count);
+        return index;
     }
 
     private static byte[] Message(params ReadOnlySpan<(int Field, long Value)> fields)

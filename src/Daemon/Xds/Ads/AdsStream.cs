@@ -48,7 +48,7 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
 
     private readonly Http2Stream _stream;
     private readonly AdsContext _context;
-    private readonly CancellationToken _gone;
+    private readonly CancellationToken _aborted;
     private readonly GrpcMessageBuffer _requests = new(RequestBytesMax);
     private ResolvedToken? _caller;
     private volatile bool _isCheckDue;
@@ -58,9 +58,9 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
 
     public AdsStream(Http2Stream stream, AdsContext context, IMetrics metrics)
     {
-        (_stream, _context, _gone, Metrics) = (stream, context, stream.Gone, metrics);
+        (_stream, _context, _aborted, Metrics) = (stream, context, stream.Aborted, metrics);
         stream.Received = Wake;
-        _gone.UnsafeRegister(static state => ((AdsStream)state!).Wake(), this);
+        _aborted.UnsafeRegister(static state => ((AdsStream)state!).Wake(), this);
         context.Timers.Schedule(this, CheckInterval);
         Wake();
     }
@@ -104,7 +104,7 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
             _requests.Append(data);
         }
 
-        return !_gone.IsCancellationRequested;
+        return !_aborted.IsCancellationRequested;
     }
 
     /// <summary>Returns the next state-of-the-world request, or null if there is none yet. Logs a NACK and an unknown type.</summary>

@@ -48,7 +48,7 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
         _rejections?.Dispose();
     }
 
-    private static EnvoyVersion VersionOf(AdsNode node) => node.Envoy switch
+    private static EnvoyVersion GetVersion(AdsNode node) => node.Envoy switch
     {
         null or { Major: > 1 } => EnvoyVersion.Latest,
         { Major: 1, Minor: int minor } when minor >= EnvoyVersion.OldestSupported.Minor => new EnvoyVersion(minor),
@@ -94,7 +94,7 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     /// <returns>False while the proxy is not registered or its data is being loaded.</returns>
     private bool Refresh(AdsNode node, Authorizer caller)
     {
-        EnvoyVersion version = VersionOf(node);
+        EnvoyVersion version = GetVersion(node);
         _permissions ??= mesh.Watch(new PermissionsQuery(), stream.HeaderToken, stream.Wake);
         _registration ??= mesh.Watch(new LocalProxyQuery(node.Id), "", stream.Wake);
         if (_registration.Error is { } deregistered) throw new AdsException(GrpcCode.Unavailable, deregistered);

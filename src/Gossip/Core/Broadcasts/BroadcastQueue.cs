@@ -36,34 +36,34 @@ internal sealed class BroadcastQueue
     }
 
     /// <summary>
-    /// Dequeues broadcasts that fit in <paramref name="room"/> bytes, counting <paramref name="overhead"/> extra bytes for each, and
+    /// Dequeues broadcasts that fit in <paramref name="available"/> bytes, counting <paramref name="overhead"/> extra bytes for each, and
     /// appends them to <paramref name="taken"/>. The caller sends them and puts them back.
     /// </summary>
     /// <returns>The number of bytes remaining.</returns>
-    public int Take(int room, int overhead, TakenBroadcasts taken)
+    public int Take(int available, int overhead, TakenBroadcasts taken)
     {
-        if (Count == 0) return room;
-        if (_urgent is { } urgent && urgent.Size + overhead <= room && taken.Count < TakenBroadcasts.CountMax)
+        if (Count == 0) return available;
+        if (_urgent is { } urgent && urgent.Size + overhead <= available && taken.Count < TakenBroadcasts.CountMax)
         {
             _urgent = null;
             Count--;
             taken.Add(urgent);
-            room -= urgent.Size + overhead;
+            available -= urgent.Size + overhead;
         }
 
         for (int i = _lowest; i < _tiers.Count; i++)
         {
             Tier tier = _tiers[i];
             if (tier.Count == 0 && i == _lowest) _lowest++;
-            while (taken.Count < TakenBroadcasts.CountMax && tier.TryTake(room - overhead, out Broadcast? broadcast))
+            while (taken.Count < TakenBroadcasts.CountMax && tier.TryTake(available - overhead, out Broadcast? broadcast))
             {
                 Count--;
                 taken.Add(broadcast!);
-                room -= broadcast!.Size + overhead;
+                available -= broadcast!.Size + overhead;
             }
         }
 
-        return room;
+        return available;
     }
 
     /// <summary>Counts a transmission and requeues the broadcast. Returns false instead if it has reached the retransmit limit.</summary>
@@ -89,7 +89,7 @@ internal sealed class BroadcastQueue
         return null;
     }
 
-    private static long KeyOf(Broadcast broadcast) => ((long)broadcast.Size << SizeShift) | broadcast.Id;
+    private static long GetKey(Broadcast broadcast) => ((long)broadcast.Size << SizeShift) | broadcast.Id;
 
     private void Put(Broadcast broadcast)
     {
@@ -122,38 +122,38 @@ internal sealed class BroadcastQueue
                 Array.Resize(ref _items, size);
             }
 
-            long key = KeyOf(broadcast);
-            int place = Count;
+            long key = GetKey(broadcast);
+            int index = Count;
             // Fast path: a new broadcast is usually the newest of the most common size, and goes at the end.
-            if (Count > 0 && _keys[Count - 1] > key) place = ~Array.BinarySearch(_keys, 0, Count, key);
-            Array.Copy(_keys, place, _keys, place + 1, Count - place);
-            Array.Copy(_items, place, _items, place + 1, Count - place);
-            (_keys[place], _items[place]) = (key, broadcast);
+            if (Count > 0 && _keys[Count - 1] > key) index = ~Array.BinarySearch(_keys, 0, Count, key);
+            Array.Copy(_keys, index, _keys, index + 1, Count - index);
+            Array.Copy(_items, index, _items, index + 1, Count - index);
+            (_keys[index], _items[index]) = (key, broadcast);
             Count++;
         }
 
-        public void Remove(Broadcast broadcast) => RemoveAt(Array.BinarySearch(_keys, 0, Count, KeyOf(broadcast)));
+        public void Remove(Broadcast broadcast) => RemoveAt(Array.BinarySearch(_keys, 0, Count, GetKey(broadcast)));
 
         public bool TryTake(int sizeMax, out Broadcast? broadcast)
         {
             broadcast = null;
             if (Count == 0 || sizeMax <= 0) return false;
-            int place = Count - 1;
+            int index = Count - 1;
             long limit = ((long)sizeMax + 1) << SizeShift;
-            if (_keys[place] >= limit) place = ~Array.BinarySearch(_keys, 0, Count, limit) - 1;
-            if (place < 0) return false;
-            broadcast = RemoveAt(place);
+            if (_keys[index] >= limit) index = ~Array.BinarySearch(_keys, 0, Count, limit) - 1;
+            if (index < 0) return false;
+            broadcast = RemoveAt(index);
             return true;
         }
 
         public Broadcast TakeFirst() => RemoveAt(0);
 
-        private Broadcast RemoveAt(int place)
+        private Broadcast RemoveAt(int index)
         {
-            Broadcast removed = _items[place];
+            Broadcast removed = _items[index];
             Count--;
-            Array.Copy(_keys, place + 1, _keys, place, Count - place);
-            Array.Copy(_items, place + 1, _items, place, Count - place);
+            Array.Copy(_keys, index + 1, _keys, index, Count - index);
+            Array.Copy(_items, index + 1, _items, index, Count - index);
             _items[Count] = null!;
             return removed;
         }

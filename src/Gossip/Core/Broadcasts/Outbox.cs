@@ -55,7 +55,7 @@ internal sealed class Outbox(CoreContext context)
         broadcast.From = from;
         broadcast.Notice = notice;
         broadcast.IsUrgent = urgent;
-        broadcast.Size = SizeOf(broadcast);
+        broadcast.Size = GetSize(broadcast);
         member.Broadcast = broadcast.Handle;
         Membership.Add(broadcast);
         PlanGossip();
@@ -106,11 +106,11 @@ internal sealed class Outbox(CoreContext context)
     {
         _taken.Clear();
         if (IsEmpty) return false;
-        int room = context.Swim.PacketBytesMax - CompoundHeader - PacketOverhead - messageSize;
-        room = Membership.Take(room, PartOverhead, _taken);
-        room = Intents.Take(room, UserPartOverhead, _taken);
-        room = Queries.Take(room, UserPartOverhead, _taken);
-        Events.Take(room, UserPartOverhead, _taken);
+        int available = context.Swim.PacketBytesMax - CompoundHeader - PacketOverhead - messageSize;
+        available = Membership.Take(available, PartOverhead, _taken);
+        available = Intents.Take(available, UserPartOverhead, _taken);
+        available = Queries.Take(available, UserPartOverhead, _taken);
+        Events.Take(available, UserPartOverhead, _taken);
         return _taken.Count > 0;
     }
 
@@ -190,7 +190,7 @@ internal sealed class Outbox(CoreContext context)
         context.Broadcasts.Return(broadcast);
     }
 
-    private int SizeOf(Broadcast broadcast) => broadcast.Kind switch
+    private int GetSize(Broadcast broadcast) => broadcast.Kind switch
     {
         BroadcastKind.Alive => context.Codec.Size(broadcast.Subject!.ToAlive(broadcast.Incarnation)),
         BroadcastKind.Suspect => context.Codec.Size(new Suspect(broadcast.Incarnation, broadcast.Subject!.Name, broadcast.From)),

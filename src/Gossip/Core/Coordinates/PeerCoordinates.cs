@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Coordinates;
 
 /// <summary>This node's measurements of one peer: its last coordinate and the last three round-trip times.</summary>
-internal struct PeerPlace
+internal struct PeerCoordinate
 {
     public const int Samples = 3;
 
@@ -35,11 +35,11 @@ internal struct PeerPlace
 /// <summary>The coordinates of measured peers, stored in one array and addressed by index.</summary>
 internal sealed class PeerCoordinates
 {
-    private PeerPlace[] _all = [];
+    private PeerCoordinate[] _all = [];
     private int _used;
     private int _free = MemberSlot.None;
 
-    public ref PeerPlace this[int handle] => ref _all[handle];
+    public ref PeerCoordinate this[int handle] => ref _all[handle];
 
     public int Rent()
     {

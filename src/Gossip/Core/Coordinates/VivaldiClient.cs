@@ -31,17 +31,17 @@ internal sealed class VivaldiClient(SeededRandom random)
     /// <summary>
     /// Updates the coordinate from the round-trip time to a node. Returns false if the measurement or the node's coordinate is invalid.
     /// </summary>
-    public bool TryUpdate(ref PeerPlace place, in VivaldiCoordinate other, TimeSpan roundTrip)
+    public bool TryUpdate(ref PeerCoordinate peer, in VivaldiCoordinate other, TimeSpan roundTrip)
     {
         if (!CoordinateMath.IsValid(other) || roundTrip < TimeSpan.Zero || roundTrip > s_roundTripMax) return false;
-        double seconds = place.Filter(roundTrip.TotalSeconds);
+        double seconds = peer.Filter(roundTrip.TotalSeconds);
         Move(other, seconds);
         Adjust(other, seconds);
         VivaldiCoordinate origin = CoordinateMath.Origin;
         double distance = CoordinateMath.DistanceSeconds(origin, _own) / GravityRho;
         CoordinateMath.ApplyForce(ref _own, -distance * distance, origin, random);
-        place.Coordinate = other;
-        place.HasCoordinate = true;
+        peer.Coordinate = other;
+        peer.HasCoordinate = true;
         if (CoordinateMath.IsValid(_own)) return true;
         _own = CoordinateMath.Origin;
         Resets++;
@@ -52,9 +52,9 @@ internal sealed class VivaldiClient(SeededRandom random)
     {
         double distance = CoordinateMath.DistanceSeconds(_own, other);
         double measured = Math.Max(seconds, CoordinateMath.ZeroThreshold);
-        double wrongness = Math.Abs(distance - measured) / measured;
+        double relativeError = Math.Abs(distance - measured) / measured;
         double weight = _own.Error / Math.Max(_own.Error + other.Error, CoordinateMath.ZeroThreshold);
-        double error = (ErrorGain * weight * wrongness) + (_own.Error * (1 - (ErrorGain * weight)));
+        double error = (ErrorGain * weight * relativeError) + (_own.Error * (1 - (ErrorGain * weight)));
         _own.Error = Math.Min(CoordinateMath.ErrorMax, error);
         CoordinateMath.ApplyForce(ref _own, ForceGain * weight * (measured - distance), other, random);
     }

@@ -33,7 +33,7 @@ internal sealed class MemberTable
 
     public bool IsUsed(int slot) => _slots[slot].Identity is not null;
 
-    public int Find(ReadOnlySpan<byte> name) => Find(name, NodeIdentity.HashOf(name));
+    public int Find(ReadOnlySpan<byte> name) => Find(name, NodeIdentity.ComputeHash(name));
 
     /// <summary>Adds a node that is not in the table. Neither the failure detector nor the Serf layer knows it yet.</summary>
     public int Add(NodeIdentity identity)
@@ -57,12 +57,12 @@ internal sealed class MemberTable
     /// <summary>Frees a slot that both the failure detector and the Serf layer have released.</summary>
     public void Remove(int slot)
     {
-        ref MemberSlot gone = ref _slots[slot];
-        Invariant.Check(!gone.IsListed && gone.Status == StatusByte.None, $"gossip member slot {(uint)slot} freed while in use");
-        ref int link = ref _buckets[gone.Identity.Hash & (ulong)(_buckets.Length - 1)];
+        ref MemberSlot removed = ref _slots[slot];
+        Invariant.Check(!removed.IsListed && removed.Status == StatusByte.None, $"gossip member slot {(uint)slot} freed while in use");
+        ref int link = ref _buckets[removed.Identity.Hash & (ulong)(_buckets.Length - 1)];
         while (link != slot) link = ref _slots[link].Next;
-        link = gone.Next;
-        gone = new MemberSlot { Next = _free };
+        link = removed.Next;
+        removed = new MemberSlot { Next = _free };
         _free = slot;
         Count--;
     }
@@ -70,13 +70,13 @@ internal sealed class MemberTable
     /// <summary>
     /// Inserts the slot at a random position in the probe list, so that a new node does not wait a whole round for its first probe.
     /// </summary>
-    public void Enlist(int slot, SeededRandom random)
+    public void AddToProbeList(int slot, SeededRandom random)
     {
         Invariant.Check(!_slots[slot].IsListed, $"gossip member slot {(uint)slot} added to the probe list twice");
         if (ListCount == _list.Length) Array.Resize(ref _list, ListCount * 2);
-        int place = ListCount == 0 ? 0 : random.Below(ListCount);
-        _list[ListCount] = _list[place];
-        _list[place] = slot;
+        int index = ListCount == 0 ? 0 : random.Below(ListCount);
+        _list[ListCount] = _list[index];
+        _list[index] = slot;
         ListCount++;
         _slots[slot].IsListed = true;
     }

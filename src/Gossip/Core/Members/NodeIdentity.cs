@@ -21,7 +21,7 @@ internal sealed class NodeIdentity
     /// <summary>The node name. All identities during one member's lifetime share the same array.</summary>
     public byte[] Name { get; }
 
-    /// <summary><see cref="HashOf"/> of the name.</summary>
+    /// <summary><see cref="ComputeHash"/> of the name.</summary>
     public ulong Hash { get; }
 
     public GossipAddress Address { get; }
@@ -30,8 +30,8 @@ internal sealed class NodeIdentity
 
     public VersionVector Vsn { get; }
 
-    public static NodeIdentity Of(in Alive alive) =>
-        new(alive.Node.ToArray(), HashOf(alive.Node.Span), alive.Addr, alive.Meta.ToArray(), alive.Vsn);
+    public static NodeIdentity From(in Alive alive) =>
+        new(alive.Node.ToArray(), ComputeHash(alive.Node.Span), alive.Addr, alive.Meta.ToArray(), alive.Vsn);
 
     /// <summary>Returns this identity if the message changes nothing, otherwise an updated identity with the same name.</summary>
     public NodeIdentity Updated(in Alive alive)
@@ -44,7 +44,7 @@ internal sealed class NodeIdentity
     public Alive ToAlive(uint incarnation) => new(incarnation, Name, Address, Meta, Vsn);
 
     /// <summary>Returns a well-distributed 64-bit hash, which can replace the name wherever a rare collision is harmless.</summary>
-    public static ulong HashOf(ReadOnlySpan<byte> name)
+    public static ulong ComputeHash(ReadOnlySpan<byte> name)
     {
         ulong hash = 0x9e3779b97f4a7c15 ^ ((ulong)name.Length * 0xff51afd7ed558ccd);
         while (name.Length >= 8)

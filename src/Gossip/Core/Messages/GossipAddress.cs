@@ -71,7 +71,7 @@ public readonly record struct GossipAddress
     }
 
     /// <summary>Returns whether both are the same endpoint, treating an IPv4-mapped IPv6 address as IPv4.</summary>
-    public bool IsSamePlace(GossipAddress other) => Unmapped == other.Unmapped;
+    public bool IsSameEndPoint(GossipAddress other) => Unmapped == other.Unmapped;
 
     public GossipAddress WithPort(ushort port) => new(_high, _low, Length, port);
 

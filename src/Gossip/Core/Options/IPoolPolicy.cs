@@ -20,7 +20,7 @@ internal interface IPoolPolicy
     bool AdmitsMerge(ReadOnlySpan<PushNodeState> nodes);
 
     /// <summary>The reason for the last rejection by <see cref="AdmitsMerge"/>.</summary>
-    string MergeRefusal => "merge refused";
+    string ValidateMerge => "merge refused";
 
     /// <summary>
     /// Returns whether two records with the same name describe the same node, rather than two nodes with conflicting names.

@@ -101,7 +101,7 @@ public sealed record SwimOptions
     public int AwarenessMax { get; init; } = 8;
 
     /// <summary>Whether a probe of a suspect node includes the suspect message, so that the node can refute it immediately.</summary>
-    public bool TellSuspects { get; init; } = true;
+    public bool NotifySuspects { get; init; } = true;
 
     /// <summary>The number of nodes that receive the queued broadcasts in each gossip round.</summary>
     public int GossipNodes { get; init; } = 3;

@@ -15,12 +15,12 @@ internal sealed class EventBuffer(int size)
     public ulong Size => (ulong)size;
 
     /// <summary>Copies and records the event. Returns false if it is a duplicate or its slot is full.</summary>
-    public bool TryAdd(in SerfUserEvent message, out BufferedEvent kept)
+    public bool TryAdd(in SerfUserEvent message, out BufferedEvent stored)
     {
         if (_slots.Length == 0) _slots = new Slot?[size];
-        ref Slot? place = ref _slots[message.LTime % Size];
-        Slot slot = place is { } present && present.LTime == message.LTime ? present : place = new Slot(message.LTime);
-        kept = default;
+        ref Slot? bucket = ref _slots[message.LTime % Size];
+        Slot slot = bucket is { } present && present.LTime == message.LTime ? present : bucket = new Slot(message.LTime);
+        stored = default;
         for (int i = 0; i < slot.Count; i++)
         {
             BufferedEvent seen = slot.Events[i];
@@ -28,9 +28,9 @@ internal sealed class EventBuffer(int size)
         }
 
         if (slot.Count == EventsPerTimeMax) return false;
-        kept = new BufferedEvent(message.Name.ToArray(), message.Payload.ToArray());
+        stored = new BufferedEvent(message.Name.ToArray(), message.Payload.ToArray());
         if (slot.Count == slot.Events.Length) Array.Resize(ref slot.Events, slot.Count * 2);
-        slot.Events[slot.Count++] = kept;
+        slot.Events[slot.Count++] = stored;
         return true;
     }
 

@@ -21,7 +21,7 @@ internal sealed class IntentBuffer
     /// <summary>Stores the intent if it is newer than the buffered intent. Returns false if it was not stored.</summary>
     public bool TryAdd(ReadOnlySpan<byte> name, in Intent intent)
     {
-        ulong hash = NodeIdentity.HashOf(name);
+        ulong hash = NodeIdentity.ComputeHash(name);
         if (_intents.TryGetValue(hash, out Intent known))
         {
             if (intent.LTime <= known.LTime) return false;
@@ -35,7 +35,7 @@ internal sealed class IntentBuffer
         return true;
     }
 
-    public bool TryGet(ReadOnlySpan<byte> name, out Intent intent) => _intents.TryGetValue(NodeIdentity.HashOf(name), out intent);
+    public bool TryGet(ReadOnlySpan<byte> name, out Intent intent) => _intents.TryGetValue(NodeIdentity.ComputeHash(name), out intent);
 
     /// <summary>Removes intents seen before <paramref name="time"/>.</summary>
     public void ForgetBefore(TimeSpan time)

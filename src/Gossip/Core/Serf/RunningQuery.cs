@@ -15,7 +15,7 @@ internal enum QueryPurpose : byte
 internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan deadline)
 {
     private readonly HashSet<ulong> _acks = [];
-    private readonly HashSet<ulong> _answers = [];
+    private readonly HashSet<ulong> _responders = [];
 
     public QueryId Id => id;
 
@@ -32,17 +32,17 @@ internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan de
     /// <summary>
     /// For a name conflict, the number of responses. <c>ConflictMatches</c> counts those that attribute the name to this node.
     /// </summary>
-    public int ConflictAnswers { get; set; }
+    public int ConflictResponses { get; set; }
 
     public int ConflictMatches { get; set; }
 
     public int Timer { get; set; } = TimerHeap.None;
 
     /// <summary>Records a node's ack. Returns false for a duplicate.</summary>
-    public bool TryAck(ReadOnlySpan<byte> from) => _acks.Add(NodeIdentity.HashOf(from));
+    public bool TryAck(ReadOnlySpan<byte> from) => _acks.Add(NodeIdentity.ComputeHash(from));
 
     /// <summary>Records a node's response. Returns false for a duplicate.</summary>
-    public bool TryAnswer(ReadOnlySpan<byte> from) => _answers.Add(NodeIdentity.HashOf(from));
+    public bool TryAddResponder(ReadOnlySpan<byte> from) => _responders.Add(NodeIdentity.ComputeHash(from));
 }
 
 /// <summary>The pool's aggregated responses to a key operation.</summary>
@@ -51,7 +51,7 @@ internal sealed class KeyCollection
     /// <summary>The number of members queried.</summary>
     public int Nodes { get; init; }
 
-    public int Answers { get; set; }
+    public int ResponseCount { get; set; }
 
     public int Errors { get; set; }
 

@@ -44,8 +44,8 @@ internal sealed partial class SerfCore
     {
         _eventClock.Witness(message.LTime);
         if (message.LTime < _eventMinTime || IsTooOld(message.LTime, _eventClock.Time, _events.Size)) return false;
-        if (!_events.TryAdd(message, out BufferedEvent kept)) return false;
-        _context.Output.UserEvent(new SerfUserEvent(message.LTime, kept.Name, kept.Payload, message.CC));
+        if (!_events.TryAdd(message, out BufferedEvent stored)) return false;
+        _context.Output.UserEvent(new SerfUserEvent(message.LTime, stored.Name, stored.Payload, message.CC));
         return true;
     }
 

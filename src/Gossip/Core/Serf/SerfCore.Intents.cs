@@ -45,7 +45,7 @@ internal sealed partial class SerfCore
             if (_prunes[i].At > _context.Now) continue;
             int slot = _members.Find(_prunes[i].Name);
             _prunes.RemoveAt(i);
-            if (slot != MemberSlot.None && IsGone(_members[slot])) Erase(slot);
+            if (slot != MemberSlot.None && HasDeparted(_members[slot])) Erase(slot);
         }
     }
 
@@ -53,7 +53,7 @@ internal sealed partial class SerfCore
     /// Returns whether a member can be erased. The failure detector must also consider it gone: a node that is alive there but erased here
     /// would never reappear, because no further join would be reported for it.
     /// </summary>
-    private static bool IsGone(in MemberSlot member) =>
+    private static bool HasDeparted(in MemberSlot member) =>
         member.Status is StatusByte.Leaving or StatusByte.Left && (!member.IsListed || member.IsDeadOrLeft);
 
     /// <returns>True if the intent is new.</returns>
@@ -133,7 +133,7 @@ internal sealed partial class SerfCore
     /// Reverts members to alive if they are still alive a minute after their leave intent. Their refutation may have reached only other
     /// nodes, and is not repeated.
     /// </summary>
-    private void DoubtLeaving()
+    private void RevertStaleLeaves()
     {
         for (int i = _leaving.Count - 1; i >= 0; i--)
         {

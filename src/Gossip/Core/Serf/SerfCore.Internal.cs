@@ -41,7 +41,7 @@ internal sealed partial class SerfCore
     private void HandleInternal(in OpenQuery open, in Query query)
     {
         ReadOnlySpan<byte> name = query.Name.Span;
-        if (name.SequenceEqual(ConflictQuery)) AnswerConflict(open, query.Payload);
+        if (name.SequenceEqual(ConflictQuery)) RespondToConflict(open, query.Payload);
         else if (name.SequenceEqual(InstallKeyQuery)) HandleKey(open, KeyOperation.Install, query.Payload);
         else if (name.SequenceEqual(UseKeyQuery)) HandleKey(open, KeyOperation.Use, query.Payload);
         else if (name.SequenceEqual(RemoveKeyQuery)) HandleKey(open, KeyOperation.Remove, query.Payload);
@@ -56,7 +56,7 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>Responds to a name conflict query with this node's record of the name. The two conflicting nodes do not respond.</summary>
-    private void AnswerConflict(in OpenQuery open, ReadOnlyMemory<byte> name)
+    private void RespondToConflict(in OpenQuery open, ReadOnlyMemory<byte> name)
     {
         if (_context.IsMyName(name)) return;
         int slot = _members.Find(name.Span);

@@ -96,7 +96,7 @@ internal sealed partial class SerfCore
         ref MemberSlot member = ref _members[slot];
         if (member.Coordinate != MemberSlot.None)
         {
-            _places.Return(member.Coordinate);
+            _peerCoordinates.Return(member.Coordinate);
             member.Coordinate = MemberSlot.None;
         }
 

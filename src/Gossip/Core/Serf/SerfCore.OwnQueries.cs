@@ -40,7 +40,7 @@ internal sealed partial class SerfCore
 
         if (query.Deadline < _context.Now) return;
         bool isAck = (response.Flags & QueryFlags.Ack) != 0;
-        if (isAck ? !query.TryAck(response.From.Span) : !query.TryAnswer(response.From.Span)) return;
+        if (isAck ? !query.TryAck(response.From.Span) : !query.TryAddResponder(response.From.Span)) return;
         if (isAck)
         {
             if (query.Purpose == QueryPurpose.Application) _context.Output.QueryAck(query.Id, response.From);
@@ -56,7 +56,7 @@ internal sealed partial class SerfCore
                 Count(query, response);
                 break;
             default:
-                _context.Output.QueryAnswer(query.Id, response.From, response.Payload);
+                _context.Output.QueryResponded(query.Id, response.From, response.Payload);
                 break;
         }
     }
@@ -107,23 +107,23 @@ internal sealed partial class SerfCore
     private void Collect(RunningQuery query, in QueryResponse response)
     {
         KeyCollection keys = query.Keys!;
-        keys.Answers++;
+        keys.ResponseCount++;
         string from = Encoding.UTF8.GetString(response.From.Span);
-        if (!_context.Codec.TryDecode(response.Payload, out SerfKeyResponse answer))
+        if (!_context.Codec.TryDecode(response.Payload, out SerfKeyResponse reply))
         {
             keys.Errors++;
             keys.Messages[from] = "Failed to decode key query response";
         }
         else
         {
-            if (!answer.Result) keys.Errors++;
-            if (!answer.Result || answer.Message.Length > 0) keys.Messages[from] = Encoding.UTF8.GetString(answer.Message.Span);
-            foreach (ReadOnlyMemory<byte> key in answer.Keys.Span) Increment(keys.Keys, key);
+            if (!reply.Result) keys.Errors++;
+            if (!reply.Result || reply.Message.Length > 0) keys.Messages[from] = Encoding.UTF8.GetString(reply.Message.Span);
+            foreach (ReadOnlyMemory<byte> key in reply.Keys.Span) Increment(keys.Keys, key);
             // A response without a primary key is counted too, under the empty string.
-            Increment(keys.PrimaryKeys, answer.PrimaryKey);
+            Increment(keys.PrimaryKeys, reply.PrimaryKey);
         }
 
-        if (keys.Answers < keys.Nodes) return;
+        if (keys.ResponseCount < keys.Nodes) return;
         _running.Remove(query);
         Conclude(query);
     }
@@ -142,7 +142,7 @@ internal sealed partial class SerfCore
                 _context.Output.KeysCollected(query.Token, query.Keys!);
                 break;
             case QueryPurpose.Conflict:
-                if (query.ConflictMatches < (query.ConflictAnswers / 2) + 1) _context.Output.NameConflictLost();
+                if (query.ConflictMatches < (query.ConflictResponses / 2) + 1) _context.Output.NameConflictLost();
                 break;
             default:
                 _context.Output.QueryDone(query.Id);
@@ -161,9 +161,9 @@ internal sealed partial class SerfCore
 
     private void Count(RunningQuery query, in QueryResponse response)
     {
-        if (!_context.Codec.TryDecode(response.Payload, out ConflictResponse answer)) return;
-        query.ConflictAnswers++;
+        if (!_context.Codec.TryDecode(response.Payload, out ConflictResponse reply)) return;
+        query.ConflictResponses++;
         GossipAddress own = _context.Settings.Address;
-        if (answer.IsKnown && answer.Addr.IsSamePlace(own)) query.ConflictMatches++;
+        if (reply.IsKnown && reply.Addr.IsSameEndPoint(own)) query.ConflictMatches++;
     }
 }

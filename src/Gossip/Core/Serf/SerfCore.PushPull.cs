@@ -41,14 +41,14 @@ internal sealed partial class SerfCore
         MarkLeft(left);
         foreach (StatusLTime status in statuses)
         {
-            bool isLeft = left.Length > 0 && _leftNames.Contains(NodeIdentity.HashOf(status.Node.Span));
+            bool isLeft = left.Length > 0 && _leftNames.Contains(NodeIdentity.ComputeHash(status.Node.Span));
             ulong next = status.LTime == ulong.MaxValue ? status.LTime : status.LTime + 1;
             if (isLeft) Apply(new LeaveIntent(next, status.Node, Prune: false));
         }
 
         foreach (StatusLTime status in statuses)
         {
-            bool isLeft = left.Length > 0 && _leftNames.Contains(NodeIdentity.HashOf(status.Node.Span));
+            bool isLeft = left.Length > 0 && _leftNames.Contains(NodeIdentity.ComputeHash(status.Node.Span));
             if (!isLeft) Apply(new JoinIntent(status.LTime, status.Node));
         }
 
@@ -64,6 +64,6 @@ internal sealed partial class SerfCore
     private void MarkLeft(ReadOnlySpan<ReadOnlyMemory<byte>> left)
     {
         _leftNames.Clear();
-        foreach (ReadOnlyMemory<byte> name in left) _leftNames.Add(NodeIdentity.HashOf(name.Span));
+        foreach (ReadOnlyMemory<byte> name in left) _leftNames.Add(NodeIdentity.ComputeHash(name.Span));
     }
 }

@@ -113,14 +113,14 @@ internal sealed partial class SerfCore
     /// <summary>Sends a response directly to the querying node, and also relays it through other nodes in case of packet loss.</summary>
     private void SendResponse(OpenQuery open, byte[] response)
     {
-        SendDirect(open.Asker, open.AskerName, response);
+        SendDirect(open.Requester, open.RequesterName, response);
         int factor = open.RelayFactor;
         if (factor == 0 || _outbox.MemberCount < factor + 1) return;
         _context.Scratch.ResetWrittenCount();
-        _context.Codec.Encode(new Relay(open.Asker, open.AskerName, response), _context.Scratch);
+        _context.Codec.Encode(new Relay(open.Requester, open.RequesterName, response), _context.Scratch);
         if (!FitsResponse(_context.Scratch))
         {
-            _context.Warn(WarningKind.RelayTooLarge, open.AskerName, open.Asker);
+            _context.Warn(WarningKind.RelayTooLarge, open.RequesterName, open.Requester);
             return;
         }
 
@@ -154,5 +154,6 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>A query that this node can still respond to.</summary>
-    private readonly record struct OpenQuery(QueryId Id, GossipAddress Asker, byte[] AskerName, byte RelayFactor, TimeSpan Deadline);
+    private readonly record struct OpenQuery(
+        QueryId Id, GossipAddress Requester, byte[] RequesterName, byte RelayFactor, TimeSpan Deadline);
 }

@@ -11,7 +11,7 @@ internal sealed partial class SerfCore
         _context.Timers.Add(_context.Now + _context.Serf.ReapInterval, TimerKind.Reap);
         Reap(_failed, _context.Serf.ReconnectTimeout);
         Reap(_left, _context.Serf.TombstoneTimeout);
-        DoubtLeaving();
+        RevertStaleLeaves();
         _intents.ForgetBefore(_context.Now - _context.Serf.RecentIntentTimeout);
     }
 
@@ -43,11 +43,11 @@ internal sealed partial class SerfCore
         if (_outbox.Prune(queue, limit)) _context.Warn(WarningKind.QueuePruned, default);
     }
 
-    private void Reap(List<int> gone, TimeSpan timeout)
+    private void Reap(List<int> departed, TimeSpan timeout)
     {
-        for (int i = gone.Count - 1; i >= 0; i--)
+        for (int i = departed.Count - 1; i >= 0; i--)
         {
-            int slot = gone[i];
+            int slot = departed[i];
             if (slot == Core.Swim.SwimCore.SelfSlot) continue;
             ref MemberSlot member = ref _members[slot];
             TimeSpan limit = _context.Policy.ForgetAfter(member.Identity.Meta) ?? timeout;

@@ -25,7 +25,7 @@ internal sealed partial class SerfCore : ISwimUpper
     private readonly Outbox _outbox;
     private readonly MemberTable _members;
     private readonly VivaldiClient _vivaldi;
-    private readonly PeerCoordinates _places = new();
+    private readonly PeerCoordinates _peerCoordinates = new();
     private readonly IntentBuffer _intents = new();
     private readonly List<int> _failed = [];
     private readonly List<int> _left = [];
@@ -105,8 +105,8 @@ internal sealed partial class SerfCore : ISwimUpper
         }
 
         int handle = _members[slot].Coordinate;
-        bool known = handle != MemberSlot.None && _places[handle].HasCoordinate;
-        coordinate = known ? _places[handle].Coordinate : default;
+        bool known = handle != MemberSlot.None && _peerCoordinates[handle].HasCoordinate;
+        coordinate = known ? _peerCoordinates[handle].Coordinate : default;
         return known;
     }
 
@@ -114,8 +114,8 @@ internal sealed partial class SerfCore : ISwimUpper
     {
         if (!_context.Serf.Coordinates || !_context.Codec.TryDecodePingPayload(payload.Span, out VivaldiCoordinate other)) return;
         ref int handle = ref _members[slot].Coordinate;
-        if (handle == MemberSlot.None) handle = _places.Rent();
-        if (_vivaldi.TryUpdate(ref _places[handle], other, roundTrip)) EncodeOwnCoordinate();
+        if (handle == MemberSlot.None) handle = _peerCoordinates.Rent();
+        if (_vivaldi.TryUpdate(ref _peerCoordinates[handle], other, roundTrip)) EncodeOwnCoordinate();
     }
 
     private void EncodeOwnCoordinate()

@@ -22,7 +22,7 @@ internal sealed class AddressClaims
     {
         bool isChecked = Remove(alive.Node.Span) is { IsChecked: true } before && before.Node.Address == alive.Addr;
         if (_claims.Count == CountMax) _claims.RemoveAt(0);
-        _claims.Add(new Claim(NodeIdentity.Of(alive), alive.Incarnation, now) { IsChecked = isChecked });
+        _claims.Add(new Claim(NodeIdentity.From(alive), alive.Incarnation, now) { IsChecked = isChecked });
     }
 
     public bool Has(ReadOnlySpan<byte> name)

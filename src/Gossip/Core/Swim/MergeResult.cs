@@ -9,5 +9,5 @@ internal enum MergeResult
     IncompatibleVersions,
 
     /// <summary>The pool's policy rejected the merge.</summary>
-    Refused,
+    Rejected,
 }

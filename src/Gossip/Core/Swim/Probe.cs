@@ -39,7 +39,7 @@ internal struct Probe
 
     public int NacksReceived;
 
-    public bool StreamAnswered;
+    public bool HasStreamAck;
 
     public int Timer;
 }

@@ -41,7 +41,7 @@ internal sealed class RelayedPings
         for (uint i = _head; i != _tail; i++)
         {
             ref RelayedPing entry = ref At(i);
-            if (entry.SeqNo != seqNo || IsAnswered(entry)) continue;
+            if (entry.SeqNo != seqNo || IsAcked(entry)) continue;
             ping = entry;
             entry = entry with { RequesterSeqNo = 0, Requester = default };
             return true;
@@ -51,9 +51,9 @@ internal sealed class RelayedPings
         return false;
     }
 
-    public static bool IsAnswered(in RelayedPing ping) => ping.Requester.IsEmpty;
+    public static bool IsAcked(in RelayedPing ping) => ping.Requester.IsEmpty;
 
-    private ref RelayedPing At(uint place) => ref _ring[place & (uint)(_ring.Length - 1)];
+    private ref RelayedPing At(uint index) => ref _ring[index & (uint)(_ring.Length - 1)];
 
     private void Grow()
     {

@@ -26,7 +26,7 @@ internal sealed partial class SwimCore
             return;
         }
 
-        _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, NameOf(suspect.From));
+        _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, GetName(suspect.From));
         member.Incarnation = suspect.Incarnation;
         member.State = NodeState.Suspect;
         member.Since = _context.Now;
@@ -49,12 +49,12 @@ internal sealed partial class SwimCore
             return;
         }
 
-        bool isOwnWish = dead.From.Span.SequenceEqual(dead.Node.Span);
-        byte[] from = isOwnWish ? member.Identity.Name : NameOf(dead.From);
+        bool isVoluntary = dead.From.Span.SequenceEqual(dead.Node.Span);
+        byte[] from = isVoluntary ? member.Identity.Name : GetName(dead.From);
         NoticeKind notice = slot == SelfSlot ? NoticeKind.Departure : NoticeKind.None;
         _outbox.Announce(BroadcastKind.Dead, slot, dead.Incarnation, from, new Notice(notice));
         member.Incarnation = dead.Incarnation;
-        member.State = isOwnWish ? NodeState.Left : NodeState.Dead;
+        member.State = isVoluntary ? NodeState.Left : NodeState.Dead;
         member.Since = _context.Now;
         _upper.OnLeave(slot);
         GrantClaim(slot);
@@ -85,9 +85,9 @@ internal sealed partial class SwimCore
     private void Confirm(ref MemberSlot member, int slot, in Suspect suspect)
     {
         Suspicion suspicion = _suspicions[member.Suspicion];
-        if (!suspicion.Confirm(NodeIdentity.HashOf(suspect.From.Span))) return;
+        if (!suspicion.Confirm(NodeIdentity.ComputeHash(suspect.From.Span))) return;
         _context.Timers.Move(suspicion.Timer, suspicion.Deadline);
-        _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, NameOf(suspect.From));
+        _outbox.Announce(BroadcastKind.Suspect, slot, suspect.Incarnation, GetName(suspect.From));
     }
 
     private void StartSuspicion(ref MemberSlot member, int slot, ReadOnlyMemory<byte> accuser)
@@ -100,7 +100,7 @@ internal sealed partial class SwimCore
         TimeSpan max = min * _context.Swim.SuspicionMaxTimeoutMult;
         member.Suspicion = _suspicions.Rent();
         Suspicion suspicion = _suspicions[member.Suspicion];
-        suspicion.Start(slot, NodeIdentity.HashOf(accuser.Span), Math.Max(0, expected), _context.Now, min, max);
+        suspicion.Start(slot, NodeIdentity.ComputeHash(accuser.Span), Math.Max(0, expected), _context.Now, min, max);
         suspicion.Timer = _context.Timers.Add(suspicion.Deadline, TimerKind.Suspicion, member.Suspicion);
     }
 
@@ -118,7 +118,7 @@ internal sealed partial class SwimCore
     /// <summary>
     /// Returns the name as an array that is safe to retain, reusing the member's own array if the name belongs to a member.
     /// </summary>
-    private byte[] NameOf(ReadOnlyMemory<byte> name)
+    private byte[] GetName(ReadOnlyMemory<byte> name)
     {
         int slot = _members.Find(name.Span);
         return slot == MemberSlot.None ? name.ToArray() : _members[slot].Identity.Name;

@@ -77,13 +77,13 @@ internal sealed partial class SwimCore
     /// </summary>
     private int Create(in Alive alive, int slot)
     {
-        if (slot == MemberSlot.None) slot = _members.Add(NodeIdentity.Of(alive));
+        if (slot == MemberSlot.None) slot = _members.Add(NodeIdentity.From(alive));
         ref MemberSlot member = ref _members[slot];
         member.Identity = member.Identity.Updated(alive);
         member.State = NodeState.Dead;
         member.Incarnation = 0;
         member.Since = _context.Now;
-        _members.Enlist(slot, _context.Random);
+        _members.AddToProbeList(slot, _context.Random);
         PlanProbe();
         return slot;
     }

@@ -14,7 +14,7 @@ internal sealed partial class SwimCore
     public void OnGossipTick()
     {
         Span<int> picks = stackalloc int[Math.Min(FanOutMax, _context.Swim.GossipNodes)];
-        int count = PickRandom(picks, new WorthTelling(_context.Now, _context.Swim.GossipToTheDeadTime));
+        int count = PickRandom(picks, new GossipTargetFilter(_context.Now, _context.Swim.GossipToTheDeadTime));
         foreach (int slot in picks[..count])
         {
             if (!_outbox.Take(0)) break;
@@ -22,13 +22,13 @@ internal sealed partial class SwimCore
             Urgency urgency = _outbox.TookRefutation ? Urgency.Refutation : Urgency.Gossip;
             bool hasChecksum = target.Vsn.PMax >= ChecksumVersion;
             _context.Output.BeginPacket(new PacketHead(target.Address, target.Name, urgency, hasChecksum));
-            EndPacket(rides: true);
+            EndPacket(hasPiggyback: true);
         }
 
         _outbox.OnGossipDone();
     }
 
-    private readonly struct WorthTelling(TimeSpan now, TimeSpan deadFor) : INodeFilter
+    private readonly struct GossipTargetFilter(TimeSpan now, TimeSpan deadFor) : INodeFilter
     {
         public bool Accepts(in MemberSlot member) => member.State switch
         {

@@ -37,7 +37,7 @@ internal sealed partial class SwimCore
     public void OnProbeStage()
     {
         _probe.Timer = TimerHeap.None;
-        if (_probe.Stage == ProbeStage.Direct) AskHelpers();
+        if (_probe.Stage == ProbeStage.Direct) SendIndirectPings();
         else if (_probe.Stage == ProbeStage.Indirect) Conclude();
     }
 
@@ -64,24 +64,24 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>Records that the target acked the TCP fallback ping with the expected sequence number.</summary>
-    public void OnStreamPingAnswered(uint seqNo)
+    public void OnStreamPingAck(uint seqNo)
     {
-        if (_probe.Stage == ProbeStage.Indirect && seqNo == _probe.SeqNo) _probe.StreamAnswered = true;
+        if (_probe.Stage == ProbeStage.Indirect && seqNo == _probe.SeqNo) _probe.HasStreamAck = true;
     }
 
     /// <summary>Handles a failure to send the ping of the current probe.</summary>
-    /// <param name="isLocalFault">True if the error is local. It says nothing about the target, so the probe ends without a result.</param>
-    public void OnPingNotSent(uint seqNo, bool isLocalFault)
+    /// <param name="isLocalError">True if the error is local. It says nothing about the target, so the probe ends without a result.</param>
+    public void OnPingNotSent(uint seqNo, bool isLocalError)
     {
         if (_probe.Stage != ProbeStage.Direct || seqNo != _probe.SeqNo) return;
-        if (isLocalFault)
+        if (isLocalError)
         {
             EndProbe(0);
             return;
         }
 
         _context.Timers.Remove(ref _probe.Timer);
-        AskHelpers();
+        SendIndirectPings();
     }
 
     private bool TryNextTarget(out int slot)
@@ -114,7 +114,7 @@ internal sealed partial class SwimCore
     private void BeginRound()
     {
         Span<int> list = _members.List;
-        int kept = 0;
+        int retained = 0;
         for (int i = 0; i < list.Length; i++)
         {
             int slot = list[i];
@@ -122,7 +122,7 @@ internal sealed partial class SwimCore
             bool isOld = member.IsDeadOrLeft && _context.Now - member.Since > _context.Swim.GossipToTheDeadTime;
             if (!isOld || slot == SelfSlot)
             {
-                list[kept++] = slot;
+                list[retained++] = slot;
                 continue;
             }
 
@@ -131,7 +131,7 @@ internal sealed partial class SwimCore
             if (member.Status == StatusByte.None) _members.Remove(slot);
         }
 
-        _members.TrimList(kept);
+        _members.TrimList(retained);
         _context.Random.Shuffle(_members.List);
         _probeCursor = 0;
     }
@@ -154,8 +154,8 @@ internal sealed partial class SwimCore
         };
         _probe.Timer = _context.Timers.Add(_probe.DirectUntil, TimerKind.ProbeStage);
         Ping ping = PingTo(member.Identity, _probe.SeqNo);
-        bool tell = member.State != NodeState.Alive && _context.Swim.TellSuspects;
-        if (tell) SendPingToSuspect(member, ping);
+        bool report = member.State != NodeState.Alive && _context.Swim.NotifySuspects;
+        if (report) SendPingToSuspect(member, ping);
         else SendPing(member.Identity, ping);
     }
 
@@ -163,11 +163,11 @@ internal sealed partial class SwimCore
 
     private void SendPing(NodeIdentity target, in Ping ping)
     {
-        bool rides = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ping));
-        Urgency urgency = rides && _outbox.TookRefutation ? Urgency.Refutation : Urgency.Probe;
+        bool hasPiggyback = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ping));
+        Urgency urgency = hasPiggyback && _outbox.TookRefutation ? Urgency.Refutation : Urgency.Probe;
         _context.Output.BeginPacket(new PacketHead(target.Address, target.Name, urgency, HasChecksum: false));
         _context.Output.Add(ping);
-        EndPacket(rides);
+        EndPacket(hasPiggyback);
     }
 
     /// <summary>Piggybacks the suspect message on the ping so that the target can refute it immediately.</summary>
@@ -181,14 +181,14 @@ internal sealed partial class SwimCore
         _context.Output.EndPacket();
     }
 
-    private void EndPacket(bool rides)
+    private void EndPacket(bool hasPiggyback)
     {
-        if (rides) _outbox.AddTaken();
+        if (hasPiggyback) _outbox.AddTaken();
         _context.Output.EndPacket();
-        if (rides) _outbox.Settle();
+        if (hasPiggyback) _outbox.Settle();
     }
 
-    private void AskHelpers()
+    private void SendIndirectPings()
     {
         _probe.Stage = ProbeStage.Indirect;
         _probe.Timer = _context.Timers.Add(_probe.Deadline, TimerKind.ProbeStage);
@@ -215,7 +215,7 @@ internal sealed partial class SwimCore
     {
         bool isThere = IsTargetThere();
         GossipAddress address = isThere ? _members[_probe.Slot].Identity.Address : default;
-        if (_probe.StreamAnswered)
+        if (_probe.HasStreamAck)
         {
             EndProbe(-1);
             _context.Warn(WarningKind.DatagramsLost, _probe.Name, address);

@@ -50,15 +50,15 @@ internal sealed partial class SwimCore
         if (!VersionRules.AreCompatible(nodes, _members, out VersionConflict conflict))
         {
             _context.Warn(WarningKind.IncompatibleVersions, conflict.Node);
-            _context.Output.MergeRefused(conflict.ToString());
+            _context.Output.MergeRejected(conflict.ToString());
             return MergeResult.IncompatibleVersions;
         }
 
         if (isJoin && !_context.Policy.AdmitsMerge(nodes))
         {
             _context.Warn(WarningKind.MergeRefused, default);
-            _context.Output.MergeRefused(_context.Policy.MergeRefusal);
-            return MergeResult.Refused;
+            _context.Output.MergeRejected(_context.Policy.ValidateMerge);
+            return MergeResult.Rejected;
         }
 
         for (int i = 0; i < nodes.Length; i++) Merge(nodes[i]);

@@ -8,18 +8,18 @@ namespace Consul.Fast.Gossip.Core.Swim;
 internal sealed partial class SwimCore
 {
     /// <summary>The interval doubles each round, so the last round runs 15 probe intervals after the rejoin.</summary>
-    private const int ReunionRounds = 4;
+    private const int RejoinRounds = 4;
 
     /// <summary>In a small pool, all members but one may have moved; in a large pool, a single peer is enough.</summary>
-    private const int ReunionPeersMax = 3;
+    private const int RejoinPeersMax = 3;
 
     private bool _isReunited;
-    private int _reunionRound;
+    private int _rejoinRound;
 
     /// <summary>Starts a push/pull with a few members, any of which may have moved.</summary>
-    public void OnReunionTick()
+    public void OnRejoinTick()
     {
-        Span<int> picks = stackalloc int[Formulas.IsLarge(_members.ListCount) ? 1 : ReunionPeersMax];
+        Span<int> picks = stackalloc int[Formulas.IsLarge(_members.ListCount) ? 1 : RejoinPeersMax];
         int count = PickRandom(picks, default(OnlyAlive));
         foreach (int slot in picks[..count])
         {
@@ -27,7 +27,7 @@ internal sealed partial class SwimCore
             OpenPushPull(peer.Address, peer.Name, isJoin: false);
         }
 
-        if (++_reunionRound < ReunionRounds) PlanReunion();
+        if (++_rejoinRound < RejoinRounds) ScheduleRejoin();
     }
 
     /// <summary>
@@ -40,12 +40,12 @@ internal sealed partial class SwimCore
         if (!_context.Policy.IsSameNode(_members[SelfSlot].Identity.Meta, node.Meta)) return;
         _isReunited = true;
         if (!_isLeaving) Overrule(node.Incarnation);
-        PlanReunion();
+        ScheduleRejoin();
     }
 
-    private void PlanReunion()
+    private void ScheduleRejoin()
     {
-        TimeSpan pause = Formulas.PushPullInterval(_context.Swim.ProbeInterval, _members.ListCount) * (1 << _reunionRound);
-        _context.Timers.Add(_context.Now + pause, TimerKind.Reunion);
+        TimeSpan delay = Formulas.PushPullInterval(_context.Swim.ProbeInterval, _members.ListCount) * (1 << _rejoinRound);
+        _context.Timers.Add(_context.Now + delay, TimerKind.Rejoin);
     }
 }

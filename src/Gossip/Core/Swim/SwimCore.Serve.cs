@@ -14,35 +14,35 @@ internal sealed partial class SwimCore
     {
         if (!IsMeant(ping.Node)) return;
         AckResp ack = new(ping.SeqNo, _upper.AckPayload);
-        bool rides = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ack));
-        _context.Output.BeginPacket(AnswerTo(ping.Source, from, ping.SourceNode));
+        bool hasPiggyback = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ack));
+        _context.Output.BeginPacket(AddressReply(ping.Source, from, ping.SourceNode));
         _context.Output.Add(ack);
-        EndPacket(rides);
+        EndPacket(hasPiggyback);
     }
 
     public void OnIndirectPing(in IndirectPing request, GossipAddress from)
     {
         GossipAddress target = request.Target.Port == 0 ? request.Target.WithPort(_context.Settings.BindPort) : request.Target;
         if (target.IsEmpty) return;
-        PacketHead requester = AnswerTo(request.Source, from, request.SourceNode);
+        PacketHead requester = AddressReply(request.Source, from, request.SourceNode);
         uint seqNo = ++_seqNo;
         if (_relayed.Count == 0) _context.Timers.Add(_context.Now + _context.Swim.ProbeTimeout, TimerKind.RelayedPing);
         _relayed.Add(new RelayedPing(seqNo, request.SeqNo, requester.Target, request.Nack, _context.Now + _context.Swim.ProbeTimeout));
         Ping ping = new(seqNo, request.Node, OwnAddress, _context.Name);
-        bool rides = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ping));
-        _context.Output.BeginPacket(new PacketHead(target, request.Node, Urgency.Answer, HasChecksum: false));
+        bool hasPiggyback = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ping));
+        _context.Output.BeginPacket(new PacketHead(target, request.Node, Urgency.ProbeResponse, HasChecksum: false));
         _context.Output.Add(ping);
-        EndPacket(rides);
+        EndPacket(hasPiggyback);
     }
 
     /// <summary>Expires indirect probes that have timed out and sends a nack to the requesters that asked for one.</summary>
     public void OnRelayedPingTimeout()
     {
-        while (_relayed.Count > 0 && _relayed.First is var first && (RelayedPings.IsAnswered(first) || first.Deadline <= _context.Now))
+        while (_relayed.Count > 0 && _relayed.First is var first && (RelayedPings.IsAcked(first) || first.Deadline <= _context.Now))
         {
             _relayed.RemoveFirst();
-            if (RelayedPings.IsAnswered(first) || !first.Nack) continue;
-            _context.Output.BeginPacket(new PacketHead(first.Requester, default, Urgency.Answer, HasChecksum: false));
+            if (RelayedPings.IsAcked(first) || !first.Nack) continue;
+            _context.Output.BeginPacket(new PacketHead(first.Requester, default, Urgency.ProbeResponse, HasChecksum: false));
             _context.Output.Add(new NackResp(first.RequesterSeqNo));
             _context.Output.EndPacket();
         }
@@ -54,13 +54,13 @@ internal sealed partial class SwimCore
     {
         if (!_relayed.TryTake(seqNo, out RelayedPing relayed) || relayed.Deadline < _context.Now) return;
         AckResp ack = new(relayed.RequesterSeqNo, default);
-        bool rides = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ack));
-        _context.Output.BeginPacket(new PacketHead(relayed.Requester, default, Urgency.Answer, HasChecksum: false));
+        bool hasPiggyback = !_outbox.IsEmpty && _outbox.Take(_context.Codec.Size(ack));
+        _context.Output.BeginPacket(new PacketHead(relayed.Requester, default, Urgency.ProbeResponse, HasChecksum: false));
         _context.Output.Add(ack);
-        EndPacket(rides);
+        EndPacket(hasPiggyback);
     }
 
     /// <summary>Addresses a reply to the source given in the message, because the datagram's source address may belong to a NAT.</summary>
-    private static PacketHead AnswerTo(GossipAddress inside, GossipAddress from, ReadOnlyMemory<byte> node) =>
-        new(inside is { IsEmpty: false, Port: > 0 } ? inside : from, node, Urgency.Answer, HasChecksum: false);
+    private static PacketHead AddressReply(GossipAddress inside, GossipAddress from, ReadOnlyMemory<byte> node) =>
+        new(inside is { IsEmpty: false, Port: > 0 } ? inside : from, node, Urgency.ProbeResponse, HasChecksum: false);
 }

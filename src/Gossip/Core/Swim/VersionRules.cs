@@ -48,7 +48,7 @@ internal static class VersionRules
 
     private static bool Conflict(ReadOnlyMemory<byte> node, VersionVector vsn, in Range range, out VersionConflict conflict)
     {
-        conflict = range.ConflictOf(node, vsn);
+        conflict = range.GetConflict(node, vsn);
         return false;
     }
 
@@ -69,7 +69,7 @@ internal static class VersionRules
             _dMax = Math.Min(_dMax, vsn.DMax);
         }
 
-        public readonly VersionConflict ConflictOf(ReadOnlyMemory<byte> node, VersionVector vsn) => vsn.PCur < _pMin || vsn.PCur > _pMax
+        public readonly VersionConflict GetConflict(ReadOnlyMemory<byte> node, VersionVector vsn) => vsn.PCur < _pMin || vsn.PCur > _pMax
             ? new VersionConflict(node, "", vsn.PCur, _pMin, _pMax)
             : new VersionConflict(node, "delegate ", vsn.DCur, _dMin, _dMax);
 

@@ -44,8 +44,8 @@ internal sealed class LzwDecoder
             }
 
             if (code > codes.Last || (code == codes.Last && previous == LzwCode.None && !codes.IsFull)) return LzwStatus.Malformed;
-            if (previous != LzwCode.None) _lengths[codes.Last] = LengthOf(previous) + 1;
-            total += LengthOf(code);
+            if (previous != LzwCode.None) _lengths[codes.Last] = GetLength(previous) + 1;
+            total += GetLength(code);
             if (total > max) return LzwStatus.TooLarge;
             previous = codes.Advance() ? code : LzwCode.None;
         }
@@ -74,10 +74,10 @@ internal sealed class LzwDecoder
             if (previous != LzwCode.None)
             {
                 _offsets[codes.Last] = previousOffset;
-                _lengths[codes.Last] = LengthOf(previous) + 1;
+                _lengths[codes.Last] = GetLength(previous) + 1;
             }
 
-            int length = LengthOf(code);
+            int length = GetLength(code);
             if (length > output.Length - written) return LzwStatus.TooLarge;
             if (code < LzwCode.Clear) output[written] = (byte)code;
             else Copy(output, _offsets[code], written, length);
@@ -104,7 +104,7 @@ internal sealed class LzwDecoder
         output[to + length - 1] = output[to];
     }
 
-    private int LengthOf(int code) => code < LzwCode.Clear ? 1 : _lengths[code];
+    private int GetLength(int code) => code < LzwCode.Clear ? 1 : _lengths[code];
 
     /// <summary>Reads variable-width codes and tracks the newest table entry.</summary>
     private ref struct CodeReader(ReadOnlySpan<byte> input)

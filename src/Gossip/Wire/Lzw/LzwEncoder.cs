@@ -36,17 +36,17 @@ internal sealed class LzwEncoder
         for (int i = 1; i < input.Length; i++)
         {
             uint pair = (current << 8) | input[i];
-            int place = (int)((pair * 2654435769u) >> shift);
-            while (slots[place] != 0 && slots[place] >> CodeBits != pair) place = (place + 1) & (slotCount - 1);
-            if (slots[place] != 0)
+            int index = (int)((pair * 2654435769u) >> shift);
+            while (slots[index] != 0 && slots[index] >> CodeBits != pair) index = (index + 1) & (slotCount - 1);
+            if (slots[index] != 0)
             {
-                current = slots[place] & (LzwCode.Count - 1);
+                current = slots[index] & (LzwCode.Count - 1);
                 continue;
             }
 
             if (!bits.Write((int)current, width)) return -1;
             current = input[i];
-            if (Advance(ref bits, ref last, ref width, ref limit)) slots[place] = (pair << CodeBits) | (uint)last;
+            if (Advance(ref bits, ref last, ref width, ref limit)) slots[index] = (pair << CodeBits) | (uint)last;
             else slots.Clear();
         }
 

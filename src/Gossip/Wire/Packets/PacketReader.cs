@@ -25,7 +25,7 @@ internal enum PacketStatus : byte
 
 /// <summary>Reasons why individual parts of an otherwise accepted datagram were dropped.</summary>
 [Flags]
-internal enum PacketFaults : byte
+internal enum PacketErrors : byte
 {
     None = 0,
 
@@ -78,13 +78,13 @@ internal sealed class PacketReader
     }
 
     /// <summary>The errors found so far in the current datagram.</summary>
-    public PacketFaults Faults { get; private set; }
+    public PacketErrors Errors { get; private set; }
 
     /// <summary>Starts reading a datagram, discarding the previous one. The returned messages reference its memory.</summary>
     /// <param name="datagram">Used as scratch space during decryption, but left unchanged.</param>
     public PacketStatus Open(Memory<byte> datagram)
     {
-        Faults = PacketFaults.None;
+        Errors = PacketErrors.None;
         _frameCount = 0;
         _expandedBytes = 0;
         _hasRoot = false;
@@ -132,7 +132,7 @@ internal sealed class PacketReader
                     Enter(bytes, depth);
                     break;
                 default:
-                    Faults |= PacketFaults.WrongType;
+                    Errors |= PacketErrors.WrongType;
                     break;
             }
         }
@@ -175,7 +175,7 @@ internal sealed class PacketReader
             ref Frame frame = ref _frames[_frameCount - 1];
             depth = frame.Depth;
             if (frame.TryTake(out bytes)) return true;
-            if (frame.IsTruncated) Faults |= PacketFaults.Truncated;
+            if (frame.IsTruncated) Errors |= PacketErrors.Truncated;
         }
 
         bytes = default;
@@ -188,28 +188,28 @@ internal sealed class PacketReader
     {
         while (!bytes.IsEmpty && bytes.Span[0] == (byte)MessageType.Compress)
         {
-            if (++depth > WireLimits.DatagramDepthMax) return Drop(PacketFaults.TooDeep);
-            if (!Compression.TryRead(bytes, out ReadOnlyMemory<byte> compressed)) return Drop(PacketFaults.Uncompressible);
+            if (++depth > WireLimits.DatagramDepthMax) return Drop(PacketErrors.TooDeep);
+            if (!Compression.TryRead(bytes, out ReadOnlyMemory<byte> compressed)) return Drop(PacketErrors.Uncompressible);
             LzwStatus status = _lzw.Decode(compressed.Span, _expanded.AsSpan(_expandedBytes), out int written);
-            if (status == LzwStatus.TooLarge) return Drop(PacketFaults.TooLarge);
-            if (status != LzwStatus.Done) return Drop(PacketFaults.Uncompressible);
+            if (status == LzwStatus.TooLarge) return Drop(PacketErrors.TooLarge);
+            if (status != LzwStatus.Done) return Drop(PacketErrors.Uncompressible);
             bytes = _expanded.AsMemory(_expandedBytes, written);
             _expandedBytes += written;
         }
 
-        return !bytes.IsEmpty || Drop(PacketFaults.EmptyPart);
+        return !bytes.IsEmpty || Drop(PacketErrors.EmptyPart);
     }
 
     private void Enter(ReadOnlyMemory<byte> compound, int depth)
     {
-        if (depth >= WireLimits.DatagramDepthMax || _frameCount == _frames.Length) Faults |= PacketFaults.TooDeep;
+        if (depth >= WireLimits.DatagramDepthMax || _frameCount == _frames.Length) Errors |= PacketErrors.TooDeep;
         else if (Frame.TryMake(compound, depth + 1, out Frame frame)) _frames[_frameCount++] = frame;
-        else Faults |= PacketFaults.Truncated;
+        else Errors |= PacketErrors.Truncated;
     }
 
-    private bool Drop(PacketFaults fault)
+    private bool Drop(PacketErrors error)
     {
-        Faults |= fault;
+        Errors |= error;
         return false;
     }
 

@@ -135,11 +135,11 @@ internal sealed class PacketWriter
 
     private bool TryCompress()
     {
-        int room = _plain.Length - Compression.SizeOf(0);
-        if (room <= 0) return false;
+        int available = _plain.Length - Compression.GetSize(0);
+        if (available <= 0) return false;
         _compressed.Reset(Headroom + Compression.HeadBytesMax);
-        int written = _lzw.Encode(_plain.Span, _compressed.GetSpan(room)[..room]);
-        if (written < 0 || Compression.SizeOf(written) >= _plain.Length) return false;
+        int written = _lzw.Encode(_plain.Span, _compressed.GetSpan(available)[..available]);
+        if (written < 0 || Compression.GetSize(written) >= _plain.Length) return false;
         _compressed.Advance(written);
         Compression.PrependHead(_compressed, written);
         return true;
@@ -156,7 +156,7 @@ internal sealed class PacketWriter
     private WireBuffer Encrypt(GossipCipher cipher, WireBuffer message)
     {
         _encrypted.Reset(Headroom);
-        int size = GossipCipher.SizeOf(message.Length, GossipCipher.CurrentVersion);
+        int size = GossipCipher.GetSize(message.Length, GossipCipher.CurrentVersion);
         cipher.Encrypt(message.Span, _settings.Label.Span, GossipCipher.CurrentVersion, _encrypted.GetSpan(size));
         _encrypted.Advance(size);
         return _encrypted;

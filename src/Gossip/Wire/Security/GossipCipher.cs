@@ -37,11 +37,11 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
     public bool HasKeys => !keyring.IsEmpty;
 
     /// <summary>Returns the encrypted size of a message.</summary>
-    public static int SizeOf(int messageBytes, byte version) =>
+    public static int GetSize(int messageBytes, byte version) =>
         Overhead + messageBytes + (version == PaddedVersion ? Block - (messageBytes % Block) : 0);
 
     /// <summary>Encrypts with the primary key and a random nonce. The keyring must not be empty.</summary>
-    /// <param name="output">Must hold <see cref="SizeOf"/> bytes and must not overlap the message.</param>
+    /// <param name="output">Must hold <see cref="GetSize"/> bytes and must not overlap the message.</param>
     /// <returns>Bytes written.</returns>
     public int Encrypt(ReadOnlySpan<byte> message, ReadOnlySpan<byte> associated, byte version, Span<byte> output)
     {
@@ -61,7 +61,7 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
         ReadOnlySpan<byte> message, ReadOnlySpan<byte> associated, byte version, ReadOnlySpan<byte> nonce, Span<byte> output)
     {
         Synchronize();
-        int size = SizeOf(message.Length, version);
+        int size = GetSize(message.Length, version);
         output = output[..size];
         output[0] = version;
         nonce.CopyTo(output[1..]);

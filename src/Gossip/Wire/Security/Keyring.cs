@@ -48,7 +48,7 @@ public sealed class Keyring
     public bool IsEmpty => Keys.IsEmpty;
 
     /// <summary>Returns the error message for a result, or an empty string on success.</summary>
-    public static string TextOf(KeyringResult result) => result switch
+    public static string GetText(KeyringResult result) => result switch
     {
         KeyringResult.WrongSize => "key size must be 16, 24 or 32 bytes",
         KeyringResult.NotThere => "Requested key is not in the keyring",

@@ -99,7 +99,7 @@ internal sealed class StreamMessageWriter
     private WireBuffer Encrypt(GossipCipher cipher, WireBuffer message)
     {
         _encrypted.Reset(Headroom);
-        int size = GossipCipher.SizeOf(message.Length, GossipCipher.CurrentVersion);
+        int size = GossipCipher.GetSize(message.Length, GossipCipher.CurrentVersion);
         Span<byte> associated = stackalloc byte[EncryptedHeadBytes + WireLimits.LabelBytesMax];
         associated[0] = (byte)MessageType.Encrypt;
         BinaryPrimitives.WriteUInt32BigEndian(associated[1..], (uint)size);

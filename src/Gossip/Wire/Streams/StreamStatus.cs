@@ -43,7 +43,7 @@ internal enum StreamStatus : byte
 internal static class StreamErrors
 {
     /// <summary>Returns the error to send to the peer; empty if the stream is closed without a reply.</summary>
-    public static ReadOnlyMemory<byte> TextOf(StreamStatus status) => status switch
+    public static ReadOnlyMemory<byte> GetText(StreamStatus status) => status switch
     {
         StreamStatus.NotEncrypted => s_notEncrypted,
         StreamStatus.NoKeys => s_noKeys,
@@ -59,7 +59,7 @@ internal static class StreamErrors
         StreamStatus.WrongLabel => "Label of another pool, or a damaged one",
         StreamStatus.WrongType => "Received invalid msgType",
         StreamStatus.Malformed => "Message is damaged or incomplete",
-        _ => Encoding.UTF8.GetString(TextOf(status).Span),
+        _ => Encoding.UTF8.GetString(GetText(status).Span),
     };
 
     private static readonly ReadOnlyMemory<byte> s_notEncrypted = "Encryption is configured but remote state is not encrypted"u8.ToArray();

@@ -15,7 +15,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
     private readonly SafeSocketHandle _handle = socket.SafeHandle;
 
     /// <summary>Whether received datagrams report their local destination address.</summary>
-    public bool TellsOrigin { get; init; }
+    public bool ReportsOrigin { get; init; }
 
     public override DatagramStatus Send(PeerAddress to, ReadOnlySpan<byte> payload, PeerAddress from = default)
     {
@@ -35,8 +35,8 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
 
     protected override int ReceiveNow(DatagramBatch batch)
     {
-        MessageVector vector = VectorOf(batch);
-        vector.PrepareReceive(TellsOrigin);
+        MessageVector vector = CreateVector(batch);
+        vector.PrepareReceive(ReportsOrigin);
         for (int retry = 0; retry < RetriesMax; retry++)
         {
             int count = NativeMessages.Receive(_handle, vector.Messages, batch.Capacity);
@@ -58,7 +58,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
 
     protected override int SendNow(DatagramBatch batch, int first)
     {
-        MessageVector vector = VectorOf(batch);
+        MessageVector vector = CreateVector(batch);
         if (first == 0) vector.PrepareSend(IsV6);
         int retries = 0;
         int next = first;
@@ -72,7 +72,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
                     int error = Marshal.GetLastPInvokeError();
                     if (error == NativeMessages.TryAgain) return next;
                     if (MayRetry(error, ref retries)) continue;
-                    batch.SetStatus(next++, NativeMessages.StatusOf(error));
+                    batch.SetStatus(next++, NativeMessages.GetStatus(error));
                 }
 
                 // sendmmsg stops at the first datagram that fails; retrying that datagram yields its error.
@@ -88,7 +88,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
         return next;
     }
 
-    private static MessageVector VectorOf(DatagramBatch batch) => (MessageVector)(batch.NativeState ??= new MessageVector(batch));
+    private static MessageVector CreateVector(DatagramBatch batch) => (MessageVector)(batch.NativeState ??= new MessageVector(batch));
 
     private DatagramStatus SendOne(PeerAddress to, ReadOnlySpan<byte> payload, PeerAddress from)
     {
@@ -96,8 +96,8 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
         var nameBytes = new Span<byte>(name, PeerAddress.SocketAddressV6Bytes);
         nameBytes.Clear();
         int nameLength = MessageVector.WriteName(to, IsV6, nameBytes);
-        byte* control = stackalloc byte[PacketOrigin.RoomBytes];
-        int controlLength = PacketOrigin.Write(from, IsV6, new Span<byte>(control, PacketOrigin.RoomBytes));
+        byte* control = stackalloc byte[PacketOrigin.BufferBytes];
+        int controlLength = PacketOrigin.Write(from, IsV6, new Span<byte>(control, PacketOrigin.BufferBytes));
         int retries = 0;
         fixed (byte* bytes = payload)
         {
@@ -117,7 +117,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
             while (NativeMessages.Send(_handle, &message, 1) < 0)
             {
                 int error = Marshal.GetLastPInvokeError();
-                if (!MayRetry(error, ref retries)) return NativeMessages.StatusOf(error);
+                if (!MayRetry(error, ref retries)) return NativeMessages.GetStatus(error);
             }
         }
 

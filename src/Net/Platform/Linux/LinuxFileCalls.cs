@@ -59,11 +59,11 @@ internal sealed partial class LinuxFileCalls : IFileCalls
 
     public uint? CountNames(SafeFileHandle file)
     {
-        const int OfDescriptor = 0x1000;
+        const int FromDescriptor = 0x1000;
         const uint WantsLinks = 0x4;
         // struct statx: the first word is the mask of valid fields, the fifth is the link count.
         Span<uint> status = stackalloc uint[64];
-        return ReadStatus(file, "\0"u8, OfDescriptor, WantsLinks, status) == 0 && (status[0] & WantsLinks) != 0 ? status[4] : null;
+        return ReadStatus(file, "\0"u8, FromDescriptor, WantsLinks, status) == 0 && (status[0] & WantsLinks) != 0 ? status[4] : null;
     }
 
     /// <summary>Requests a write lease, which is granted only to a file's sole user.</summary>

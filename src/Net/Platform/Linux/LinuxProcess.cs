@@ -31,11 +31,11 @@ internal sealed partial class LinuxProcess : SpawnedProcess
             || (launch.Output != ProcessOutputMode.Inherited && !output.TryOpen(out error))
             || (launch.Output == ProcessOutputMode.Separate && !errors.TryOpen(out error))) return null;
         int? stdin = launch.InheritsInput ? 0 : input.ChildEnd;
-        int fault = Spawn(launch, (stdin, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int pid);
-        if (fault != 0)
+        int problem = Spawn(launch, (stdin, output.ChildEnd ?? 1, errors.ChildEnd ?? output.ChildEnd ?? 2), out int pid);
+        if (problem != 0)
         {
-            error = fault == ErrorNoEntry
-                ? launch.NotFoundError : launch.FormatError(Marshal.GetPInvokeErrorMessage(fault).ToLowerInvariant());
+            error = problem == ErrorNoEntry
+                ? launch.NotFoundError : launch.FormatError(Marshal.GetPInvokeErrorMessage(problem).ToLowerInvariant());
             return null;
         }
 
@@ -79,12 +79,12 @@ internal sealed partial class LinuxProcess : SpawnedProcess
     {
         lock (_gate)
         {
-            int answer = WaitPid(Id, out int status, WaitNoHang);
+            int response = WaitPid(Id, out int status, WaitNoHang);
             // An error means that the process was reaped elsewhere: it has exited, and its exit code is lost.
-            end = answer != Id ? ProcessEnd.Unknown
+            end = response != Id ? ProcessEnd.Unknown
                 : (status & SignalMask) == 0 ? ProcessEnd.FromCode((status >> 8) & 0xff)
                 : ProcessEnd.FromSignal(status & SignalMask, (status & CoreDumped) != 0);
-            return _reaped = answer != 0;
+            return _reaped = response != 0;
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed partial class LinuxProcessCalls : IProcessCalls
 
     public bool IsOutputRead() => StandardStreams.IsOutputRead();
 
-    public void StopIgnoring(PosixSignal signal) => SignalActions.StopIgnoring(SignalNumber.Of(signal));
+    public void StopIgnoring(PosixSignal signal) => SignalActions.StopIgnoring(SignalNumber.Get(signal));
 
     public unsafe void ReleasePages(byte[] array)
     {

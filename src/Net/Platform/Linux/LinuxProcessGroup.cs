@@ -29,7 +29,7 @@ internal sealed class LinuxProcessGroup : IProcessGroup
 
     public bool IsEmpty => Exited.IsCompleted && SignalGroup(0) == ErrorNoProcess;
 
-    public void Forward(PosixSignal signal) => Send(SignalNumber.Of(signal));
+    public void Forward(PosixSignal signal) => Send(SignalNumber.Get(signal));
 
     /// <summary>Sends SIGTERM, unless the group already received it: a second one would run the command's cleanup twice.</summary>
     public void Terminate()

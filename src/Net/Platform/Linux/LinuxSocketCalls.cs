@@ -17,9 +17,9 @@ internal sealed class LinuxSocketCalls : ISocketCalls
 
     public IDatagramEndpoint CreateEndpoint(Socket socket, DatagramOptions options, ILogger logger)
     {
-        if (options.TellsLocalAddress) PacketOrigin.Enable(socket);
+        if (options.ReportsLocalAddress) PacketOrigin.Enable(socket);
         return options.Mode != DatagramMode.Portable && CanBatch(socket, logger)
-            ? new BatchedDatagramEndpoint(socket, logger) { TellsOrigin = options.TellsLocalAddress }
+            ? new BatchedDatagramEndpoint(socket, logger) { ReportsOrigin = options.ReportsLocalAddress }
             : new PortableDatagramEndpoint(socket, logger);
     }
 
@@ -31,7 +31,7 @@ internal sealed class LinuxSocketCalls : ISocketCalls
 
     private static bool CanBatch(Socket socket, ILogger logger)
     {
-        string? reason = NativeMessages.WhyUnavailable(socket.SafeHandle);
+        string? reason = NativeMessages.GetUnavailableReason(socket.SafeHandle);
         if (reason is not null) Log.DatagramBatchingUnavailable(logger, reason);
         return reason is null;
     }

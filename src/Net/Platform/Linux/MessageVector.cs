@@ -39,18 +39,18 @@ internal sealed unsafe class MessageVector
     /// <summary>Pointer to the pinned headers.</summary>
     public Message* Messages => (Message*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_messages));
 
-    /// <param name="tellsOrigin">Whether the kernel reports each datagram's local destination address.</param>
-    public void PrepareReceive(bool tellsOrigin)
+    /// <param name="reportsOrigin">Whether the kernel reports each datagram's local destination address.</param>
+    public void PrepareReceive(bool reportsOrigin)
     {
         if (_isForReceive) return;
         _isForReceive = true;
-        if (tellsOrigin) _controls ??= GC.AllocateArray<byte>(_batch.Capacity * PacketOrigin.RoomBytes, pinned: true);
+        if (reportsOrigin) _controls ??= GC.AllocateArray<byte>(_batch.Capacity * PacketOrigin.BufferBytes, pinned: true);
         for (int i = 0; i < _messages.Length; i++)
         {
             _messages[i].Header.NameLength = NameStride;
             _parts[i].Start = _batch.SlotPointer(i);
             _parts[i].Length = (nuint)_batch.SlotBytes;
-            SetControl(i, tellsOrigin ? PacketOrigin.RoomBytes : 0);
+            SetControl(i, reportsOrigin ? PacketOrigin.BufferBytes : 0);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed unsafe class MessageVector
             _messages[i].Header.NameLength = (uint)WriteName(datagram.Address, isV6, Name(i));
             _parts[i].Start = _batch.SlotPointer(i);
             _parts[i].Length = (nuint)datagram.Length;
-            if (datagram.Local != default) _controls ??= GC.AllocateArray<byte>(_batch.Capacity * PacketOrigin.RoomBytes, pinned: true);
+            if (datagram.Local != default) _controls ??= GC.AllocateArray<byte>(_batch.Capacity * PacketOrigin.BufferBytes, pinned: true);
             SetControl(i, _controls is null ? 0 : PacketOrigin.Write(datagram.Local, isV6, Control(i)));
         }
     }
@@ -81,7 +81,7 @@ internal sealed unsafe class MessageVector
             PeerAddress local = _controls is null ? default : PacketOrigin.Read(Control(i)[..(int)message.Header.ControlLength]);
             _batch.SetReceived(i, ReadName(Name(i), message.Header.NameLength), length, isTruncated, local);
             message.Header.NameLength = NameStride;
-            if (_controls is not null) message.Header.ControlLength = PacketOrigin.RoomBytes;
+            if (_controls is not null) message.Header.ControlLength = PacketOrigin.BufferBytes;
             bytes += length;
             if (isTruncated) truncated++;
         }
@@ -116,7 +116,7 @@ internal sealed unsafe class MessageVector
         header.ControlLength = (nuint)length;
     }
 
-    private Span<byte> Control(int index) => _controls.AsSpan(index * PacketOrigin.RoomBytes, PacketOrigin.RoomBytes);
+    private Span<byte> Control(int index) => _controls.AsSpan(index * PacketOrigin.BufferBytes, PacketOrigin.BufferBytes);
 
     private Span<byte> Name(int index) => _names.AsSpan(index * NameStride, NameStride);
 }

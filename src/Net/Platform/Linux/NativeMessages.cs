@@ -57,7 +57,7 @@ internal static unsafe partial class NativeMessages
 
     /// <summary>Probes both system calls with zero messages, which has no side effects.</summary>
     /// <returns>The reason the calls are unavailable, or null if they work.</returns>
-    public static string? WhyUnavailable(SafeSocketHandle socket)
+    public static string? GetUnavailableReason(SafeSocketHandle socket)
     {
         try
         {
@@ -76,7 +76,7 @@ internal static unsafe partial class NativeMessages
     public static int Send(SafeSocketHandle socket, Message* messages, int count) =>
         SendMessages(socket, messages, (uint)count, DontWait | NoSignal);
 
-    public static DatagramStatus StatusOf(int error) => error switch
+    public static DatagramStatus GetStatus(int error) => error switch
     {
         TryAgain => DatagramStatus.WouldBlock,
         MessageTooLong => DatagramStatus.TooLong,

@@ -12,7 +12,7 @@ namespace Consul.Fast.Net.Platform.Linux;
 internal static class PacketOrigin
 {
     /// <summary>Size of the larger (IPv6) control message, with padding.</summary>
-    public const int RoomBytes = 40;
+    public const int BufferBytes = 40;
 
     private const int LevelV4 = 0;
     private const int LevelV6 = 41;

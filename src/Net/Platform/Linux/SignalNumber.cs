@@ -16,7 +16,7 @@ internal static class SignalNumber
     public const int TerminalInput = 21;
     public const int TerminalOutput = 22;
 
-    public static int Of(PosixSignal signal) => signal switch
+    public static int Get(PosixSignal signal) => signal switch
     {
         PosixSignal.SIGHUP => Hangup,
         PosixSignal.SIGINT => Interrupt,

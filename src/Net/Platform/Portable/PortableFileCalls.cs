@@ -66,7 +66,7 @@ internal sealed class PortableFileCalls : IFileCalls
     public IDisposable? TryLock(string path, out string holder)
     {
         string idFile = path + ".pid";
-        if (TryOpenAlone(path) is not { } file)
+        if (TryOpenExclusive(path) is not { } file)
         {
             holder = File.Exists(idFile) ? File.ReadAllText(idFile) : "";
             return null;
@@ -75,7 +75,7 @@ internal sealed class PortableFileCalls : IFileCalls
         try
         {
             // The runtime silently skips the lock if locking is disabled, or if the file system does not support it.
-            using FileStream? second = TryOpenAlone(path);
+            using FileStream? second = TryOpenExclusive(path);
             if (second is not null)
                 throw new IOException($"cannot lock {path}: the file system has no locks, or DOTNET_SYSTEM_IO_DISABLEFILELOCKING is set");
             byte[] id = Encoding.ASCII.GetBytes(Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
@@ -107,7 +107,7 @@ internal sealed class PortableFileCalls : IFileCalls
         throw new IOException($"{operation}: {Marshal.GetPInvokeErrorMessage(error)}", error);
     }
 
-    private static FileStream? TryOpenAlone(string path)
+    private static FileStream? TryOpenExclusive(string path)
     {
         const int WouldBlockOnLinux = 11, WouldBlockOnBsd = 35, SharingViolationOnWindows = unchecked((int)0x80070020);
         var options = new FileStreamOptions

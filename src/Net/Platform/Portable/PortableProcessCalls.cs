@@ -38,7 +38,7 @@ internal sealed class PortableProcessCalls : IProcessCalls
     /// <summary>The file is in the temporary directory until the program exits.</summary>
     public async Task<int> ExecAsync(Func<string, string[]> command, byte[] fileContent)
     {
-        using ProcessSignals signals = ProcessSignals.OfEnd();
+        using ProcessSignals signals = ProcessSignals.ForEnd();
         // Only this user can enter the directory.
         DirectoryInfo directory = Directory.CreateTempSubdirectory("consul-fast-");
         try

@@ -8,7 +8,7 @@ internal sealed class ChainNode(string type, string name)
     public string Name => name;
 
     /// <summary>The key by which other nodes reference this node.</summary>
-    public string Key { get; } = KeyOf(type, name);
+    public string Key { get; } = GetKey(type, name);
 
     public List<DiscoveryRoute>? Routes { get; init; }
 
@@ -22,7 +22,7 @@ internal sealed class ChainNode(string type, string name)
     public IEnumerable<string> Next =>
         Routes?.Select(static route => route.NextNode) ?? Splits?.Select(static split => split.NextNode) ?? [];
 
-    public static string KeyOf(string type, string name) => $"{type}:{name}";
+    public static string GetKey(string type, string name) => $"{type}:{name}";
 
     public DiscoveryGraphNode ToGraphNode() =>
         new() { Type = type, Name = name, Routes = Routes, Splits = Splits, Resolver = Resolver, LoadBalancer = LoadBalancer };

@@ -4,11 +4,12 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>A mutable discovery chain target, used during compilation.</summary>
 /// <param name="peer">Empty for a service of this cluster.</param>
-internal sealed class ChainTarget(string service, string subset, string place, string datacenter, string peer, DiscoveryChainQuery query)
+internal sealed class ChainTarget(
+    string service, string subset, string @namespace, string datacenter, string peer, DiscoveryChainQuery query)
 {
     public const string DefaultPartition = "default";
 
-    public string Id => field ??= peer.Length > 0 ? $"{service}.{place}.{DefaultPartition}.external.{peer}"
+    public string Id => field ??= peer.Length > 0 ? $"{service}.{@namespace}.{DefaultPartition}.external.{peer}"
         : query.HasPartitions ? $"{Prefix}.{DefaultPartition}.{datacenter}" : $"{Prefix}.{datacenter}";
 
     public bool IsOfPeer => peer.Length > 0;
@@ -17,7 +18,7 @@ internal sealed class ChainTarget(string service, string subset, string place, s
 
     public string ServiceSubset => subset;
 
-    public string Namespace => place;
+    public string Namespace => @namespace;
 
     public string Datacenter => datacenter;
 
@@ -32,7 +33,7 @@ internal sealed class ChainTarget(string service, string subset, string place, s
     /// <summary>Null to use the target's default mesh SNI.</summary>
     public string? Sni { get; set; }
 
-    private string Prefix => subset.Length == 0 ? $"{service}.{place}" : $"{subset}.{service}.{place}";
+    private string Prefix => subset.Length == 0 ? $"{service}.{@namespace}" : $"{subset}.{service}.{@namespace}";
 
     public DiscoveryTarget ToDiscoveryTarget()
     {
@@ -42,7 +43,7 @@ internal sealed class ChainTarget(string service, string subset, string place, s
             Id = Id,
             Service = service,
             ServiceSubset = subset,
-            Namespace = place,
+            Namespace = @namespace,
             Partition = query.HasPartitions ? DefaultPartition : "",
             Datacenter = datacenter,
             Peer = peer,

@@ -57,8 +57,8 @@ internal sealed class ConfigEntryGraph
             case ConfigEntryKinds.ProxyDefaults:
                 if (_name != ConfigEntryKinds.Global) return false;
                 foreach (string kind in ChainKinds)
-                    _chains.UnionWith(_entries.OfKind(kind).Select(static entry => entry.Name));
-                _ingresses.AddRange(_entries.OfKind(ConfigEntryKinds.IngressGateway).Cast<IngressGatewayConfigEntry>());
+                    _chains.UnionWith(_entries.GetByKind(kind).Select(static entry => entry.Name));
+                _ingresses.AddRange(_entries.GetByKind(ConfigEntryKinds.IngressGateway).Cast<IngressGatewayConfigEntry>());
                 break;
             case ConfigEntryKinds.ServiceIntentions:
                 if (proposed is not ServiceIntentionsConfigEntry intentions) return false;
@@ -74,22 +74,22 @@ internal sealed class ConfigEntryGraph
                 break;
         }
 
-        _intentions.AddRange(_entries.OfKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>());
+        _intentions.AddRange(_entries.GetByKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>());
         return true;
     }
 
     private void CollectReferring()
     {
         foreach (string kind in ChainKinds)
-            _chains.UnionWith(_entries.OfKind(kind).Where(Refers).Select(static entry => entry.Name));
-        _ingresses.AddRange(_entries.OfKind(ConfigEntryKinds.IngressGateway).Where(Refers).Cast<IngressGatewayConfigEntry>());
+            _chains.UnionWith(_entries.GetByKind(kind).Where(Refers).Select(static entry => entry.Name));
+        _ingresses.AddRange(_entries.GetByKind(ConfigEntryKinds.IngressGateway).Where(Refers).Cast<IngressGatewayConfigEntry>());
     }
 
-    private bool Refers(IConfigEntry entry) => RelatedServices.Of(entry).Contains(_name);
+    private bool Refers(IConfigEntry entry) => RelatedServices.Find(entry).Contains(_name);
 
     private string? Check(IConfigEntry? proposed)
     {
-        foreach (IngressGatewayConfigEntry ingress in _ingresses) _chains.UnionWith(RelatedServices.Of(ingress));
+        foreach (IngressGatewayConfigEntry ingress in _ingresses) _chains.UnionWith(RelatedServices.Find(ingress));
         _chains.UnionWith(_intentions.Select(static intentions => intentions.Name));
         var changed = new ProposedEntries(_entries, _kind, _name, proposed);
         // Compile the changed service first, because its error is the most informative.
@@ -98,12 +98,12 @@ internal sealed class ConfigEntryGraph
             var compiler = new DiscoveryChainCompiler(
                 new DiscoveryChainQuery(service, Datacenter: "dc1", UsedIn: "dc1", TrustDomain: ""),
                 DiscoveryChainEntries.Collect(changed, service));
-            if (!compiler.TryAssemble()) return compiler.Fault;
+            if (!compiler.TryAssemble()) return compiler.Error;
             _compiled.Add(service, (compiler.Protocol, compiler.StartType));
         }
 
-        return _ingresses.Select(Mismatch).FirstOrDefault(static fault => fault is not null)
-            ?? _intentions.Select(Mismatch).FirstOrDefault(static fault => fault is not null);
+        return _ingresses.Select(Mismatch).FirstOrDefault(static error => error is not null)
+            ?? _intentions.Select(Mismatch).FirstOrDefault(static error => error is not null);
     }
 
     private bool IsOwn(string service) => service == _name;

@@ -14,7 +14,7 @@ internal static class CustomizationHash
     private const ulong Prime = 1099511628211;
 
     /// <summary>Returns the hash, or an empty string if no override took effect.</summary>
-    public static string Of(string meshGateway, string protocol, long connectTimeoutNs)
+    public static string Compute(string meshGateway, string protocol, long connectTimeoutNs)
     {
         if (meshGateway.Length == 0 && protocol.Length == 0 && connectTimeoutNs == 0) return "";
         ulong gateway = Hash("MeshGatewayConfig") ^ Field("Mode", Hash(meshGateway));

@@ -19,7 +19,7 @@ internal sealed partial class DiscoveryChainCompiler
     /// <param name="forFailover">Resolves a failover target, whose node is not added to the chain and has no failover of its own.</param>
     private ChainNode? Resolve(ChainTarget target, bool forFailover)
     {
-        if (Follow(ref target) is not { } entry) return Fault is null ? Known(target) : null;
+        if (Follow(ref target) is not { } entry) return Error is null ? Known(target) : null;
         long timeout = entry.ConnectTimeoutNs < 1 ? DefaultConnectTimeoutNs : entry.ConnectTimeoutNs;
         if (request.OverrideConnectTimeoutNs > 0 && request.OverrideConnectTimeoutNs != timeout)
         {
@@ -44,7 +44,7 @@ internal sealed partial class DiscoveryChainCompiler
     }
 
     private ChainNode? Known(ChainTarget target) =>
-        _nodes.GetValueOrDefault(ChainNode.KeyOf(DiscoveryGraphNode.ResolverType, target.Id));
+        _nodes.GetValueOrDefault(ChainNode.GetKey(DiscoveryGraphNode.ResolverType, target.Id));
 
     /// <summary>Follows redirects and default subsets to the final target.</summary>
     /// <returns>The target's resolver entry, or null if the target already has a node or an error occurred.</returns>
@@ -61,7 +61,7 @@ internal sealed partial class DiscoveryChainCompiler
             passed.Add(target.Id);
             if (isCircle)
             {
-                Refuse($"detected circular resolver redirect: [{string.Join(" -> ", passed)}]");
+                Reject($"detected circular resolver redirect: [{string.Join(" -> ", passed)}]");
                 return null;
             }
 
@@ -84,7 +84,7 @@ internal sealed partial class DiscoveryChainCompiler
             }
 
             if (target.ServiceSubset.Length == 0 || (entry.Subsets?.TryGetValue(target.ServiceSubset, out _) ?? false)) return entry;
-            Refuse($"service \"{target.Service}\" does not have a subset named \"{target.ServiceSubset}\"");
+            Reject($"service \"{target.Service}\" does not have a subset named \"{target.ServiceSubset}\"");
             return null;
         }
 
@@ -108,7 +108,7 @@ internal sealed partial class DiscoveryChainCompiler
             _ => null,
         };
         return excess is null
-            || Refuse($"service \"{target.Service}\" has an external SNI set; cannot define {excess} for external services");
+            || Reject($"service \"{target.Service}\" has an external SNI set; cannot define {excess} for external services");
     }
 
     /// <summary>Sets the mesh gateway mode, which applies only to targets in another datacenter.</summary>
@@ -150,7 +150,7 @@ internal sealed partial class DiscoveryChainCompiler
                 : Target(from, other.Service, other.ServiceSubset, other.Namespace, other.Datacenter));
         }
 
-        IReadOnlyList<string> datacenters = failover.Datacenters is { Count: > 0 } given ? given : [""];
+        IReadOnlyList<string> datacenters = failover.Datacenters is { Count: > 0 } specified ? specified : [""];
         return datacenters.Select(datacenter => Target(from, failover.Service, failover.ServiceSubset, failover.Namespace, datacenter));
     }
 
@@ -160,21 +160,21 @@ internal sealed partial class DiscoveryChainCompiler
         RequestTimeoutNs: 0, LoadBalancer: null,
     };
 
-    private ChainTarget Target(string service, string subset, string place) => Target(service, subset, place, request.Datacenter);
+    private ChainTarget Target(string service, string subset, string @namespace) => Target(service, subset, @namespace, request.Datacenter);
 
     /// <summary>Derives a target by overriding the non-empty fields. Changing the service resets the subset.</summary>
-    private ChainTarget Target(ChainTarget from, string service, string subset, string place, string datacenter)
+    private ChainTarget Target(ChainTarget from, string service, string subset, string @namespace, string datacenter)
     {
         bool isOther = service.Length > 0 && service != from.Service;
         return Target(
             isOther ? service : from.Service,
             subset.Length > 0 ? subset : isOther ? "" : from.ServiceSubset,
-            place.Length > 0 ? place : from.Namespace,
+            @namespace.Length > 0 ? @namespace : from.Namespace,
             datacenter.Length > 0 ? datacenter : from.Datacenter);
     }
 
-    private ChainTarget Target(string service, string subset, string place, string datacenter) =>
-        Intern(new ChainTarget(service, subset, place, datacenter, peer: "", request));
+    private ChainTarget Target(string service, string subset, string @namespace, string datacenter) =>
+        Intern(new ChainTarget(service, subset, @namespace, datacenter, peer: "", request));
 
     private ChainTarget PeerTarget(string service, string peer) =>
         Intern(new ChainTarget(service, subset: "", Namespace, datacenter: "", peer, request));

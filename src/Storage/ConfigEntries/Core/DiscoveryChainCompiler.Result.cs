@@ -27,7 +27,7 @@ internal sealed partial class DiscoveryChainCompiler
             Default = request.HasPartitions && IsDefaultChain(),
             ServiceMeta = request.HasPartitions ? defaults?.Meta : null,
             EnvoyExtensions = [.. entries.ProxyDefaults?.EnvoyExtensions ?? [], .. defaults?.EnvoyExtensions ?? []],
-            CustomizationHash = CustomizationHash.Of(
+            CustomizationHash = CustomizationHash.Compute(
                 _gatewayCounts ? request.OverrideMeshGateway : "",
                 _protocolCounts ? request.OverrideProtocol : "",
                 _timeoutCounts ? request.OverrideConnectTimeoutNs : 0),
@@ -46,7 +46,7 @@ internal sealed partial class DiscoveryChainCompiler
     private List<string>? FindCircle()
     {
         var way = new List<string>();
-        var onWay = new HashSet<string>(StringComparer.Ordinal);
+        var onPath = new HashSet<string>(StringComparer.Ordinal);
         var done = new HashSet<string>(StringComparer.Ordinal);
         var open = new Stack<string?>([StartNode]);
         while (open.TryPop(out string? key))
@@ -55,14 +55,14 @@ internal sealed partial class DiscoveryChainCompiler
             {
                 // All successors of the last node on the path have been visited.
                 done.Add(way[^1]);
-                onWay.Remove(way[^1]);
+                onPath.Remove(way[^1]);
                 way.RemoveAt(way.Count - 1);
                 continue;
             }
 
             if (done.Contains(key)) continue;
             way.Add(key);
-            if (!onWay.Add(key)) return way;
+            if (!onPath.Add(key)) return way;
             open.Push(null);
             foreach (string next in _nodes[key].Next) open.Push(next);
         }

@@ -20,7 +20,7 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
     public string StartType => _nodes[StartNode].Type;
 
     /// <summary>The compilation error, or null.</summary>
-    public string? Fault { get; private set; }
+    public string? Error { get; private set; }
 
     private string StartNode { get; set; } = "";
 
@@ -28,12 +28,12 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
     /// <returns>False if the entries are inconsistent.</returns>
     public bool TryAssemble()
     {
-        if (request.Service.Length == 0) return Refuse("serviceName is required");
+        if (request.Service.Length == 0) return Reject("serviceName is required");
         ChainNode? start = Usable(entries.Router) is { } router ? Route(router) : SplitterOrResolver(request.Service, Namespace);
         if (start is null) return false;
         StartNode = start.Key;
-        if (FindCircle() is { } circle) return Refuse($"detected circular reference: [{string.Join(" -> ", circle)}]");
-        return !_needsHttp || Protocols.IsHttpLike(Protocol) || Refuse(
+        if (FindCircle() is { } circle) return Reject($"detected circular reference: [{string.Join(" -> ", circle)}]");
+        return !_needsHttp || Protocols.IsHttpLike(Protocol) || Reject(
             $"discovery chain \"{request.Service}\" uses a protocol \"{Protocol}\" "
             + "that does not permit advanced routing or splitting behavior");
     }
@@ -55,10 +55,10 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         foreach (ServiceRoute route in router.Routes ?? [])
         {
             string service = route.Destination is { Service.Length: > 0 } destination ? destination.Service : request.Service;
-            string place = route.Destination is { Namespace.Length: > 0 } other ? other.Namespace : Namespace;
+            string @namespace = route.Destination is { Namespace.Length: > 0 } other ? other.Namespace : Namespace;
             ChainNode? next = route.Destination is { ServiceSubset: { Length: > 0 } subset }
-                ? Resolve(Target(service, subset, place))
-                : SplitterOrResolver(service, place);
+                ? Resolve(Target(service, subset, @namespace))
+                : SplitterOrResolver(service, @namespace);
             if (next is null) return null;
             node.Routes.Add(new DiscoveryRoute(route, next.Key));
         }
@@ -73,10 +73,10 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         new ServiceRouteMatch(new ServiceRouteHttpMatch { PathPrefix = "/" }),
         new ServiceRouteDestination { Service = service, Namespace = Namespace });
 
-    private ChainNode? SplitterOrResolver(string service, string place)
+    private ChainNode? SplitterOrResolver(string service, string @namespace)
     {
-        ChainTarget target = Target(service, "", place);
-        return Split(service) ?? (Fault is null ? Resolve(target) : null);
+        ChainTarget target = Target(service, "", @namespace);
+        return Split(service) ?? (Error is null ? Resolve(target) : null);
     }
 
     /// <summary>
@@ -123,7 +123,7 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
     private ChainNode? SplitterNode(string service, out ServiceSplitterConfigEntry? entry)
     {
         entry = null;
-        if (_nodes.TryGetValue(ChainNode.KeyOf(DiscoveryGraphNode.Splitter, NodeName(service)), out ChainNode? known)) return known;
+        if (_nodes.TryGetValue(ChainNode.GetKey(DiscoveryGraphNode.Splitter, NodeName(service)), out ChainNode? known)) return known;
         entry = Usable(entries.Splitter(service));
         if (entry is null) return null;
         var node = new ChainNode(DiscoveryGraphNode.Splitter, NodeName(service)) { Splits = [] };
@@ -132,16 +132,16 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
 
     private bool UsesProtocolOf(string service)
     {
-        string protocol = Protocols.Of(entries.Service(service), entries.ProxyDefaults);
+        string protocol = Protocols.Get(entries.Service(service), entries.ProxyDefaults);
         if (Protocol.Length == 0) Protocol = protocol;
-        return Protocol == protocol || Refuse(
+        return Protocol == protocol || Reject(
             $"discovery chain \"{request.Service}\" uses inconsistent protocols; "
             + $"service \"{service}\" has \"{protocol}\" which is not \"{Protocol}\"");
     }
 
-    private bool Refuse(string fault)
+    private bool Reject(string error)
     {
-        Fault = fault;
+        Error = error;
         return false;
     }
 

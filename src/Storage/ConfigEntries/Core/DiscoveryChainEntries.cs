@@ -24,7 +24,7 @@ internal sealed class DiscoveryChainEntries
             source.Find<ProxyConfigEntry>(ConfigEntryKinds.ProxyDefaults, ConfigEntryKinds.Global),
             source.Find<ServiceRouterConfigEntry>(ConfigEntryKinds.ServiceRouter, service));
         entries.Service(source, service);
-        var waiting = new Queue<string>(entries.Router is { } router ? RelatedServices.Of(router) : [service]);
+        var waiting = new Queue<string>(entries.Router is { } router ? RelatedServices.Find(router) : [service]);
         var resolved = new Queue<string>();
         while (waiting.TryDequeue(out string? name))
         {
@@ -57,7 +57,7 @@ internal sealed class DiscoveryChainEntries
     private static void Add(IConfigEntry? entry, Queue<string> waiting)
     {
         if (entry is null) return;
-        foreach (string service in RelatedServices.Of(entry)) waiting.Enqueue(service);
+        foreach (string service in RelatedServices.Find(entry)) waiting.Enqueue(service);
     }
 
     private void Service(IConfigEntrySource source, string name)

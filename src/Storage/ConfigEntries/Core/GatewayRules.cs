@@ -27,7 +27,7 @@ internal static class GatewayRules
         foreach (IngressListener listener in entry.Listeners ?? [])
         {
             if (!ports.Add(listener.Port)) return $"port {listener.Port} declared on two listeners";
-            if (Check(listener, entry.Tls.Enabled) is { } fault) return fault;
+            if (Check(listener, entry.Tls.Enabled) is { } problem) return problem;
             if (CheckSettings(listener, entry.Tls) is { } error) return $"{error} (listener on port {listener.Port})";
         }
 
@@ -44,7 +44,7 @@ internal static class GatewayRules
             string name = GoText.Quote(service.Name);
             if (!seen.Add(service.Name)) return $"Service {name} was specified more than once within a namespace";
             bool isClient = service.CertFile.Length + service.KeyFile.Length > 0;
-            if (isClient && HttpMatchRules.Given(service.CaFile, service.CertFile, service.KeyFile) < 3)
+            if (isClient && HttpMatchRules.CountNonEmpty(service.CaFile, service.CertFile, service.KeyFile) < 3)
                 return $"Service {name} must have a CertFile, CAFile, and KeyFile specified for TLS origination";
         }
 
@@ -53,26 +53,26 @@ internal static class GatewayRules
 
     private static string? Check(IngressListener listener, bool isTls)
     {
-        string place = $"(listener on port {listener.Port})";
+        string location = $"(listener on port {listener.Port})";
         bool isTcp = listener.Protocol == Protocols.Tcp;
         if (!isTcp && !Protocols.IsHttpLike(listener.Protocol))
             return $"protocol must be 'tcp', 'http', 'http2', or 'grpc'. '{listener.Protocol}' is an unsupported protocol";
         if (listener.Services is not { Count: > 0 } services) return $"No service declared for listener with port {listener.Port}";
         if (isTcp && services.Count > 1)
-            return $"Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' {place}";
+            return $"Multiple services per listener are only supported for L7 protocols, 'http', 'grpc' and 'http2' {location}";
         var hosts = new HashSet<string>(StringComparer.Ordinal);
         foreach (IngressService service in services)
         {
             bool isForAll = service.Name == ConfigEntryKinds.Wildcard;
             bool hasHosts = service.Hosts is { Count: > 0 };
-            if (isTcp && isForAll) return $"Wildcard service name is only valid for protocol = 'http' {place}";
-            if (isTcp && hasHosts) return $"Associating hosts to a service is not supported for the {Protocols.Tcp} protocol {place}";
-            if (service.Name.Length == 0) return $"Service name cannot be blank {place}";
-            if (isForAll && hasHosts) return $"Associating hosts to a wildcard service is not supported {place}";
+            if (isTcp && isForAll) return $"Wildcard service name is only valid for protocol = 'http' {location}";
+            if (isTcp && hasHosts) return $"Associating hosts to a service is not supported for the {Protocols.Tcp} protocol {location}";
+            if (service.Name.Length == 0) return $"Service name cannot be blank {location}";
+            if (isForAll && hasHosts) return $"Associating hosts to a wildcard service is not supported {location}";
             foreach (string host in service.Hosts ?? [])
             {
-                if (!hosts.Add(host)) return $"Hosts must be unique within a specific listener {place}";
-                if (CheckHost(host, isTls) is { } fault) return fault;
+                if (!hosts.Add(host)) return $"Hosts must be unique within a specific listener {location}";
+                if (CheckHost(host, isTls) is { } error) return error;
             }
         }
 

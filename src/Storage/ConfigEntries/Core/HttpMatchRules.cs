@@ -6,11 +6,11 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 internal static class HttpMatchRules
 {
     /// <summary>Counts the non-empty strings.</summary>
-    public static int Given(params ReadOnlySpan<string> texts)
+    public static int CountNonEmpty(params ReadOnlySpan<string> texts)
     {
-        int given = 0;
-        foreach (string text in texts) given += text.Length > 0 ? 1 : 0;
-        return given;
+        int count = 0;
+        foreach (string text in texts) count += text.Length > 0 ? 1 : 0;
+        return count;
     }
 
     public static IReadOnlyList<string> Upper(IReadOnlyList<string> methods) =>
@@ -23,7 +23,7 @@ internal static class HttpMatchRules
         {
             HttpHeaderMatch header = headers[i];
             if (header.Name.Length == 0) return $"Header[{i}] missing required Name field";
-            int ways = (header.Present ? 1 : 0) + Given(header.Exact, header.Regex, header.Prefix, header.Suffix, header.Contains);
+            int ways = (header.Present ? 1 : 0) + CountNonEmpty(header.Exact, header.Regex, header.Prefix, header.Suffix, header.Contains);
             if (ways != 1 && header.Contains.Length > 0) return $"Header[{i}] cannot combine Contains with another match";
             if (header.IgnoreCase && (header.Present || header.Regex.Length > 0))
                 return $"Header[{i}] can use IgnoreCase only with Exact, Prefix, Suffix, or Contains";

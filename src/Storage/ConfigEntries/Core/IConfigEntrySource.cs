@@ -7,7 +7,7 @@ internal interface IConfigEntrySource
     IConfigEntry? Find(string kind, string name);
 
     /// <summary>Returns all entries of a kind, sorted by name.</summary>
-    IReadOnlyList<IConfigEntry> OfKind(string kind);
+    IReadOnlyList<IConfigEntry> GetByKind(string kind);
 }
 
 internal static class ConfigEntrySource

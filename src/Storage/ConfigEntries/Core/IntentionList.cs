@@ -9,10 +9,10 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 public static class IntentionList
 {
     /// <summary>Returns the intentions for one destination, in entry order.</summary>
-    public static IEnumerable<Intention> Of(ServiceIntentionsConfigEntry entry)
+    public static IEnumerable<Intention> Flatten(ServiceIntentionsConfigEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        return (entry.Sources ?? []).Select(source => Of(entry, source));
+        return (entry.Sources ?? []).Select(source => Flatten(entry, source));
     }
 
     /// <summary>Sorts intentions by descending precedence, then by name.</summary>
@@ -27,7 +27,7 @@ public static class IntentionList
     ];
 
     /// <param name="isLegacy">The intention is identified by ID and carries only the fields that legacy intentions support.</param>
-    public static SourceIntention SourceOf(Intention intention, bool isLegacy)
+    public static SourceIntention GetSource(Intention intention, bool isLegacy)
     {
         ArgumentNullException.ThrowIfNull(intention);
         return new SourceIntention
@@ -45,7 +45,7 @@ public static class IntentionList
     }
 
     /// <summary>Converts legacy intentions to config entries, one per destination.</summary>
-    public static IReadOnlyList<ServiceIntentionsConfigEntry> EntriesOf(IEnumerable<Intention> old) =>
+    public static IReadOnlyList<ServiceIntentionsConfigEntry> GetEntries(IEnumerable<Intention> old) =>
     [
         .. old.GroupBy(static intention => intention.DestinationName, StringComparer.OrdinalIgnoreCase)
             .OrderBy(static group => group.Key, StringComparer.Ordinal)
@@ -53,7 +53,7 @@ public static class IntentionList
                 new ServiceIntentionsConfigEntry
                 {
                     Name = group.Key,
-                    Sources = [.. group.Select(static intention => SourceOf(intention, isLegacy: true))],
+                    Sources = [.. group.Select(static intention => GetSource(intention, isLegacy: true))],
                 },
                 isLegacy: true)),
     ];
@@ -78,7 +78,7 @@ public static class IntentionList
     private static bool HasNewerHeaderMatches(Intention intention) => (intention.Permissions ?? []).Any(
         static permission => (permission.Http?.Header ?? []).Any(static header => header.Contains.Length > 0 || header.IgnoreCase));
 
-    private static Intention Of(ServiceIntentionsConfigEntry entry, SourceIntention source)
+    private static Intention Flatten(ServiceIntentionsConfigEntry entry, SourceIntention source)
     {
         var intention = new Intention
         {
@@ -100,11 +100,11 @@ public static class IntentionList
             CreateIndex = entry.CreateIndex,
             ModifyIndex = entry.ModifyIndex,
         };
-        return intention.Id.Length == 0 ? intention : intention with { Hash = HashOf(intention) };
+        return intention.Id.Length == 0 ? intention : intention with { Hash = ComputeHash(intention) };
     }
 
     /// <summary>Computes the hash that servers supporting only legacy intentions use to detect changes.</summary>
-    private static byte[] HashOf(Intention intention)
+    private static byte[] ComputeHash(Intention intention)
     {
         var bytes = new ArrayBufferWriter<byte>();
         string[] texts =

@@ -19,8 +19,8 @@ internal static class IntentionPermissionRules
         for (int i = 0; i < permissions.Count; i++)
         {
             if (!IsAction(permissions[i].Action)) return $"Permissions[{i}].Action must be set to 'allow' or 'deny'";
-            string? fault = permissions[i].Http is { } http ? Check(http) : " is required";
-            if (fault is not null) return $"Permissions[{i}].HTTP{fault}";
+            string? error = permissions[i].Http is { } http ? Check(http) : " is required";
+            if (error is not null) return $"Permissions[{i}].HTTP{error}";
         }
 
         return null;
@@ -30,9 +30,9 @@ internal static class IntentionPermissionRules
     {
         if (http.PathExact is [not '/', ..]) return $".PathExact doesn't start with '/': {GoText.Quote(http.PathExact)}";
         if (http.PathPrefix is [not '/', ..]) return $".PathPrefix doesn't start with '/': {GoText.Quote(http.PathPrefix)}";
-        int paths = HttpMatchRules.Given(http.PathExact, http.PathPrefix, http.PathRegex);
+        int paths = HttpMatchRules.CountNonEmpty(http.PathExact, http.PathPrefix, http.PathRegex);
         if (paths > 1) return " should only contain at most one of PathExact, PathPrefix, or PathRegex";
-        if ((HttpMatchRules.Headers(http.Header) ?? HttpMatchRules.Methods(http.Methods)) is { } fault) return "." + fault;
+        if ((HttpMatchRules.Headers(http.Header) ?? HttpMatchRules.Methods(http.Methods)) is { } error) return "." + error;
         int others = (http.Header?.Count ?? 0) + (http.Methods?.Count ?? 0);
         return paths + others == 0 ? " should not be empty" : null;
     }

@@ -29,16 +29,16 @@ internal static class IntentionRules
         if (isLegacy && entry.Meta is { Count: > 0 }) return "Meta must be omitted for legacy intention writes";
         if (!isLegacy && MetaRules.Check(entry.Meta) is { } meta) return meta;
         if (entry.Sources is not { Count: > 0 } sources) return "At least one source is required";
-        if (JwtReferences.ProvidersOf(entry).Contains("")) return "JWT.Providers: Name is required";
+        if (JwtReferences.GetProviders(entry).Contains("")) return "JWT.Providers: Name is required";
         var seen = new HashSet<(string Peer, string Name)>();
         for (int i = 0; i < sources.Count; i++)
         {
             SourceIntention source = sources[i];
-            string? fault = CheckNames(source)
+            string? error = CheckNames(source)
                 ?? (isLegacy ? CheckLegacyFields(source) : CheckNoLegacyFields(source))
                 ?? CheckAction(source, entry.Name == ConfigEntryKinds.Wildcard, isLegacy)
                 ?? IntentionPermissionRules.Check(source.Permissions ?? []);
-            if (fault is not null) return $"Sources[{i}].{fault}";
+            if (error is not null) return $"Sources[{i}].{error}";
             if (!seen.Add((source.Peer, source.Name))) return $"Sources[{i}] defines {GoText.Quote(source.Name)} more than once";
         }
 
@@ -61,8 +61,8 @@ internal static class IntentionRules
         {
             Type = source.Type.Length == 0 ? SourceIntention.Consul : source.Type,
             Precedence = Precedence(source.Name, destination),
-            Permissions = source.Permissions is { Count: > 0 } given
-                ? [.. given.Select(IntentionPermissionRules.Normalize)]
+            Permissions = source.Permissions is { Count: > 0 } specified
+                ? [.. specified.Select(IntentionPermissionRules.Normalize)]
                 : source.Permissions,
         };
         if (isLegacy) return source with { LegacyMeta = source.LegacyMeta ?? SortedMap<string>.Empty };
@@ -88,7 +88,7 @@ internal static class IntentionRules
 
     private static string? CheckLegacyFields(SourceIntention source)
     {
-        if (MetaRules.Faults(source.LegacyMeta) is [var error, ..]) return error;
+        if (MetaRules.FindErrors(source.LegacyMeta) is [var error, ..]) return error;
         if (source.LegacyCreateTime is null) return "LegacyCreateTime must be set";
         if (source.LegacyUpdateTime is null) return "LegacyUpdateTime must be set";
         return source.LegacyId.Length == 0 ? "LegacyID must be set" : null;

@@ -7,7 +7,7 @@ internal static class IntentionUpdate
 {
     /// <summary>Rejects attempts to set or change the legacy ID of an existing source, and preserves creation times.</summary>
     /// <returns>The entry to write, or the reason it is rejected.</returns>
-    public static (ServiceIntentionsConfigEntry? Entry, string? Fault) Over(
+    public static (ServiceIntentionsConfigEntry? Entry, string? Error) Over(
         ServiceIntentionsConfigEntry stored, ServiceIntentionsConfigEntry written)
     {
         IReadOnlyList<SourceIntention> known = stored.Sources ?? [];

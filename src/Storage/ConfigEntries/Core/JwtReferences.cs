@@ -11,17 +11,18 @@ internal static class JwtReferences
     {
         if (proposed is ServiceIntentionsConfigEntry written)
         {
-            string? missing = ProvidersOf(written).FirstOrDefault(provider => entries.Find(ConfigEntryKinds.JwtProvider, provider) is null);
+            string? missing = GetProviders(written).FirstOrDefault(
+                provider => entries.Find(ConfigEntryKinds.JwtProvider, provider) is null);
             return missing is null ? null : $"JWT provider {GoText.Quote(missing)} does not exist; write its config entry first";
         }
 
         if (kind != ConfigEntryKinds.JwtProvider || proposed is not null) return null;
-        bool isUsed = entries.OfKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>().SelectMany(ProvidersOf)
+        bool isUsed = entries.GetByKind(ConfigEntryKinds.ServiceIntentions).Cast<ServiceIntentionsConfigEntry>().SelectMany(GetProviders)
             .Contains(name, StringComparer.OrdinalIgnoreCase);
         return isUsed ? $"JWT provider {GoText.Quote(name)} cannot be deleted while an intention names it" : null;
     }
 
-    public static IEnumerable<string> ProvidersOf(ServiceIntentionsConfigEntry entry) => (entry.Sources ?? [])
+    public static IEnumerable<string> GetProviders(ServiceIntentionsConfigEntry entry) => (entry.Sources ?? [])
         .SelectMany(static source => source.Permissions ?? []).Select(static permission => permission.Jwt).Prepend(entry.Jwt)
         .SelectMany(static jwt => jwt?.Providers ?? []).Select(static provider => provider.Name);
 }

@@ -28,7 +28,7 @@ internal static class LoadBalancerRules
             return $"{bad}: HashPolicies specified for non-hash-based Policy: {policy}";
         for (int i = 0; i < balancer.HashPolicies?.Count; i++)
         {
-            if (Check(balancer.HashPolicies[i]) is { } fault) return $"Bad LoadBalancer HashPolicy[{i}]: {fault}";
+            if (Check(balancer.HashPolicies[i]) is { } error) return $"Bad LoadBalancer HashPolicy[{i}]: {error}";
         }
 
         return null;

@@ -12,21 +12,21 @@ internal static class MetaRules
     private const int MaxPairs = 64;
 
     /// <returns>All errors in one message, or null.</returns>
-    public static string? Check(SortedMap<string>? meta) => FaultList.Format(Faults(meta));
+    public static string? Check(SortedMap<string>? meta) => ErrorListText.Format(FindErrors(meta));
 
-    public static List<string> Faults(SortedMap<string>? meta)
+    public static List<string> FindErrors(SortedMap<string>? meta)
     {
-        var faults = new List<string>();
-        if (meta is null) return faults;
-        if (meta.Count > MaxPairs) faults.Add($"Meta exceeds maximum element count {MaxPairs}");
+        var errors = new List<string>();
+        if (meta is null) return errors;
+        if (meta.Count > MaxPairs) errors.Add($"Meta exceeds maximum element count {MaxPairs}");
         foreach ((string key, string value) in meta)
         {
             if (Encoding.UTF8.GetByteCount(key) > MaxKeyLength)
-                faults.Add($"Meta key {GoText.Quote(key)} exceeds maximum length {MaxKeyLength}");
+                errors.Add($"Meta key {GoText.Quote(key)} exceeds maximum length {MaxKeyLength}");
             if (Encoding.UTF8.GetByteCount(value) > MaxValueLength)
-                faults.Add($"Meta value for key {GoText.Quote(key)} exceeds maximum length {MaxValueLength}");
+                errors.Add($"Meta value for key {GoText.Quote(key)} exceeds maximum length {MaxValueLength}");
         }
 
-        return faults;
+        return errors;
     }
 }

@@ -4,8 +4,8 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 /// <remarks>The changed entry is matched by case-sensitive name, because peers do so and all servers must reach the same result.</remarks>
 internal sealed class ProposedEntries(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed) : IConfigEntrySource
 {
-    public IConfigEntry? Find(string asked, string askedName) =>
-        asked == kind && askedName == name ? proposed : entries.Find(asked, askedName);
+    public IConfigEntry? Find(string requested, string requestedName) =>
+        requested == kind && requestedName == name ? proposed : entries.Find(requested, requestedName);
 
-    public IReadOnlyList<IConfigEntry> OfKind(string asked) => entries.OfKind(asked);
+    public IReadOnlyList<IConfigEntry> GetByKind(string requested) => entries.GetByKind(requested);
 }

@@ -8,14 +8,14 @@ internal static class Protocols
     public static bool IsHttpLike(string protocol) => protocol is "http" or "http2" or "grpc";
 
     /// <summary>Returns the protocol from service-defaults, or from proxy-defaults if the service has no entry.</summary>
-    public static string Of(ServiceConfigEntry? service, ProxyConfigEntry? proxies)
+    public static string Get(ServiceConfigEntry? service, ProxyConfigEntry? proxies)
     {
-        string protocol = service is null ? OfProxies(proxies) : service.Protocol;
+        string protocol = service is null ? ForProxies(proxies) : service.Protocol;
         return protocol.Length == 0 ? Tcp : protocol.ToLowerInvariant();
     }
 
     /// <summary>Reads the protocol from proxy-defaults. The key is case-insensitive; an exact match takes precedence.</summary>
-    private static string OfProxies(ProxyConfigEntry? proxies)
+    private static string ForProxies(ProxyConfigEntry? proxies)
     {
         if (proxies?.Config?.Pairs is not { } config) return "";
         if (config.TryGetValue("protocol", out object? exact)) return WeakText(exact);

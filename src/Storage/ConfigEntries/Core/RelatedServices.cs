@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 /// <summary>Lists the local services that an entry references, deduplicated and in byte order. Names are case-sensitive.</summary>
 internal static class RelatedServices
 {
-    public static IReadOnlyCollection<string> Of(IConfigEntry entry)
+    public static IReadOnlyCollection<string> Find(IConfigEntry entry)
     {
         var services = new SortedSet<string>(StringComparer.Ordinal);
         switch (entry)

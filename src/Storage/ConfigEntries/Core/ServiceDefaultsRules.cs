@@ -22,24 +22,24 @@ internal static class ServiceDefaultsRules
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;
         if (entry.Name == ConfigEntryKinds.Wildcard)
             return "service-defaults name must be the name of a service, and not a wildcard";
-        List<string> faults = MetaRules.Faults(entry.Meta);
+        List<string> errors = MetaRules.FindErrors(entry.Meta);
         string? error = ProxySettingsRules.Check(entry.MutualTlsMode, logs: null, entry.EnvoyExtensions)
             ?? ProxySettingsRules.CheckBalance("BalanceInboundConnections", entry.BalanceInboundConnections) ?? CheckDestination(entry);
-        if (error is not null) faults.Add(error);
+        if (error is not null) errors.Add(error);
         foreach (UpstreamConfig? upstream in entry.UpstreamConfig?.Overrides ?? [])
         {
             // Consul servers crash on a null override.
-            if (upstream is null) faults.Add("an upstream override is null");
-            else if (CheckOverride(upstream) is { } fault) faults.Add($"error in upstream override for {upstream.Name}: {fault}");
+            if (upstream is null) errors.Add("an upstream override is null");
+            else if (CheckOverride(upstream) is { } problem) errors.Add($"error in upstream override for {upstream.Name}: {problem}");
         }
 
         if (entry.UpstreamConfig?.Defaults is { } defaults
             && CheckDefaults(defaults) is { } wrong)
         {
-            faults.Add($"error in upstream defaults: {wrong}");
+            errors.Add($"error in upstream defaults: {wrong}");
         }
 
-        return FaultList.Format(faults);
+        return ErrorListText.Format(errors);
     }
 
     private static UpstreamConfig? Normalize(UpstreamConfig? upstream) => upstream is null ? null : upstream with
@@ -77,10 +77,10 @@ internal static class ServiceDefaultsRules
 
     private static string? CheckLimits(UpstreamConfig upstream)
     {
-        var faults = new List<string>();
-        if (ProxySettingsRules.Check(upstream.PassiveHealthCheck) is { } health) faults.Add(health);
+        var errors = new List<string>();
+        if (ProxySettingsRules.Check(upstream.PassiveHealthCheck) is { } health) errors.Add(health);
         if (ProxySettingsRules.CheckBalance("BalanceOutboundConnections", upstream.BalanceOutboundConnections) is { } balance)
-            faults.Add(balance);
+            errors.Add(balance);
         string? limit = upstream.Limits switch
         {
             { MaxConnections: < 0 } => "max connections",
@@ -88,7 +88,7 @@ internal static class ServiceDefaultsRules
             { MaxConcurrentRequests: < 0 } => "max concurrent requests",
             _ => null,
         };
-        if (limit is not null) faults.Add(limit + " cannot be negative");
-        return FaultList.Format(faults);
+        if (limit is not null) errors.Add(limit + " cannot be negative");
+        return ErrorListText.Format(errors);
     }
 }

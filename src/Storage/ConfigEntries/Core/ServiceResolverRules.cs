@@ -11,7 +11,7 @@ internal static class ServiceResolverRules
     public static string? Check(ServiceResolverConfigEntry entry)
     {
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;
-        if ((MetaRules.Check(entry.Meta) ?? CheckSubsets(entry)) is { } fault) return fault;
+        if ((MetaRules.Check(entry.Meta) ?? CheckSubsets(entry)) is { } error) return error;
         if ((CheckRedirect(entry) ?? CheckFailover(entry)) is { } wrong) return wrong;
         if (entry.ConnectTimeoutNs < 0) return $"Bad ConnectTimeout '{GoDuration.Format(entry.ConnectTimeoutNs)}', must be >= 0";
         if (entry.RequestTimeoutNs < 0) return $"Bad RequestTimeout '{GoDuration.Format(entry.RequestTimeoutNs)}', must be >= 0";
@@ -44,7 +44,7 @@ internal static class ServiceResolverRules
         if (entry.Failover is { Count: > 0 }) return "Redirect and Failover cannot both be set";
         if (CheckPeer(redirect.Peer, redirect.ServiceSubset, redirect.Datacenter) is { } error) return $"Redirect.{error}";
         if (redirect is { Peer.Length: > 0, Service: "" }) return "Redirect.Peer defined without Redirect.Service";
-        if (HttpMatchRules.Given(redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter) == 0)
+        if (HttpMatchRules.CountNonEmpty(redirect.Service, redirect.ServiceSubset, redirect.Namespace, redirect.Datacenter) == 0)
             return "Redirect is empty";
         if (redirect.Service.Length == 0 && redirect.ServiceSubset.Length > 0)
             return "Redirect.ServiceSubset defined without Redirect.Service";
@@ -59,20 +59,20 @@ internal static class ServiceResolverRules
         for (int i = 0; i < entry.Failover?.Count; i++)
         {
             (string subset, ServiceResolverFailover failover) = entry.Failover[i];
-            string place = $"Bad Failover[{GoText.Quote(subset)}]";
-            if (subset != ConfigEntryKinds.Wildcard && !IsSubset(entry, subset)) return $"{place}: not a valid subset";
-            bool isEmpty = HttpMatchRules.Given(failover.Service, failover.ServiceSubset, failover.Namespace) == 0
+            string location = $"Bad Failover[{GoText.Quote(subset)}]";
+            if (subset != ConfigEntryKinds.Wildcard && !IsSubset(entry, subset)) return $"{location}: not a valid subset";
+            bool isEmpty = HttpMatchRules.CountNonEmpty(failover.Service, failover.ServiceSubset, failover.Namespace) == 0
                 && failover.Datacenters is not { Count: > 0 } && failover.Targets is null;
-            if (isEmpty) return $"{place} one of Service, ServiceSubset, Namespace, or Datacenters is required";
+            if (isEmpty) return $"{location} one of Service, ServiceSubset, Namespace, or Datacenters is required";
             bool isOwn = failover.Service.Length == 0 || failover.Service == entry.Name;
             if (failover.ServiceSubset.Length > 0 && isOwn && !IsSubset(entry, failover.ServiceSubset))
             {
-                return $"{place}.ServiceSubset {GoText.Quote(failover.ServiceSubset)} "
+                return $"{location}.ServiceSubset {GoText.Quote(failover.ServiceSubset)} "
                     + $"is not a valid subset of {GoText.Quote(failover.Service)}";
             }
 
-            if (failover.Datacenters?.Contains("") == true) return $"{place}.Datacenters: found empty datacenter";
-            if (CheckTargets(entry, failover) is { } error) return $"{place}.{error}";
+            if (failover.Datacenters?.Contains("") == true) return $"{location}.Datacenters: found empty datacenter";
+            if (CheckTargets(entry, failover) is { } error) return $"{location}.{error}";
         }
 
         return null;
@@ -81,7 +81,7 @@ internal static class ServiceResolverRules
     private static string? CheckTargets(ServiceResolverConfigEntry entry, ServiceResolverFailover failover)
     {
         if (failover.Targets is not { } targets) return null;
-        if (failover.Datacenters is { Count: > 0 } || HttpMatchRules.Given(failover.Service, failover.ServiceSubset) > 0)
+        if (failover.Datacenters is { Count: > 0 } || HttpMatchRules.CountNonEmpty(failover.Service, failover.ServiceSubset) > 0)
             return "Targets cannot be set with Datacenters, Service or ServiceSubset";
         for (int i = 0; i < targets.Count; i++)
         {
@@ -99,7 +99,7 @@ internal static class ServiceResolverRules
     {
         "" => null,
         ConfigEntryKinds.Wildcard => ConfigEntryRules.WildcardPeer,
-        _ => HttpMatchRules.Given(subset, datacenter) > 0 ? "Peer cannot be set with ServiceSubset or Datacenter" : null,
+        _ => HttpMatchRules.CountNonEmpty(subset, datacenter) > 0 ? "Peer cannot be set with ServiceSubset or Datacenter" : null,
     };
 
     private static bool IsSubset(ServiceResolverConfigEntry entry, string name) => entry.Subsets?.TryGetValue(name, out _) == true;

@@ -24,7 +24,7 @@ internal static class ServiceRouterRules
         if (MetaRules.Check(entry.Meta) is { } meta) return meta;
         for (int i = 0; i < entry.Routes?.Count; i++)
         {
-            if (Check(entry.Routes[i]) is { } fault) return $"Route[{i}] {fault}";
+            if (Check(entry.Routes[i]) is { } error) return $"Route[{i}] {error}";
         }
 
         return null;
@@ -38,10 +38,10 @@ internal static class ServiceRouterRules
         ServiceRouteHttpMatch match = route.Match?.Http ?? new ServiceRouteHttpMatch();
         if (match.PathExact is [not '/', ..]) return $"PathExact doesn't start with '/': {GoText.Quote(match.PathExact)}";
         if (match.PathPrefix is [not '/', ..]) return $"PathPrefix doesn't start with '/': {GoText.Quote(match.PathPrefix)}";
-        if (HttpMatchRules.Given(match.PathExact, match.PathPrefix, match.PathRegex) > 1)
+        if (HttpMatchRules.CountNonEmpty(match.PathExact, match.PathPrefix, match.PathRegex) > 1)
             return "should only contain at most one of PathExact, PathPrefix, or PathRegex";
-        if ((HttpMatchRules.Headers(match.Header) ?? CheckQuery(match.QueryParam) ?? HttpMatchRules.Methods(match.Methods)) is { } fault)
-            return fault;
+        if ((HttpMatchRules.Headers(match.Header) ?? CheckQuery(match.QueryParam) ?? HttpMatchRules.Methods(match.Methods)) is { } error)
+            return error;
         if (match.Header?.Any(static header => header.Contains.Length > 0 || header.IgnoreCase) == true)
             return "Header cannot use Contains or IgnoreCase, which are valid only in intentions";
         if (route.Destination?.RetryOn?.FirstOrDefault(static condition => !s_retryConditions.Contains(condition)) is { } unknown)
@@ -57,7 +57,7 @@ internal static class ServiceRouterRules
         {
             HttpQueryMatch parameter = parameters[i];
             if (parameter.Name.Length == 0) return $"QueryParam[{i}] missing required Name field";
-            if ((parameter.Present ? 1 : 0) + HttpMatchRules.Given(parameter.Exact, parameter.Regex) != 1)
+            if ((parameter.Present ? 1 : 0) + HttpMatchRules.CountNonEmpty(parameter.Exact, parameter.Regex) != 1)
                 return $"QueryParam[{i}] should only contain one of Present, Exact, or Regex";
         }
 

@@ -45,7 +45,7 @@ public sealed record ServiceSettings
     public SortedMap<string>? Meta { get; private init; }
 
     /// <returns>The settings, or the error.</returns>
-    internal static (ServiceSettings? Settings, string? Fault) Resolve(IConfigEntrySource entries, ServiceSettingsQuery query)
+    internal static (ServiceSettings? Settings, string? Error) Resolve(IConfigEntrySource entries, ServiceSettingsQuery query)
     {
         var proxies = entries.Find<ProxyConfigEntry>(ConfigEntryKinds.ProxyDefaults, ConfigEntryKinds.Global);
         object? protocol = null;
@@ -57,8 +57,8 @@ public sealed record ServiceSettings
         {
             settings = settings with
             {
-                Upstreams = UpstreamSettings.Of(entries, query, service?.UpstreamConfig, protocol as string ?? ""),
-                PeerUpstreams = UpstreamSettings.OfPeers(query, service?.UpstreamConfig),
+                Upstreams = UpstreamSettings.Get(entries, query, service?.UpstreamConfig, protocol as string ?? ""),
+                PeerUpstreams = UpstreamSettings.ForPeers(query, service?.UpstreamConfig),
             };
         }
 
@@ -76,7 +76,7 @@ public sealed record ServiceSettings
         service ??= new ServiceConfigEntry();
         return new ServiceSettings
         {
-            ProxyConfig = ConfigOf(proxies.Config, service),
+            ProxyConfig = GetConfig(proxies.Config, service),
             MutualTlsMode = service.MutualTlsMode.Length == 0 ? proxies.MutualTlsMode : service.MutualTlsMode,
             Destination = service.Destination,
             AccessLogs = proxies.AccessLogs,
@@ -95,7 +95,7 @@ public sealed record ServiceSettings
     }
 
     /// <summary>Adds the service's settings that proxies read from their opaque configuration.</summary>
-    private static FreeMap? ConfigOf(FreeMap? global, ServiceConfigEntry service)
+    private static FreeMap? GetConfig(FreeMap? global, ServiceConfigEntry service)
     {
         List<KeyValuePair<string, object?>> own = [];
         if (service.Protocol.Length > 0) own.Add(new("protocol", service.Protocol));

@@ -21,10 +21,10 @@ internal static class ServiceSplitterRules
         var seen = new HashSet<ServiceSplit>();
         foreach (ServiceSplit split in splits)
         {
-            var place = new ServiceSplit(0, split.Service.Length == 0 ? entry.Name : split.Service, split.ServiceSubset, split.Namespace);
-            if (seen.Add(place)) continue;
-            return $"split destination occurs more than once: service={GoText.Quote(place.Service)}, "
-                + $"subset={GoText.Quote(place.ServiceSubset)}, namespace={GoText.Quote(place.Namespace)}";
+            var key = new ServiceSplit(0, split.Service.Length == 0 ? entry.Name : split.Service, split.ServiceSubset, split.Namespace);
+            if (seen.Add(key)) continue;
+            return $"split destination occurs more than once: service={GoText.Quote(key.Service)}, "
+                + $"subset={GoText.Quote(key.ServiceSubset)}, namespace={GoText.Quote(key.Namespace)}";
         }
 
         long sum = splits.Sum(static split => SplitWeight.Hundredths(split.Weight));

@@ -10,7 +10,7 @@ internal static class UpstreamSettings
 {
     /// <param name="upstreams">The upstream settings in the entry of the proxy's service.</param>
     /// <param name="protocol">The protocol from proxy-defaults.</param>
-    public static SortedMap<FreeMap> Of(
+    public static SortedMap<FreeMap> Get(
         IConfigEntrySource entries, ServiceSettingsQuery query, UpstreamConfiguration? upstreams, string protocol)
     {
         var overrides = new Dictionary<string, UpstreamConfig>(StringComparer.Ordinal);
@@ -20,7 +20,7 @@ internal static class UpstreamSettings
         }
 
         var all = new List<KeyValuePair<string, FreeMap>>();
-        if (upstreams?.Defaults is { } defaults) all.Add(new(ConfigEntryKinds.Wildcard, new FreeMap(PairsOf(defaults))));
+        if (upstreams?.Defaults is { } defaults) all.Add(new(ConfigEntryKinds.Wildcard, new FreeMap(GetPairs(defaults))));
         foreach (string name in query.Upstreams.Union(overrides.Keys))
         {
             // Later pairs replace earlier ones.
@@ -35,7 +35,7 @@ internal static class UpstreamSettings
     }
 
     /// <summary>Resolves the upstreams of cluster peers. Local entries do not determine their protocol.</summary>
-    public static IReadOnlyList<(string Peer, string Name, FreeMap Config)> OfPeers(
+    public static IReadOnlyList<(string Peer, string Name, FreeMap Config)> ForPeers(
         ServiceSettingsQuery query, UpstreamConfiguration? upstreams)
     {
         var overrides = new Dictionary<(string Peer, string Name), UpstreamConfig>();
@@ -56,9 +56,9 @@ internal static class UpstreamSettings
     /// <summary>Returns an upstream's settings in ascending order of precedence.</summary>
     private static IEnumerable<KeyValuePair<string, object?>> Layers(
         ServiceSettingsQuery query, UpstreamConfig? defaults, UpstreamConfig? specific) =>
-        PairsOf(defaults).Concat(query.MeshGateway.Length > 0 ? [GatewayPair(query.MeshGateway)] : []).Concat(PairsOf(specific));
+        GetPairs(defaults).Concat(query.MeshGateway.Length > 0 ? [GatewayPair(query.MeshGateway)] : []).Concat(GetPairs(specific));
 
-    private static IEnumerable<KeyValuePair<string, object?>> PairsOf(UpstreamConfig? config)
+    private static IEnumerable<KeyValuePair<string, object?>> GetPairs(UpstreamConfig? config)
     {
         if (config is null) yield break;
         if (config.EnvoyListenerJson.Length > 0) yield return new("envoy_listener_json", config.EnvoyListenerJson);

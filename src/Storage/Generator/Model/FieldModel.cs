@@ -41,7 +41,7 @@ internal sealed record FieldModel(string Member, string Key, TypeModel Type, Fie
     }
 
     /// <summary>Returns the expression that reads the field from the given instance.</summary>
-    public string Of(string owner) => Standin.Length == 0 ? $"{owner}.{Member}" : $"({owner}.{Member} ?? {Standin})";
+    public string FormatAccess(string owner) => Standin.Length == 0 ? $"{owner}.{Member}" : $"({owner}.{Member} ?? {Standin})";
 
     /// <summary>Converts a name to snake case: <c>GRPCUseTLS</c> becomes <c>grpc_use_tls</c>.</summary>
     private static string SnakeCase(string name)

@@ -7,9 +7,9 @@ namespace Consul.Fast.Storage.Generator.Model;
 internal sealed record Finding(
     DiagnosticDescriptor Rule, string File, TextSpan Span, LinePositionSpan Lines, EquatableList<string> Arguments)
 {
-    public static Finding Of(DiagnosticDescriptor rule, ISymbol symbol, params string[] arguments)
+    public static Finding Create(DiagnosticDescriptor rule, ISymbol symbol, params string[] arguments)
     {
-        Location? location = symbol.Locations.FirstOrDefault(static place => place.IsInSource);
+        Location? location = symbol.Locations.FirstOrDefault(static context => context.IsInSource);
         FileLinePositionSpan? lines = location?.GetLineSpan();
         return new Finding(
             rule, lines?.Path ?? "", location?.SourceSpan ?? default, lines?.Span ?? default, new EquatableList<string>(arguments));

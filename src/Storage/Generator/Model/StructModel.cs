@@ -27,15 +27,15 @@ internal sealed record StructModel(
     /// <summary>
     /// Returns the properties in order with their value expressions. An inlined part is constructed from its fields' values.
     /// </summary>
-    /// <param name="valueOf">Returns a field's value expression, or null to leave the field unset.</param>
-    public IEnumerable<(string Member, string Value)> Properties(Func<FieldModel, string?> valueOf)
+    /// <param name="getValue">Returns a field's value expression, or null to leave the field unset.</param>
+    public IEnumerable<(string Member, string Value)> Properties(Func<FieldModel, string?> getValue)
     {
         var done = new HashSet<string>(StringComparer.Ordinal);
         foreach (FieldModel field in Fields)
         {
             if (field.Part.Length == 0)
             {
-                if (valueOf(field) is { } value) yield return (field.Member, value);
+                if (getValue(field) is { } value) yield return (field.Member, value);
             }
             else if (done.Add(field.Part))
             {
@@ -43,7 +43,7 @@ internal sealed record StructModel(
                 IEnumerable<string> inner =
                     from part in Fields
                     where part.Part == field.Part
-                    let value = valueOf(part)
+                    let value = getValue(part)
                     where value is not null
                     select $"{part.Member.Substring(part.Part.Length + 1)} = {value}";
                 yield return (field.Part, $"new {type}() {{ {string.Join(", ", inner)} }}");

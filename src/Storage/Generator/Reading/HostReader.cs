@@ -9,10 +9,10 @@ namespace Consul.Fast.Storage.Generator.Reading;
 /// <param name="keepsOwn">Generates code even for structs that have a handwritten member in the class.</param>
 internal sealed class HostReader(Func<ISymbol, INamedTypeSymbol, bool> isFor, FieldFlags without, bool keepsOwn)
 {
-    /// <summary>Matches handwritten methods with this name whose parameter at index <paramref name="place"/> is the struct.</summary>
-    public static HostReader ByParameter(string name, int place, FieldFlags without, bool keepsOwn) => new(
-        (member, type) => member is IMethodSymbol method && method.Name == name && method.Parameters.Length > place
-            && SymbolEqualityComparer.Default.Equals(method.Parameters[place].Type, type),
+    /// <summary>Matches handwritten methods with this name whose parameter at index <paramref name="index"/> is the struct.</summary>
+    public static HostReader ByParameter(string name, int index, FieldFlags without, bool keepsOwn) => new(
+        (member, type) => member is IMethodSymbol method && method.Name == name && method.Parameters.Length > index
+            && SymbolEqualityComparer.Default.Equals(method.Parameters[index].Type, type),
         without, keepsOwn);
 
     /// <summary>Matches handwritten members named after the struct.</summary>
@@ -32,7 +32,8 @@ internal sealed class HostReader(Func<ISymbol, INamedTypeSymbol, bool> isFor, Fi
             [.. types.Where(KindReader.IsInterface).SelectMany(static type => KindReader.FindAll(type.ContainingNamespace))];
         foreach (INamedTypeSymbol named in types.Where(static type => !KindReader.IsInterface(type)).Concat(kinds))
         {
-            if (Attributes.Find(named, Attributes.Struct) is null) findings.Add(Finding.Of(Rules.NoStruct, host, host.Name, named.Name));
+            if (Attributes.Find(named, Attributes.Struct) is null)
+                findings.Add(Finding.Create(Rules.NoStruct, host, host.Name, named.Name));
             else if (seen.Add(named)) waiting.Enqueue(named);
         }
 

@@ -13,7 +13,7 @@ internal static class InlineReader
     /// <summary>Returns the inlined fields in declaration order, skipping names that the part does not have.</summary>
     public static IEnumerable<FieldModel> Read(IPropertySymbol part)
     {
-        Dictionary<string, FieldModel> fields = FieldsOf(part);
+        Dictionary<string, FieldModel> fields = GetFields(part);
         foreach ((string own, string key, AttributeData declared) in Names(part))
         {
             if (!fields.TryGetValue(own, out FieldModel? field)) continue;
@@ -25,19 +25,19 @@ internal static class InlineReader
 
     /// <summary>Returns the first listed name that is not a field of the part, or null.</summary>
     public static string? UnknownName(IPropertySymbol part) =>
-        Names(part).Select(static name => name.Own).FirstOrDefault(own => !FieldsOf(part).ContainsKey(own));
+        Names(part).Select(static name => name.Own).FirstOrDefault(own => !GetFields(part).ContainsKey(own));
 
     /// <summary>Returns the part's properties that are inlined.</summary>
     public static IEnumerable<IPropertySymbol> Shown(IPropertySymbol part)
     {
         var names = new HashSet<string>(Names(part).Select(static name => name.Own), StringComparer.Ordinal);
         return part.Type is INamedTypeSymbol type
-            ? StructReader.Properties(type, out _).Where(property => names.Contains(StructReader.KeyOf(property)))
+            ? StructReader.Properties(type, out _).Where(property => names.Contains(StructReader.GetKey(property)))
             : [];
     }
 
-    private static Dictionary<string, FieldModel> FieldsOf(IPropertySymbol part) => part.Type is INamedTypeSymbol type
-        ? StructReader.Properties(type, out _).Where(static property => !IsInline(property)).SelectMany(StructReader.FieldsOf)
+    private static Dictionary<string, FieldModel> GetFields(IPropertySymbol part) => part.Type is INamedTypeSymbol type
+        ? StructReader.Properties(type, out _).Where(static property => !IsInline(property)).SelectMany(StructReader.GetFields)
             .ToDictionary(static field => field.Key, StringComparer.Ordinal)
         : [];
 

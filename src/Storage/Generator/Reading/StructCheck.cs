@@ -9,37 +9,37 @@ internal static class StructCheck
     public static EquatableList<Finding> Check(INamedTypeSymbol type)
     {
         if (type.ContainingType is not null || type.IsGenericType)
-            return new EquatableList<Finding>([Finding.Of(Rules.Placement, type, type.Name)]);
+            return new EquatableList<Finding>([Finding.Create(Rules.Placement, type, type.Name)]);
         var findings = new List<Finding>();
         IReadOnlyList<IPropertySymbol> properties = StructReader.Properties(type, out int constructorFields);
-        if (constructorFields < 0) findings.Add(Finding.Of(Rules.NotSettable, type, type.Name));
+        if (constructorFields < 0) findings.Add(Finding.Create(Rules.NotSettable, type, type.Name));
         var keys = new HashSet<string>(StringComparer.Ordinal);
         var numbers = new HashSet<int>();
         foreach (IPropertySymbol property in properties)
         {
             int number = Attributes.Number(Attributes.Find(property, Attributes.Field), "Number");
             if (number > 0 && !numbers.Add(number))
-                findings.Add(Finding.Of(Rules.SameNumber, property, type.Name, property.Name, $"{number}"));
+                findings.Add(Finding.Create(Rules.SameNumber, property, type.Name, property.Name, $"{number}"));
             if (InlineReader.IsInline(property))
             {
                 if (InlineReader.UnknownName(property) is { } unknown)
-                    findings.Add(Finding.Of(Rules.NoPart, property, type.Name, property.Name, unknown));
+                    findings.Add(Finding.Create(Rules.NoPart, property, type.Name, property.Name, unknown));
             }
-            else if (FaultOf(property.Type) is { } fault)
+            else if (FindError(property.Type) is { } error)
             {
-                findings.Add(Finding.Of(fault.Rule, property, type.Name, property.Name, fault.Type));
+                findings.Add(Finding.Create(error.Rule, property, type.Name, property.Name, error.Type));
             }
 
-            foreach (FieldModel field in StructReader.FieldsOf(property).Where(IsLeveledAndNeverEmpty))
-                findings.Add(Finding.Of(Rules.NeverEmpty, property, type.Name, property.Name, field.Type.SimpleName));
-            foreach (FieldModel field in StructReader.FieldsOf(property).Where(field => !keys.Add(field.Key)))
-                findings.Add(Finding.Of(Rules.SameName, property, type.Name, property.Name, field.Key));
+            foreach (FieldModel field in StructReader.GetFields(property).Where(IsLeveledAndNeverEmpty))
+                findings.Add(Finding.Create(Rules.NeverEmpty, property, type.Name, property.Name, field.Type.SimpleName));
+            foreach (FieldModel field in StructReader.GetFields(property).Where(field => !keys.Add(field.Key)))
+                findings.Add(Finding.Create(Rules.SameName, property, type.Name, property.Name, field.Key));
         }
 
         return new EquatableList<Finding>(findings);
     }
 
-    private static (DiagnosticDescriptor Rule, string Type)? FaultOf(ITypeSymbol type)
+    private static (DiagnosticDescriptor Rule, string Type)? FindError(ITypeSymbol type)
     {
         if (TypeReader.Read(type) is not { } model) return (Rules.FieldType, type.ToDisplayString());
         if (TypeReader.StructIn(type) is not { } part) return null;

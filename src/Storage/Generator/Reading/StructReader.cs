@@ -14,19 +14,19 @@ internal static class StructReader
         return new StructModel(
             type.ContainingNamespace.ToDisplayString(), type.Name, TypeReader.GoName(type),
             type.DeclaredAccessibility == Accessibility.Public, type.IsValueType, constructorProperties,
-            TypeReader.ZeroOf(type) is not null, Attributes.IsSet(declared, "Lenient"), Attributes.IsSet(declared, "IsReply"),
-            new EquatableList<FieldModel>([.. properties.SelectMany(FieldsOf)]),
+            TypeReader.GetZero(type) is not null, Attributes.IsSet(declared, "Lenient"), Attributes.IsSet(declared, "IsReply"),
+            new EquatableList<FieldModel>([.. properties.SelectMany(GetFields)]),
             new EquatableList<(string Member, string Type)>([.. parts.Select(static part => (part.Name, TypeReader.FullName(part.Type)))]),
             Attributes.Number(declared, "RaftIndex"), Attributes.Number(declared, "EnterpriseMeta"),
             type.AllInterfaces.Any(static implemented => implemented.ToDisplayString() == Attributes.Leveled));
     }
 
     /// <summary>Returns the field for a property, or the inlined fields if the property is an inlined part.</summary>
-    public static IEnumerable<FieldModel> FieldsOf(IPropertySymbol property)
+    public static IEnumerable<FieldModel> GetFields(IPropertySymbol property)
     {
         if (InlineReader.IsInline(property)) return InlineReader.Read(property);
         return TypeReader.Read(property.Type) is { } type
-            ? [new FieldModel(property.Name, KeyOf(property), type, Attributes.FieldOptions(Attributes.Find(property, Attributes.Field)))]
+            ? [new FieldModel(property.Name, GetKey(property), type, Attributes.FieldOptions(Attributes.Find(property, Attributes.Field)))]
             : [];
     }
 
@@ -40,7 +40,7 @@ internal static class StructReader
         where part is not null && Attributes.Find(part, Attributes.Struct) is not null
         select part;
 
-    public static string KeyOf(IPropertySymbol property) =>
+    public static string GetKey(IPropertySymbol property) =>
         Attributes.FirstText(Attributes.Find(property, Attributes.Field)) ?? property.Name;
 
     /// <summary>Returns the properties in order: constructor parameters first, then all other settable properties.</summary>
@@ -56,9 +56,9 @@ internal static class StructReader
             .. type.InstanceConstructors.Where(constructor => !IsCopy(constructor, type) && !IsImplicit(constructor)),
         ];
         if (constructors.Length == 0 || constructors.Any(static constructor => constructor.Parameters.Length == 0)) return settable;
-        string[] given = [.. constructors[0].Parameters.Select(static parameter => parameter.Name)];
-        constructorFields = given.All(name => settable.Any(property => property.Name == name)) ? given.Length : -1;
-        return [.. settable.OrderBy(property => Array.IndexOf(given, property.Name) is >= 0 and var place ? place : given.Length)];
+        string[] arguments = [.. constructors[0].Parameters.Select(static parameter => parameter.Name)];
+        constructorFields = arguments.All(name => settable.Any(property => property.Name == name)) ? arguments.Length : -1;
+        return [.. settable.OrderBy(property => Array.IndexOf(arguments, property.Name) is >= 0 and var index ? index : arguments.Length)];
     }
 
     /// <summary>Returns the struct's properties, including inherited ones that it does not override or hide.</summary>

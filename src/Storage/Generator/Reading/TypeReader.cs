@@ -25,11 +25,12 @@ internal static class TypeReader
         if (type is not INamedTypeSymbol named) return null;
         if (named.IsGenericType) return Collection(named, name, isNullable);
         if (type.TypeKind is not (TypeKind.Class or TypeKind.Struct) || type.SpecialType != SpecialType.None) return null;
-        string? none = ZeroOf(type);
+        string? none = GetZero(type);
         string unset = isNullable ? "null" : none ?? (type.IsValueType ? "default" : "new()");
         return new TypeModel(
             Shape.Struct, name, isNullable, type.IsValueType, unset, none is not null, Attributes.Find(type, Attributes.Struct) is not null,
-            type.GetMembers("Count").Any(static member => member is IPropertySymbol), StaticOf(type, "Default") ?? none ?? "", GoName(type),
+            type.GetMembers("Count").Any(static member => member is IPropertySymbol), GetStatic(type, "Default") ?? none ?? "",
+            GoName(type),
             Item: null);
     }
 
@@ -46,9 +47,9 @@ internal static class TypeReader
     public static string GoName(ITypeSymbol type) => Attributes.FirstText(Attributes.Find(type, Attributes.Struct)) ?? type.Name;
 
     /// <summary>Returns the expression for the type's shared zero value, or null if it has none.</summary>
-    public static string? ZeroOf(ITypeSymbol type) => StaticOf(type, "None");
+    public static string? GetZero(ITypeSymbol type) => GetStatic(type, "None");
 
-    private static string? StaticOf(ITypeSymbol type, string name) =>
+    private static string? GetStatic(ITypeSymbol type, string name) =>
         type.GetMembers(name).Any(member =>
             member is IFieldSymbol { IsStatic: true } field && SymbolEqualityComparer.Default.Equals(field.Type, type))
             ? $"{FullName(type)}.{name}" : null;

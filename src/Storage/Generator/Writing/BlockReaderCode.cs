@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class BlockReaderCode
 {
-    public static string Of(HostModel host) => HostCode.Generate(
+    public static string Generate(HostModel host) => HostCode.Generate(
         host, ["Consul.Fast.Daemon.Config.Definitions"], (code, model) => AddRead(code, model, host.Own.Contains(model.Name)));
 
     private static void AddRead(CodeText code, StructModel model, bool hasOwn) => code.Construct(

@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// <summary>Generates a struct's msgpack codec, which encodes all fields sorted by key and decodes them in any order.</summary>
 internal static class CodecCode
 {
-    public static string Of(StructModel model)
+    public static string Generate(StructModel model)
     {
         FieldModel[] sorted = [.. model.Fields.Where(IsReplicated).OrderBy(static field => field.Key, StringComparer.Ordinal)];
         CodeText code = new CodeText().Header(model.Namespace, "Consul.Fast.Net.MsgPack", "Consul.Fast.Storage.Records");
@@ -23,9 +23,9 @@ internal static class CodecCode
     {
         if (Omission(field) is { } condition) code.Line($"if (!({condition}))").Line("{");
         code.Line($"writer.WriteKey(\"{field.Key}\"u8);");
-        string value = field.Of("value"), given = $"given{field.Identifier}";
-        if (field.Options.Has(FieldFlags.EmptyAsNil)) value += $" is {{ Count: > 0 }} {given} ? {given} : null";
-        code.Line(ValueCode.Write(field.Type, "writer", value, given));
+        string value = field.FormatAccess("value"), arguments = $"given{field.Identifier}";
+        if (field.Options.Has(FieldFlags.EmptyAsNil)) value += $" is {{ Count: > 0 }} {arguments} ? {arguments} : null";
+        code.Line(ValueCode.Write(field.Type, "writer", value, arguments));
         if (Omission(field) is not null) code.Line("}");
     }
 
@@ -79,7 +79,7 @@ internal static class CodecCode
     private static string? Omission(FieldModel field)
     {
         if (field.Options.Level > 0) return LevelOmission(field);
-        return field.Options.Has(FieldFlags.OmitEmptyInMsgPack) ? ValueCode.IsUnset(field.Type, field.Of("value")) : null;
+        return field.Options.Has(FieldFlags.OmitEmptyInMsgPack) ? ValueCode.IsUnset(field.Type, field.FormatAccess("value")) : null;
     }
 
     /// <summary>Returns the omission condition of a field with a state level. Evaluating it reports the level to the output.</summary>

@@ -9,7 +9,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class ComparisonCode
 {
-    public static string Of(HostModel host) =>
+    public static string Generate(HostModel host) =>
         HostCode.Generate(host, [], (code, model) => AddSame(code, model, host.Own.Contains(model.Name)), AddDispatch);
 
     private static void AddDispatch(CodeText code, EquatableList<KindModel> kinds)

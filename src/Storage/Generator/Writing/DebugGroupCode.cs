@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class DebugGroupCode
 {
-    public static string Of(HostModel host) =>
+    public static string Generate(HostModel host) =>
         HostCode.Generate(host, ["Consul.Fast.Net.GoCompat"], (code, model) => AddList(code, model, host.Own.Contains(model.Name)));
 
     private static void AddList(CodeText code, StructModel model, bool hasOwn)
@@ -16,7 +16,7 @@ internal static class DebugGroupCode
         code.Line($"public static DebugGroup {model.Name}{(hasOwn ? "Fields" : "")}({model.FullName} value) => new(").Line("[");
         foreach (FieldModel field in model.Fields.Where(static field => !field.Options.Has(FieldFlags.InputOnly)))
         {
-            code.Line($"    (\"{field.Key}\", {Value(field, field.Of("value"))}),");
+            code.Line($"    (\"{field.Key}\", {Value(field, field.FormatAccess("value"))}),");
         }
 
         code.Line("]);");

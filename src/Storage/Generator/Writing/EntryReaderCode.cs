@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class EntryReaderCode
 {
-    public static string Of(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Config.Entries"], AddRead, AddDispatch);
+    public static string Generate(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Config.Entries"], AddRead, AddDispatch);
 
     private static void AddRead(CodeText code, StructModel model) => code.Construct(
         $"public static {model.FullName} {model.Name}(EntryFields fields) => new", model,

@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// </summary>
 internal static class JsonReaderCode
 {
-    public static string Of(HostModel host) =>
+    public static string Generate(HostModel host) =>
         HostCode.Generate(host, ["Consul.Fast.Daemon.Json"], (code, model) => AddRead(code, model, host.Own.Contains(model.Name)));
 
     private static void AddRead(CodeText code, StructModel model, bool hasOwn)

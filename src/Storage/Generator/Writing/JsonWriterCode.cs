@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// <summary>Generates <c>Write</c> methods that encode structs as JSON the way Go does, with fields in declaration order.</summary>
 internal static class JsonWriterCode
 {
-    public static string Of(HostModel host) =>
+    public static string Generate(HostModel host) =>
         HostCode.Generate(host, ["System.Text.Json", "Consul.Fast.Daemon.Json", "Consul.Fast.Net.GoCompat"], AddWrite, AddDispatch);
 
     private static void AddDispatch(CodeText code, EquatableList<KindModel> kinds)
@@ -30,14 +30,15 @@ internal static class JsonWriterCode
         foreach (FieldModel field in fields)
         {
             string name = $"{model.Name}Names.{field.Identifier}";
-            string write = Value(field, name, field.Of("value"));
+            string write = Value(field, name, field.FormatAccess("value"));
             if (field.Options.Has(FieldFlags.LowercaseInNewerJson))
             {
                 write = $"if (form != JsonForm.Newer) {{ {write} }} "
-                    + $"if (form is JsonForm.Newer or JsonForm.BothSpellings) {{ {Value(field, name + "Lowercase", field.Of("value"))} }}";
+                    + $"if (form is JsonForm.Newer or JsonForm.BothSpellings) "
+                + $"{{ {Value(field, name + "Lowercase", field.FormatAccess("value"))} }}";
             }
 
-            code.Line(Condition(field, field.Of("value")) is { } condition ? $"if ({condition}) {{ {write} }}" : write);
+            code.Line(Condition(field, field.FormatAccess("value")) is { } condition ? $"if ({condition}) {{ {write} }}" : write);
         }
 
         code.Line("writer.WriteEndObject();").Close().Line();

@@ -10,7 +10,7 @@ internal static class ProtobufCode
 {
     private const string Parts = "ProtobufParts";
 
-    public static string Of(StructModel model)
+    public static string Generate(StructModel model)
     {
         CodeText code = new CodeText().Header(model.Namespace, "Consul.Fast.Net.Protobuf", "Consul.Fast.Storage.Records");
         code.Line($"/// <summary>Consul's {model.GoName} in protobuf.</summary>");
@@ -25,7 +25,7 @@ internal static class ProtobufCode
     {
         var writes = new SortedDictionary<int, string>();
         foreach (FieldModel field in model.Fields.Where(static field => field.Number > 0))
-            writes.Add(field.Number, Write(field, field.Of("value")));
+            writes.Add(field.Number, Write(field, field.FormatAccess("value")));
         if (model.RaftIndex > 0)
             writes.Add(model.RaftIndex, $"{Parts}.WriteRaftIndex(writer, {model.RaftIndex}, value.CreateIndex, value.ModifyIndex);");
         if (model.EnterpriseMeta > 0) writes.Add(model.EnterpriseMeta, $"writer.WriteBytes({model.EnterpriseMeta}, default);");

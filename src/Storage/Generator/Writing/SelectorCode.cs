@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.Generator.Writing;
 /// <summary>Generates the selectors available to filter expressions: one property per struct, named after the struct.</summary>
 internal static class SelectorCode
 {
-    public static string Of(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Filter"], AddSelectors);
+    public static string Generate(HostModel host) => HostCode.Generate(host, ["Consul.Fast.Daemon.Filter"], AddSelectors);
 
     private static void AddSelectors(CodeText code, StructModel model)
     {

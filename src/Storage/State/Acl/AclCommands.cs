@@ -61,16 +61,16 @@ internal static class AclCommands
     public static object? FindStored(StateEdit edit, ReadOnlySpan<byte> command)
     {
         var reader = new MsgPackReader(command[1..]);
-        return RaftCommands.TypeOf(command) switch
+        return RaftCommands.GetType(command) switch
         {
             CommandType.AclTokenSet when AclTokenSetRequestCodec.Read(ref reader).Tokens is [var token] =>
-                edit.Get(AclTables.Tokens, RowKey.OfText(token.SecretId)),
+                edit.Get(AclTables.Tokens, RowKey.FromText(token.SecretId)),
             CommandType.AclPolicySet when AclPolicySetRequestCodec.Read(ref reader).Policies is [var policy] =>
-                edit.Get(AclTables.Policies, RowKey.OfUuid(policy.Id)),
+                edit.Get(AclTables.Policies, RowKey.FromUuid(policy.Id)),
             CommandType.AclRoleSet when AclRoleSetRequestCodec.Read(ref reader).Roles is [var role] =>
-                edit.Get(AclTables.Roles, RowKey.OfUuid(role.Id)),
+                edit.Get(AclTables.Roles, RowKey.FromUuid(role.Id)),
             CommandType.AclBindingRuleSet when AclBindingRuleSetRequestCodec.Read(ref reader).BindingRules is [var rule] =>
-                edit.Get(AclTables.BindingRules, RowKey.OfUuid(rule.Id)),
+                edit.Get(AclTables.BindingRules, RowKey.FromUuid(rule.Id)),
             CommandType.AclAuthMethodSet when AclAuthMethodSetRequestCodec.Read(ref reader).AuthMethods is [var method] =>
                 AclLoginWriter.FindMethod(edit, method.Name),
             _ => null,
@@ -86,13 +86,13 @@ internal static class AclCommands
             if (resetIndex != last) return "Invalid ACL bootstrap reset index";
         }
 
-        if (AclTokenWriter.Set(edit, index, token, Plain, isLegacy) is { } fault) return $"failed inserting bootstrap token: {fault}";
+        if (AclTokenWriter.Set(edit, index, token, Plain, isLegacy) is { } error) return $"failed inserting bootstrap token: {error}";
         edit.SetIndex(IndexNames.TokenBootstrap, index);
         return null;
     }
 
     /// <summary>Returns the index of the last ACL bootstrap, or null if there has been none.</summary>
-    public static ulong? BootstrapIndex(StateEdit edit) => edit.Index.Get(RowKey.OfName(IndexNames.TokenBootstrap))?.Value;
+    public static ulong? BootstrapIndex(StateEdit edit) => edit.Index.Get(RowKey.FromName(IndexNames.TokenBootstrap))?.Value;
 
     /// <param name="apply">Returns the reason the command is rejected, or null. A rejected command is rolled back.</param>
     private static RaftCommand<T> Declare<T>(
@@ -122,7 +122,7 @@ internal static class AclCommands
     {
         foreach (T item in items ?? [])
         {
-            if (apply(item) is { } fault) return fault;
+            if (apply(item) is { } error) return error;
         }
 
         return null;

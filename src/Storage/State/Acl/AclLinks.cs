@@ -36,10 +36,10 @@ internal readonly record struct AclLinks(IReadOnlyList<AclLink>? Links, int Foun
     }
 
     private static AclLink? Find(StateEdit edit, string id) =>
-        edit.Get(AclTables.Policies, RowKey.OfUuid(id)) is { } policy ? new AclLink(policy.Id, policy.Name) : null;
+        edit.Get(AclTables.Policies, RowKey.FromUuid(id)) is { } policy ? new AclLink(policy.Id, policy.Name) : null;
 
     private static AclLink? FindRole(StateEdit edit, string id) =>
-        edit.Get(AclTables.Roles, RowKey.OfUuid(id)) is { } role ? new AclLink(role.Id, role.Name) : null;
+        edit.Get(AclTables.Roles, RowKey.FromUuid(id)) is { } role ? new AclLink(role.Id, role.Name) : null;
 
     private static string? Resolve(
         IReadOnlyList<AclLink>? links, string owner, string target, string targets, Func<string, AclLink?> find, bool allowMissing,

@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Writes and deletes auth methods and binding rules. Methods that can fail return an error message, or null on success.</summary>
 internal static class AclLoginWriter
 {
-    public static AclAuthMethod? FindMethod(StateEdit edit, string name) => edit.Get(AclTables.AuthMethods, RowKey.OfName(name));
+    public static AclAuthMethod? FindMethod(StateEdit edit, string name) => edit.Get(AclTables.AuthMethods, RowKey.FromName(name));
 
     public static string? Set(StateEdit edit, ulong index, AclAuthMethod method)
     {
@@ -19,7 +19,7 @@ internal static class AclLoginWriter
     /// <summary>Stores an auth method unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclAuthMethod method)
     {
-        edit.Set(AclTables.AuthMethods, RowKey.OfName(method.Name), method);
+        edit.Set(AclTables.AuthMethods, RowKey.FromName(method.Name), method);
         edit.RaiseIndex(IndexNames.AclAuthMethods, method.ModifyIndex);
     }
 
@@ -30,12 +30,12 @@ internal static class AclLoginWriter
         var rules = new List<AclBindingRule>();
         foreach (ByteMapEntry<AclBindingRule> row in edit.Rows(AclTables.BindingRules).WithPrefix([]))
         {
-            if (RowKey.OfName(row.Value.AuthMethod).AsSpan().SequenceEqual(RowKey.OfName(method.Name))) rules.Add(row.Value);
+            if (RowKey.FromName(row.Value.AuthMethod).AsSpan().SequenceEqual(RowKey.FromName(method.Name))) rules.Add(row.Value);
         }
 
         foreach (AclBindingRule rule in rules) DeleteRule(edit, index, rule.Id);
         AclTokenWriter.DeleteOfMethod(edit, index, method);
-        edit.Remove(AclTables.AuthMethods, RowKey.OfName(name));
+        edit.Remove(AclTables.AuthMethods, RowKey.FromName(name));
         edit.RaiseIndex(IndexNames.AclAuthMethods, index);
     }
 
@@ -44,7 +44,7 @@ internal static class AclLoginWriter
         if (rule.Id.Length == 0) return "Missing ACL Binding Rule ID";
         if (rule.AuthMethod.Length == 0) return "Missing ACL Binding Rule Auth Method";
         if (UuidText.Check(rule.Id) is { } malformed) return $"failed acl binding rule lookup: index error: {malformed}";
-        AclBindingRule? stored = edit.Get(AclTables.BindingRules, RowKey.OfUuid(rule.Id));
+        AclBindingRule? stored = edit.Get(AclTables.BindingRules, RowKey.FromUuid(rule.Id));
         if (FindMethod(edit, rule.AuthMethod) is null) return "failed inserting acl binding rule: auth method not found";
         Insert(edit, rule with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index });
         return null;
@@ -53,14 +53,14 @@ internal static class AclLoginWriter
     /// <summary>Stores a binding rule unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclBindingRule rule)
     {
-        edit.Set(AclTables.BindingRules, RowKey.OfUuid(rule.Id), rule);
+        edit.Set(AclTables.BindingRules, RowKey.FromUuid(rule.Id), rule);
         edit.RaiseIndex(IndexNames.AclBindingRules, rule.ModifyIndex);
     }
 
     /// <summary>Deletes a binding rule. A malformed ID matches no rule and is not an error.</summary>
     public static void DeleteRule(StateEdit edit, ulong index, string id)
     {
-        if (UuidText.Check(id) is null && edit.Remove(AclTables.BindingRules, RowKey.OfUuid(id)))
+        if (UuidText.Check(id) is null && edit.Remove(AclTables.BindingRules, RowKey.FromUuid(id)))
             edit.RaiseIndex(IndexNames.AclBindingRules, index);
     }
 }

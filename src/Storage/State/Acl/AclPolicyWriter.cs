@@ -12,7 +12,7 @@ internal static class AclPolicyWriter
         if (policy.Id.Length == 0) return "Missing ACL Policy ID";
         if (policy.Name.Length == 0) return "Missing ACL Policy Name";
         if (UuidText.Check(policy.Id) is { } malformed) return $"index error: {malformed}";
-        AclPolicy? stored = edit.Get(AclTables.Policies, RowKey.OfUuid(policy.Id));
+        AclPolicy? stored = edit.Get(AclTables.Policies, RowKey.FromUuid(policy.Id));
         if (stored is not null && policy.Id == AclPolicy.GlobalManagementId)
         {
             // Compare with the built-in rules, not the stored ones, because a newer version may change them.
@@ -22,7 +22,7 @@ internal static class AclPolicyWriter
                 return "Changing the Datacenters of the builtin global-management policy is not permitted";
         }
 
-        if (edit.Get(AclTables.PoliciesByName, RowKey.OfName(policy.Name)) is { } named && named.Id != policy.Id)
+        if (edit.Get(AclTables.PoliciesByName, RowKey.FromName(policy.Name)) is { } named && named.Id != policy.Id)
             return $"A policy with name {GoText.Quote(policy.Name)} already exists";
         Insert(edit, policy with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index });
         return null;
@@ -31,21 +31,21 @@ internal static class AclPolicyWriter
     /// <summary>Stores a policy unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclPolicy policy)
     {
-        byte[] key = RowKey.OfUuid(policy.Id);
-        if (edit.Get(AclTables.Policies, key) is { } replaced) edit.Remove(AclTables.PoliciesByName, RowKey.OfName(replaced.Name));
+        byte[] key = RowKey.FromUuid(policy.Id);
+        if (edit.Get(AclTables.Policies, key) is { } replaced) edit.Remove(AclTables.PoliciesByName, RowKey.FromName(replaced.Name));
         edit.Set(AclTables.Policies, key, policy);
-        edit.Set(AclTables.PoliciesByName, RowKey.OfName(policy.Name), policy);
+        edit.Set(AclTables.PoliciesByName, RowKey.FromName(policy.Name), policy);
         edit.RaiseIndex(IndexNames.AclPolicies, policy.ModifyIndex);
     }
 
     public static string? Delete(StateEdit edit, ulong index, string id)
     {
         if (UuidText.Check(id) is { } malformed) return $"failed acl policy lookup: index error: {malformed}";
-        byte[] key = RowKey.OfUuid(id);
+        byte[] key = RowKey.FromUuid(id);
         if (edit.Get(AclTables.Policies, key) is not { } policy) return null;
         if (policy.Id == AclPolicy.GlobalManagementId) return "Deletion of the builtin global-management policy is not permitted";
         edit.Remove(AclTables.Policies, key);
-        edit.Remove(AclTables.PoliciesByName, RowKey.OfName(policy.Name));
+        edit.Remove(AclTables.PoliciesByName, RowKey.FromName(policy.Name));
         edit.RaiseIndex(IndexNames.AclPolicies, index);
         return null;
     }
@@ -55,8 +55,8 @@ internal static class AclPolicyWriter
         if (role.Id.Length == 0) return "Missing ACL Role ID";
         if (role.Name.Length == 0) return "Missing ACL Role Name";
         if (UuidText.Check(role.Id) is { } malformed) return $"failed acl role lookup: index error: {malformed}";
-        AclRole? stored = edit.Get(AclTables.Roles, RowKey.OfUuid(role.Id));
-        if (edit.Get(AclTables.RolesByName, RowKey.OfName(role.Name)) is { } named && named.Id != role.Id)
+        AclRole? stored = edit.Get(AclTables.Roles, RowKey.FromUuid(role.Id));
+        if (edit.Get(AclTables.RolesByName, RowKey.FromName(role.Name)) is { } named && named.Id != role.Id)
             return $"A role with name {GoText.Quote(role.Name)} already exists";
         if (AclLinks.ResolvePolicies(edit, "Role", role.Policies, allowMissingLinks, out AclLinks policies) is { } noPolicy)
             return noPolicy;
@@ -68,20 +68,20 @@ internal static class AclPolicyWriter
     /// <summary>Stores a role unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclRole role)
     {
-        byte[] key = RowKey.OfUuid(role.Id);
-        if (edit.Get(AclTables.Roles, key) is { } replaced) edit.Remove(AclTables.RolesByName, RowKey.OfName(replaced.Name));
+        byte[] key = RowKey.FromUuid(role.Id);
+        if (edit.Get(AclTables.Roles, key) is { } replaced) edit.Remove(AclTables.RolesByName, RowKey.FromName(replaced.Name));
         edit.Set(AclTables.Roles, key, role);
-        edit.Set(AclTables.RolesByName, RowKey.OfName(role.Name), role);
+        edit.Set(AclTables.RolesByName, RowKey.FromName(role.Name), role);
         edit.RaiseIndex(IndexNames.AclRoles, role.ModifyIndex);
     }
 
     public static string? DeleteRole(StateEdit edit, ulong index, string id)
     {
         if (UuidText.Check(id) is { } malformed) return $"failed acl role lookup: index error: {malformed}";
-        byte[] key = RowKey.OfUuid(id);
+        byte[] key = RowKey.FromUuid(id);
         if (edit.Get(AclTables.Roles, key) is not { } role) return null;
         edit.Remove(AclTables.Roles, key);
-        edit.Remove(AclTables.RolesByName, RowKey.OfName(role.Name));
+        edit.Remove(AclTables.RolesByName, RowKey.FromName(role.Name));
         edit.RaiseIndex(IndexNames.AclRoles, index);
         return null;
     }

@@ -19,7 +19,7 @@ internal static class AclTokenWriter
         if (token.SecretId.Length == 0) return "Missing ACL Token SecretID";
         if (!isLegacy && token.AccessorId.Length == 0) return "Missing ACL Token AccessorID";
         if (options.FromReplication && token.Local) return "Cannot replicate local tokens";
-        AclToken? stored = edit.Get(AclTables.Tokens, RowKey.OfText(token.SecretId));
+        AclToken? stored = edit.Get(AclTables.Tokens, RowKey.FromText(token.SecretId));
         if (options.Cas && !IsExpected(token.ModifyIndex, stored)) return null;
         if (isLegacy && stored is not null)
         {
@@ -44,7 +44,7 @@ internal static class AclTokenWriter
             CreateIndex = stored?.CreateIndex ?? index,
             ModifyIndex = index,
         };
-        return Insert(edit, token) is { } fault ? $"failed inserting acl token: {fault}" : null;
+        return Insert(edit, token) is { } error ? $"failed inserting acl token: {error}" : null;
     }
 
     /// <summary>Stores a token unmodified, except for computing a missing hash.</summary>
@@ -54,11 +54,11 @@ internal static class AclTokenWriter
             return $"failed to build index 'accessor': {malformed}";
         if (token.Expires && token.ExpirationTime!.Value.Seconds < s_epochSeconds)
             return $"failed to build index 'expires-{(token.Local ? "local" : "global")}': {UnixEpoch}{token.ExpirationTime}";
-        token = token with { Hash = token.Hash ?? AclHash.Of(token) };
-        byte[] key = RowKey.OfText(token.SecretId);
+        token = token with { Hash = token.Hash ?? AclHash.Compute(token) };
+        byte[] key = RowKey.FromText(token.SecretId);
         if (edit.Get(AclTables.Tokens, key) is { } replaced) RemoveOtherRows(edit, replaced);
         edit.Set(AclTables.Tokens, key, token);
-        if (token.AccessorId.Length > 0) edit.Set(AclTables.TokensByAccessor, RowKey.OfUuid(token.AccessorId), token);
+        if (token.AccessorId.Length > 0) edit.Set(AclTables.TokensByAccessor, RowKey.FromUuid(token.AccessorId), token);
         else edit.Set(AclTables.TokensWithoutAccessor, key, token);
         if (token.Expires) edit.Set(AclTables.TokensByExpiry, ExpiryKey(token), token);
         edit.RaiseIndex(IndexNames.AclTokens, token.ModifyIndex);
@@ -68,10 +68,10 @@ internal static class AclTokenWriter
     public static string? DeleteByAccessor(StateEdit edit, ulong index, string accessor) =>
         UuidText.Check(accessor) is { } malformed
             ? $"failed acl token lookup: index error: {malformed}"
-            : Delete(edit, index, edit.Get(AclTables.TokensByAccessor, RowKey.OfUuid(accessor)));
+            : Delete(edit, index, edit.Get(AclTables.TokensByAccessor, RowKey.FromUuid(accessor)));
 
     public static string? DeleteBySecret(StateEdit edit, ulong index, string secret) =>
-        Delete(edit, index, edit.Get(AclTables.Tokens, RowKey.OfText(secret)));
+        Delete(edit, index, edit.Get(AclTables.Tokens, RowKey.FromText(secret)));
 
     /// <summary>Deletes the tokens created by an auth method's logins whose locality matches the method's current token locality.</summary>
     public static void DeleteOfMethod(StateEdit edit, ulong index, AclAuthMethod method)
@@ -99,15 +99,15 @@ internal static class AclTokenWriter
 
     private static void Remove(StateEdit edit, ulong index, AclToken token)
     {
-        edit.Remove(AclTables.Tokens, RowKey.OfText(token.SecretId));
+        edit.Remove(AclTables.Tokens, RowKey.FromText(token.SecretId));
         RemoveOtherRows(edit, token);
         edit.RaiseIndex(IndexNames.AclTokens, index);
     }
 
     private static void RemoveOtherRows(StateEdit edit, AclToken token)
     {
-        if (token.AccessorId.Length > 0) edit.Remove(AclTables.TokensByAccessor, RowKey.OfUuid(token.AccessorId));
-        else edit.Remove(AclTables.TokensWithoutAccessor, RowKey.OfText(token.SecretId));
+        if (token.AccessorId.Length > 0) edit.Remove(AclTables.TokensByAccessor, RowKey.FromUuid(token.AccessorId));
+        else edit.Remove(AclTables.TokensWithoutAccessor, RowKey.FromText(token.SecretId));
         if (token.Expires) edit.Remove(AclTables.TokensByExpiry, ExpiryKey(token));
     }
 
@@ -115,6 +115,6 @@ internal static class AclTokenWriter
     {
         Span<byte> second = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(second, token.ExpirationTime!.Value.Seconds);
-        return [AclTables.Locality(token.Local), .. second, .. RowKey.OfText(token.SecretId)];
+        return [AclTables.Locality(token.Local), .. second, .. RowKey.FromText(token.SecretId)];
     }
 }

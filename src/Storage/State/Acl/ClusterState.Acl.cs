@@ -19,13 +19,13 @@ public sealed partial class ClusterState
 
     /// <summary>A version that changes whenever a token, policy or role changes, and only then.</summary>
     public AclVersion AclVersion =>
-        new(Tables.Rare.Of(AclTables.Tokens), Tables.Rare.Of(AclTables.Policies), Tables.Rare.Of(AclTables.Roles));
+        new(Tables.Generic.Get(AclTables.Tokens), Tables.Generic.Get(AclTables.Policies), Tables.Generic.Get(AclTables.Roles));
 
     public QueryResult<AclToken?> AclTokenBySecret(string secret, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.Tokens, RowKey.OfText(secret), watches)));
+        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.Tokens, RowKey.FromText(secret), watches)));
 
     public QueryResult<AclToken?> AclTokenByAccessor(string accessor, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.TokensByAccessor, RowKey.OfUuid(accessor), watches)));
+        new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.TokensByAccessor, RowKey.FromUuid(accessor), watches)));
 
     /// <summary>Returns all tokens, ordered by secret ID.</summary>
     public QueryResult<IReadOnlyList<AclToken>> AclTokens(WatchSet? watches) =>
@@ -36,7 +36,7 @@ public sealed partial class ClusterState
     public IReadOnlyList<AclToken> ExpiredAclTokens(bool local, GoTime now, int most)
     {
         var expired = new List<AclToken>();
-        foreach (ByteMapEntry<AclToken> row in Tables.Rare.Of(AclTables.TokensByExpiry).WithPrefix([AclTables.Locality(local)]))
+        foreach (ByteMapEntry<AclToken> row in Tables.Generic.Get(AclTables.TokensByExpiry).WithPrefix([AclTables.Locality(local)]))
         {
             // The table is ordered by whole seconds.
             if (row.Value.ExpirationTime!.Value.Seconds > now.Seconds || expired.Count == most) break;
@@ -51,8 +51,8 @@ public sealed partial class ClusterState
     public GoTime? NextAclExpiry(bool local, WatchSet? watches)
     {
         byte[] locality = [AclTables.Locality(local)];
-        watches?.AddPrefix(WatchTable.Rare, AclTables.TokensByExpiry.TopicOf(locality));
-        foreach (ByteMapEntry<AclToken> row in Tables.Rare.Of(AclTables.TokensByExpiry).WithPrefix(locality))
+        watches?.AddPrefix(WatchTable.Generic, AclTables.TokensByExpiry.GetTopic(locality));
+        foreach (ByteMapEntry<AclToken> row in Tables.Generic.Get(AclTables.TokensByExpiry).WithPrefix(locality))
             return row.Value.ExpirationTime;
         return null;
     }
@@ -75,16 +75,16 @@ public sealed partial class ClusterState
         new(IndexOf(IndexNames.AclPolicies), Rows(AclTables.Policies, [], watches));
 
     public QueryResult<AclPolicy?> AclPolicy(string id, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclPolicies), Row(AclTables.Policies, RowKey.OfUuid(id), watches));
+        new(IndexOf(IndexNames.AclPolicies), Row(AclTables.Policies, RowKey.FromUuid(id), watches));
 
     public QueryResult<AclPolicy?> AclPolicyByName(string name, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclPolicies), Row(AclTables.PoliciesByName, RowKey.OfName(name), watches));
+        new(IndexOf(IndexNames.AclPolicies), Row(AclTables.PoliciesByName, RowKey.FromName(name), watches));
 
     public QueryResult<AclRole?> AclRole(string id, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.Roles, RowKey.OfUuid(id), watches)));
+        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.Roles, RowKey.FromUuid(id), watches)));
 
     public QueryResult<AclRole?> AclRoleByName(string name, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.RolesByName, RowKey.OfName(name), watches)));
+        new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.RolesByName, RowKey.FromName(name), watches)));
 
     /// <summary>Returns all roles, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<AclRole>> AclRoles(WatchSet? watches) =>
@@ -106,18 +106,18 @@ public sealed partial class ClusterState
         return ReferenceEquals(policies, role.Policies) ? role : role with { Policies = policies };
     }
 
-    private string? PolicyName(string id) => Tables.Rare.Of(AclTables.Policies).Get(RowKey.OfUuid(id))?.Name;
+    private string? PolicyName(string id) => Tables.Generic.Get(AclTables.Policies).Get(RowKey.FromUuid(id))?.Name;
 
-    private string? RoleName(string id) => Tables.Rare.Of(AclTables.Roles).Get(RowKey.OfUuid(id))?.Name;
+    private string? RoleName(string id) => Tables.Generic.Get(AclTables.Roles).Get(RowKey.FromUuid(id))?.Name;
 
     /// <returns>The original list if all links are current, which is the common case.</returns>
-    private static IReadOnlyList<AclLink>? Refresh(IReadOnlyList<AclLink>? links, Func<string, string?> nameOf)
+    private static IReadOnlyList<AclLink>? Refresh(IReadOnlyList<AclLink>? links, Func<string, string?> getName)
     {
-        if (links is null or { Count: 0 } || links.All(link => link.Name == nameOf(link.Id))) return links;
+        if (links is null or { Count: 0 } || links.All(link => link.Name == getName(link.Id))) return links;
         var present = new List<AclLink>(links.Count);
         foreach (AclLink link in links)
         {
-            if (nameOf(link.Id) is { } name) present.Add(link.Name == name ? link : link with { Name = name });
+            if (getName(link.Id) is { } name) present.Add(link.Name == name ? link : link with { Name = name });
         }
 
         return present;

@@ -9,14 +9,14 @@ public sealed partial class ClusterState
 {
     /// <param name="name">Case-insensitive.</param>
     public QueryResult<AclAuthMethod?> AclAuthMethod(string name, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclAuthMethods), Row(AclTables.AuthMethods, RowKey.OfName(name), watches));
+        new(IndexOf(IndexNames.AclAuthMethods), Row(AclTables.AuthMethods, RowKey.FromName(name), watches));
 
     /// <summary>Returns all auth methods, ordered by name.</summary>
     public QueryResult<IReadOnlyList<AclAuthMethod>> AclAuthMethods(WatchSet? watches) =>
         new(IndexOf(IndexNames.AclAuthMethods), Rows(AclTables.AuthMethods, [], watches));
 
     public QueryResult<AclBindingRule?> AclBindingRule(string id, WatchSet? watches) =>
-        new(IndexOf(IndexNames.AclBindingRules), Row(AclTables.BindingRules, RowKey.OfUuid(id), watches));
+        new(IndexOf(IndexNames.AclBindingRules), Row(AclTables.BindingRules, RowKey.FromUuid(id), watches));
 
     /// <summary>Returns binding rules, ordered by ID.</summary>
     /// <param name="method">An auth method name (case-insensitive); empty for all rules.</param>

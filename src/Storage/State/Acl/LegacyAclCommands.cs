@@ -36,7 +36,7 @@ internal static class LegacyAclCommands
 
     private static object? Apply(StateEdit edit, ulong index, string op, LegacyAcl acl) => op switch
     {
-        LegacyAclRequest.BootstrapInit => ApplyResults.Of(AclCommands.BootstrapIndex(edit) is null),
+        LegacyAclRequest.BootstrapInit => ApplyResults.From(AclCommands.BootstrapIndex(edit) is null),
         LegacyAclRequest.BootstrapNow => Verdict(AclCommands.Bootstrap(edit, index, resetIndex: 0, ToToken(acl), isLegacy: true)),
         LegacyAclRequest.Set or LegacyAclRequest.ForceSet =>
             Verdict(AclTokenWriter.Set(edit, index, ToToken(acl), AclCommands.Plain, isLegacy: true)) ?? (object)acl.Id,
@@ -44,7 +44,7 @@ internal static class LegacyAclCommands
         _ => new ApplyError($"Invalid ACL operation '{op}'"),
     };
 
-    private static ApplyError? Verdict(string? fault) => fault is null ? null : new ApplyError(fault);
+    private static ApplyError? Verdict(string? error) => error is null ? null : new ApplyError(error);
 
     private static AclToken ToToken(LegacyAcl acl)
     {
@@ -57,7 +57,7 @@ internal static class LegacyAclCommands
             CreateIndex = acl.CreateIndex,
             ModifyIndex = acl.ModifyIndex,
         };
-        return token with { Hash = AclHash.Of(token) };
+        return token with { Hash = AclHash.Compute(token) };
     }
 
     /// <summary>
@@ -65,7 +65,7 @@ internal static class LegacyAclCommands
     /// </summary>
     private static object FirstToken(StateEdit edit, string secret)
     {
-        AclToken token = edit.Get(AclTables.Tokens, RowKey.OfText(secret))!;
-        return (object?)LegacyAcl.Of(token) ?? new ApplyError("Cannot convert ACLToken into compat token");
+        AclToken token = edit.Get(AclTables.Tokens, RowKey.FromText(secret))!;
+        return (object?)LegacyAcl.From(token) ?? new ApplyError("Cannot convert ACLToken into compat token");
     }
 }

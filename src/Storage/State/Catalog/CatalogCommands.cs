@@ -44,22 +44,22 @@ internal static class CatalogCommands
     public static string? Register(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes)
     {
         Node? known = NodeWriter.Find(edit, request.Node);
-        Node node = NodeOf(request, keepIndexes);
+        Node node = GetNode(request, keepIndexes);
         bool changesNode = known is null || (!request.SkipNodeUpdate && !RecordEquality.Same(known, node));
-        if (changesNode && NodeWriter.Ensure(edit, index, node, keepIndexes) is { } nodeFault) return $"failed inserting node: {nodeFault}";
+        if (changesNode && NodeWriter.Ensure(edit, index, node, keepIndexes) is { } nodeError) return $"failed inserting node: {nodeError}";
         if (request.Service is { } service)
         {
             if (!keepIndexes) service = VirtualIps.Tag(edit, index, service);
             NodeService? existing = ServiceWriter.Find(edit, request.Node, service.Id);
             bool same = existing is not null && RecordEquality.Same(existing, service);
-            if (!same && ServiceWriter.Ensure(edit, index, request.Node, service, keepIndexes) is { } serviceFault)
-                return $"failed inserting service: {serviceFault}";
+            if (!same && ServiceWriter.Ensure(edit, index, request.Node, service, keepIndexes) is { } serviceError)
+                return $"failed inserting service: {serviceError}";
         }
 
-        if (request.Check is { } single && Register(edit, index, request.Node, single, keepIndexes) is { } singleFault) return singleFault;
+        if (request.Check is { } single && Register(edit, index, request.Node, single, keepIndexes) is { } singleError) return singleError;
         foreach (HealthCheck check in request.Checks ?? [])
         {
-            if (Register(edit, index, request.Node, check, keepIndexes) is { } checkFault) return checkFault;
+            if (Register(edit, index, request.Node, check, keepIndexes) is { } checkError) return checkError;
         }
 
         return null;
@@ -84,12 +84,12 @@ internal static class CatalogCommands
     private static string? Register(StateEdit edit, ulong index, string node, HealthCheck check, bool keepIndexes)
     {
         if (check.Node != node) return $"check node {GoText.Quote(check.Node)} does not match node {GoText.Quote(node)}";
-        return CheckWriter.Ensure(edit, index, check, keepIndexes) is { } fault
-            ? $"failed inserting check: {fault} on node {GoText.Quote(check.Node)}"
+        return CheckWriter.Ensure(edit, index, check, keepIndexes) is { } error
+            ? $"failed inserting check: {error} on node {GoText.Quote(check.Node)}"
             : null;
     }
 
-    private static Node NodeOf(RegisterRequest request, bool keepIndexes) => new()
+    private static Node GetNode(RegisterRequest request, bool keepIndexes) => new()
     {
         Id = request.Id,
         Name = request.Node,

@@ -10,13 +10,13 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 internal sealed class CatalogDump
 {
-    private volatile Listing _last = new(Catalog.Of(StateTables.Empty), [], []);
+    private volatile Listing _last = new(Catalog.Create(StateTables.Empty), [], []);
 
     /// <returns>The instances, ordered by node, then service ID.</returns>
     public IReadOnlyList<CheckServiceNode> Instances(StateTables tables)
     {
         Listing last = _last;
-        var catalog = Catalog.Of(tables);
+        var catalog = Catalog.Create(tables);
         if (last.Catalog != catalog) _last = last = Build(catalog, last);
         return last.Instances;
     }
@@ -34,7 +34,7 @@ internal sealed class CatalogDump
             if (node is null || !key.AsSpan().StartsWith(nodeScope))
             {
                 nodeScope = key.AsSpan(0, key.AsSpan().IndexOf((byte)0) + 1);
-                node = ClusterState.NodeOf(catalog.Nodes, key);
+                node = ClusterState.GetNode(catalog.Nodes, key);
                 checks.Clear();
                 catalog.AddChecks(ref scope, nodeScope, checks);
                 ofNode = checks.Count;
@@ -58,7 +58,7 @@ internal sealed class CatalogDump
 
     private readonly record struct Catalog(ByteMap<Node> Nodes, ByteMap<NodeService> Services, ByteMap<HealthCheck> ChecksByInstance)
     {
-        public static Catalog Of(StateTables tables) => new(tables.Nodes, tables.Services, tables.ChecksByInstance);
+        public static Catalog Create(StateTables tables) => new(tables.Nodes, tables.Services, tables.ChecksByInstance);
 
         /// <param name="scope">A scratch buffer; its contents are overwritten.</param>
         /// <param name="instance">A key of the services table; omit the service ID to get the node's checks.</param>

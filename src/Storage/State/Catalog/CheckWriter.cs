@@ -25,7 +25,7 @@ internal static class CheckWriter
         return ToList(edit.Checks.WithPrefix(scope.Span));
     }
 
-    public static List<HealthCheck> OfInstance(StateEdit edit, string node, string serviceId)
+    public static List<HealthCheck> ForInstance(StateEdit edit, string node, string serviceId)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(node);

@@ -104,17 +104,17 @@ public sealed partial class ClusterState
         scope.AddScope(service);
         var instances = new List<ServiceInstance>();
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByName.WithPrefix(scope.Span))
-            instances.Add(new ServiceInstance(NodeOf(entry.Key, scope.Span.Length), entry.Value));
+            instances.Add(new ServiceInstance(GetNode(entry.Key, scope.Span.Length), entry.Value));
         if (row is not null) row.Instances = instances;
         return instances;
     }
 
     /// <summary>Returns the node named in a service table key.</summary>
     /// <param name="scopeLength">The number of key bytes before the node name.</param>
-    private Node NodeOf(byte[] key, int scopeLength) => NodeOf(Tables.Nodes, key.AsSpan(scopeLength));
+    private Node GetNode(byte[] key, int scopeLength) => GetNode(Tables.Nodes, key.AsSpan(scopeLength));
 
     /// <param name="key">A key that starts with the node name.</param>
-    internal static Node NodeOf(ByteMap<Node> nodes, ReadOnlySpan<byte> key) => nodes.Get(key[..key.IndexOf((byte)0)])
+    internal static Node GetNode(ByteMap<Node> nodes, ReadOnlySpan<byte> key) => nodes.Get(key[..key.IndexOf((byte)0)])
         ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>

@@ -18,7 +18,7 @@ public sealed partial class ClusterState
         WatchScope(watches, WatchTable.Checks, node);
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddLower(node);
-        return new QueryResult<NodeInfo?>(DumpIndex, Tables.Nodes.Get(key.Span) is { } found ? InfoOf(found) : null);
+        return new QueryResult<NodeInfo?>(DumpIndex, Tables.Nodes.Get(key.Span) is { } found ? GetInfo(found) : null);
     }
 
     /// <summary>Returns all nodes with their services and checks, ordered by lowercased name.</summary>
@@ -26,7 +26,7 @@ public sealed partial class ClusterState
     {
         WatchCatalog(watches);
         var infos = new List<NodeInfo>(Tables.Nodes.Count);
-        foreach (ByteMapEntry<Node> entry in Tables.Nodes.All()) infos.Add(InfoOf(entry.Value));
+        foreach (ByteMapEntry<Node> entry in Tables.Nodes.All()) infos.Add(GetInfo(entry.Value));
         return new QueryResult<IReadOnlyList<NodeInfo>>(DumpIndex, infos);
     }
 
@@ -49,7 +49,7 @@ public sealed partial class ClusterState
         foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
         {
             if (entry.Value.Kind.Equals(kind, StringComparison.OrdinalIgnoreCase))
-                instances.Add(HealthOf(NodeOf(entry.Key, scopeLength: 0), entry.Value, ref scope));
+                instances.Add(GetHealth(GetNode(entry.Key, scopeLength: 0), entry.Value, ref scope));
         }
 
         return new QueryResult<IReadOnlyList<CheckServiceNode>>(index, instances);
@@ -66,13 +66,13 @@ public sealed partial class ClusterState
         string wanted = NormalizeAddress(address);
         foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
         {
-            if (ListensOn(entry.Value, wanted)) instances.Add(new ServiceInstance(NodeOf(entry.Key, scopeLength: 0), entry.Value));
+            if (ListensOn(entry.Value, wanted)) instances.Add(new ServiceInstance(GetNode(entry.Key, scopeLength: 0), entry.Value));
         }
 
         return new QueryResult<IReadOnlyList<ServiceInstance>>(0, instances);
     }
 
-    private NodeInfo InfoOf(Node node) => new(node, ServicesOn(node.Name), ChecksOn(node.Name));
+    private NodeInfo GetInfo(Node node) => new(node, ServicesOn(node.Name), ChecksOn(node.Name));
 
     private static bool ListensOn(NodeService service, string address) =>
         NormalizeAddress(service.Address) == address

@@ -74,14 +74,14 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecks(string service, WatchSet? watches)
     {
         WatchRow(watches, WatchTable.ServiceChecks, IndexNames.ServicePrefix, service);
-        return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), ChecksOf(service));
+        return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), GetChecks(service));
     }
 
     /// <summary>
     /// Returns a service's checks with the service's index, which also advances when a node changes. For queries filtered by node metadata.
     /// </summary>
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches) =>
-        new(ServiceIndex(service, exists: true, withChecks: true, watches), ChecksOf(service));
+        new(ServiceIndex(service, exists: true, withChecks: true, watches), GetChecks(service));
 
     /// <summary>Returns the checks in a state, ordered by node, then ID.</summary>
     /// <param name="state">A <see cref="CheckStatus"/> (case-insensitive), or <c>any</c> (case-sensitive).</param>
@@ -106,13 +106,13 @@ public sealed partial class ClusterState
         var instances = new List<CheckServiceNode>();
         var checkScope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByName.WithPrefix(scope.Span))
-            instances.Add(HealthOf(NodeOf(entry.Key, scope.Span.Length), entry.Value, ref checkScope));
+            instances.Add(GetHealth(GetNode(entry.Key, scope.Span.Length), entry.Value, ref checkScope));
         if (row is not null) row.Health = instances;
         return instances;
     }
 
     /// <param name="scope">A scratch buffer; its contents are overwritten.</param>
-    private CheckServiceNode HealthOf(Node node, NodeService service, ref KeyBuilder scope)
+    private CheckServiceNode GetHealth(Node node, NodeService service, ref KeyBuilder scope)
     {
         var checks = new List<HealthCheck>();
         scope.Clear();
@@ -138,7 +138,7 @@ public sealed partial class ClusterState
         return ToList(Tables.Checks.WithPrefix(scope.Span));
     }
 
-    private List<HealthCheck> ChecksOf(string service)
+    private List<HealthCheck> GetChecks(string service)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(service);

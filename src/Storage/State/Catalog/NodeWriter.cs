@@ -36,8 +36,8 @@ internal static class NodeWriter
         Node? existing = null;
         if (node.Id.Length > 0)
         {
-            (existing, string? fault) = FindById(edit, node.Id);
-            if (fault is not null) return $"node lookup failed: {fault}";
+            (existing, string? error) = FindById(edit, node.Id);
+            if (error is not null) return $"node lookup failed: {error}";
             if (existing is null)
             {
                 if (NameConflict(edit, node, ignoreNodesWithoutId: true) is { } conflict)

@@ -32,7 +32,7 @@ public static class ServiceMeta
         if (meta.Count > MaxPairs) return $"Node metadata cannot contain more than {MaxPairs} key/value pairs";
         foreach ((string key, string value) in meta)
         {
-            if (CheckPair(key, value, isReserved) is { } fault) return $"Couldn't load metadata pair ('{key}', '{value}'): {fault}";
+            if (CheckPair(key, value, isReserved) is { } error) return $"Couldn't load metadata pair ('{key}', '{value}'): {error}";
         }
 
         return null;

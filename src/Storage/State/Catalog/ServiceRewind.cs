@@ -19,11 +19,11 @@ internal sealed class ServiceRewind(StateTables tables, string service)
     public List<HealthCommit> FindCommits(List<CatalogChange> changes)
     {
         // A node that had an instance at any time either still has one, or has a change that replaced it.
-        HashSet<string> nodes = [.. changes.Where(change => IsInstance(change.Before) || HasInstance(change.Node)).Select(NodeOf)];
+        HashSet<string> nodes = [.. changes.Where(change => IsInstance(change.Before) || HasInstance(change.Node)).Select(GetNode)];
         var commits = new List<HealthCommit>();
-        foreach (var command in changes.Where(change => nodes.Contains(NodeOf(change))).Reverse().GroupBy(static change => change.Index))
+        foreach (var command in changes.Where(change => nodes.Contains(GetNode(change))).Reverse().GroupBy(static change => change.Index))
         {
-            string[] touched = [.. command.Select(NodeOf).Distinct().Order(StringComparer.Ordinal)];
+            string[] touched = [.. command.Select(GetNode).Distinct().Order(StringComparer.Ordinal)];
             CheckServiceNode[] after = [.. touched.SelectMany(ListInstances)];
             foreach (CatalogChange change in command) Undo(change);
             if (Compare(touched.SelectMany(ListInstances), after) is [_, ..] updates) commits.Add(new HealthCommit(command.Key, updates));
@@ -36,7 +36,7 @@ internal sealed class ServiceRewind(StateTables tables, string service)
     /// <summary>Converts a name as the tables' keys do.</summary>
     private static string ToLower(string name) => name.ToLowerInvariant();
 
-    private static string NodeOf(CatalogChange change) => ToLower(change.Node);
+    private static string GetNode(CatalogChange change) => ToLower(change.Node);
 
     /// <summary>Deregistrations come first, because an instance may reappear under a differently cased name.</summary>
     private static List<InstanceUpdate> Compare(IEnumerable<CheckServiceNode> before, CheckServiceNode[] after)

@@ -28,8 +28,8 @@ internal static class ServiceWriter
     /// <returns>The reason nothing was written, or null.</returns>
     public static string? Ensure(StateEdit edit, ulong index, string node, NodeService service, bool keepIndexes)
     {
-        if (ServiceMeta.Check(service.Kind, service.Meta) is { } fault)
-            return $"Invalid Service Meta for node {node} and serviceID {service.Id}: {fault}";
+        if (ServiceMeta.Check(service.Kind, service.Meta) is { } error)
+            return $"Invalid Service Meta for node {node} and serviceID {service.Id}: {error}";
         NodeService? existing = Find(edit, node, service.Id);
         GatewayServices.AddInstance(edit, index, service);
         MeshTopology.SetProxy(edit, index, node, service, existing);
@@ -64,7 +64,7 @@ internal static class ServiceWriter
     public static void Delete(StateEdit edit, ulong index, string node, string serviceId)
     {
         if (Find(edit, node, serviceId) is not { } service) return;
-        foreach (HealthCheck check in CheckWriter.OfInstance(edit, node, serviceId)) CheckWriter.Delete(edit, index, node, check.CheckId);
+        foreach (HealthCheck check in CheckWriter.ForInstance(edit, node, serviceId)) CheckWriter.Delete(edit, index, node, check.CheckId);
         edit.SetIndex(IndexNames.Checks, index);
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, node, serviceId);

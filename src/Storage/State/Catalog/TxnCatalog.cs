@@ -10,21 +10,21 @@ internal static class TxnCatalog
     /// <returns>The error that fails the transaction, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, TxnNodeOp op, List<TxnResult> results)
     {
-        Node asked = op.Node;
-        string name = GoText.Quote(asked.Name);
-        ulong? stored = NodeWriter.Find(edit, asked.Name)?.ModifyIndex;
+        Node requested = op.Node;
+        string name = GoText.Quote(requested.Name);
+        ulong? stored = NodeWriter.Find(edit, requested.Name)?.ModifyIndex;
         switch (op.Verb)
         {
             case TxnVerbs.Get:
-                return Report(edit, asked, results, missing: $"node {name} doesn't exist");
-            case TxnVerbs.Cas when !MaySet(asked.ModifyIndex, stored):
+                return Report(edit, requested, results, missing: $"node {name} doesn't exist");
+            case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored):
                 return $"failed to set node {name}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                return NodeWriter.Ensure(edit, index, asked, keepIndexes: false) ?? Report(edit, asked, results, missing: null);
-            case TxnVerbs.DeleteCas when stored != asked.ModifyIndex:
+                return NodeWriter.Ensure(edit, index, requested, keepIndexes: false) ?? Report(edit, requested, results, missing: null);
+            case TxnVerbs.DeleteCas when stored != requested.ModifyIndex:
                 return $"failed to delete node {name}, index is stale";
             case TxnVerbs.Delete or TxnVerbs.DeleteCas:
-                NodeWriter.Delete(edit, index, asked.Name);
+                NodeWriter.Delete(edit, index, requested.Name);
                 return null;
             default:
                 return $"unknown Node verb {GoText.Quote(op.Verb)}";
@@ -33,26 +33,26 @@ internal static class TxnCatalog
 
     public static string? Apply(StateEdit edit, ulong index, TxnServiceOp op, List<TxnResult> results)
     {
-        NodeService asked = op.Service;
-        string place = $"{GoText.Quote(asked.Id)} on node {GoText.Quote(op.Node)}";
-        NodeService? stored = ServiceWriter.Find(edit, op.Node, asked.Id);
+        NodeService requested = op.Service;
+        string location = $"{GoText.Quote(requested.Id)} on node {GoText.Quote(op.Node)}";
+        NodeService? stored = ServiceWriter.Find(edit, op.Node, requested.Id);
         switch (op.Verb)
         {
             case TxnVerbs.Get when stored is null:
-                return $"service {place} doesn't exist";
+                return $"service {location} doesn't exist";
             case TxnVerbs.Get:
                 results.Add(new TxnResult { Service = stored });
                 return null;
-            case TxnVerbs.Cas when !MaySet(asked.ModifyIndex, stored?.ModifyIndex):
-                return $"failed to set service {place}, index is stale";
+            case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored?.ModifyIndex):
+                return $"failed to set service {location}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                if (ServiceWriter.Ensure(edit, index, op.Node, asked, keepIndexes: false) is { } fault) return fault;
-                results.Add(new TxnResult { Service = ServiceWriter.Find(edit, op.Node, asked.Id) });
+                if (ServiceWriter.Ensure(edit, index, op.Node, requested, keepIndexes: false) is { } error) return error;
+                results.Add(new TxnResult { Service = ServiceWriter.Find(edit, op.Node, requested.Id) });
                 return null;
-            case TxnVerbs.DeleteCas when stored?.ModifyIndex != asked.ModifyIndex:
-                return $"failed to delete service {place}, index is stale";
+            case TxnVerbs.DeleteCas when stored?.ModifyIndex != requested.ModifyIndex:
+                return $"failed to delete service {location}, index is stale";
             case TxnVerbs.Delete or TxnVerbs.DeleteCas:
-                ServiceWriter.Delete(edit, index, op.Node, asked.Id);
+                ServiceWriter.Delete(edit, index, op.Node, requested.Id);
                 return null;
             default:
                 return $"unknown Service verb {GoText.Quote(op.Verb)}";
@@ -61,27 +61,27 @@ internal static class TxnCatalog
 
     public static string? Apply(StateEdit edit, ulong index, TxnCheckOp op, List<TxnResult> results)
     {
-        HealthCheck asked = op.Check;
-        if (!CheckWriter.HasKey(asked) && LookupFault(op.Verb) is { } unkeyed) return unkeyed;
-        string place = $"{GoText.Quote(asked.CheckId)} on node {GoText.Quote(asked.Node)}";
-        HealthCheck? stored = CheckWriter.Find(edit, asked.Node, asked.CheckId);
+        HealthCheck requested = op.Check;
+        if (!CheckWriter.HasKey(requested) && FindLookupError(op.Verb) is { } unkeyed) return unkeyed;
+        string location = $"{GoText.Quote(requested.CheckId)} on node {GoText.Quote(requested.Node)}";
+        HealthCheck? stored = CheckWriter.Find(edit, requested.Node, requested.CheckId);
         switch (op.Verb)
         {
             case TxnVerbs.Get when stored is null:
-                return $"check {place} doesn't exist";
+                return $"check {location} doesn't exist";
             case TxnVerbs.Get:
                 results.Add(new TxnResult { Check = stored });
                 return null;
-            case TxnVerbs.Cas when !MaySet(asked.ModifyIndex, stored?.ModifyIndex):
-                return $"failed to set check {place}, index is stale";
+            case TxnVerbs.Cas when !MaySet(requested.ModifyIndex, stored?.ModifyIndex):
+                return $"failed to set check {location}, index is stale";
             case TxnVerbs.Set or TxnVerbs.Cas:
-                if (CheckWriter.Ensure(edit, index, asked, keepIndexes: false) is { } fault) return fault;
-                results.Add(new TxnResult { Check = CheckWriter.Find(edit, asked.Node, asked.CheckId) });
+                if (CheckWriter.Ensure(edit, index, requested, keepIndexes: false) is { } error) return error;
+                results.Add(new TxnResult { Check = CheckWriter.Find(edit, requested.Node, requested.CheckId) });
                 return null;
-            case TxnVerbs.DeleteCas when stored?.ModifyIndex != asked.ModifyIndex:
-                return $"failed to delete check {place}, index is stale";
+            case TxnVerbs.DeleteCas when stored?.ModifyIndex != requested.ModifyIndex:
+                return $"failed to delete check {location}, index is stale";
             case TxnVerbs.Delete or TxnVerbs.DeleteCas:
-                CheckWriter.Delete(edit, index, asked.Node, asked.CheckId);
+                CheckWriter.Delete(edit, index, requested.Node, requested.CheckId);
                 return null;
             default:
                 return $"unknown Check verb {GoText.Quote(op.Verb)}";
@@ -91,7 +91,7 @@ internal static class TxnCatalog
     /// <summary>
     /// Returns the verb's error for a check without a node or ID; null if the verb is unknown or reports the error later.
     /// </summary>
-    private static string? LookupFault(string verb) => verb switch
+    private static string? FindLookupError(string verb) => verb switch
     {
         TxnVerbs.Get or TxnVerbs.Cas => $"failed check lookup: {CatalogErrors.MissingKey}",
         TxnVerbs.Delete => $"check lookup failed: {CatalogErrors.MissingKey}",
@@ -102,13 +102,15 @@ internal static class TxnCatalog
     /// <summary>
     /// Evaluates a CAS condition: index 0 requires that the record does not exist, any other index must match the stored one.
     /// </summary>
-    private static bool MaySet(ulong asked, ulong? stored) => asked == 0 ? stored is null : stored == asked;
+    private static bool MaySet(ulong requested, ulong? stored) => requested == 0 ? stored is null : stored == requested;
 
     /// <summary>Adds the stored node to the results, looking it up by ID if one is given.</summary>
-    private static string? Report(StateEdit edit, Node asked, List<TxnResult> results, string? missing)
+    private static string? Report(StateEdit edit, Node requested, List<TxnResult> results, string? missing)
     {
-        (Node? node, string? fault) = asked.Id.Length > 0 ? NodeWriter.FindById(edit, asked.Id) : (NodeWriter.Find(edit, asked.Name), null);
-        if (node is null) return fault ?? missing;
+        (Node? node, string? error) = requested.Id.Length > 0
+            ? NodeWriter.FindById(edit, requested.Id)
+            : (NodeWriter.Find(edit, requested.Name), null);
+        if (node is null) return error ?? missing;
         results.Add(new TxnResult { Node = node });
         return null;
     }

@@ -55,38 +55,38 @@ internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unk
     {
         UnknownFields fields = unknown["Failover"];
         if (!fields.Any) return resolver;
-        var kept = new List<KeyValuePair<string, ServiceResolverFailover>>();
+        var retained = new List<KeyValuePair<string, ServiceResolverFailover>>();
         foreach ((string subset, ServiceResolverFailover failover) in resolver.Failover!)
         {
             // The wildcard would start to apply to a subset whose own failover is removed.
             if (fields[subset].Any || subset == ConfigEntryKinds.Wildcard)
                 Report($"removed the failover for {GoText.Quote(subset)}", fields.AllNames);
             else
-                kept.Add(new(subset, failover));
+                retained.Add(new(subset, failover));
         }
 
-        return resolver with { Failover = kept.Count == 0 ? null : SortedMap<ServiceResolverFailover>.Create(kept) };
+        return resolver with { Failover = retained.Count == 0 ? null : SortedMap<ServiceResolverFailover>.Create(retained) };
     }
 
     private ServiceConfigEntry RemovePeerOverrides(ServiceConfigEntry defaults)
     {
         if (defaults.UpstreamConfig is not { Overrides: { } overrides } upstreams) return defaults;
-        var kept = new List<UpstreamConfig?>();
+        var retained = new List<UpstreamConfig?>();
         for (int i = 0; i < overrides.Count; i++)
         {
             string[] remote = [.. unknown["UpstreamConfig"]["Overrides"][i].Names.Intersect(["Peer", "Partition", "Namespace"])];
-            if (remote.Length == 0) kept.Add(overrides[i]);
+            if (remote.Length == 0) retained.Add(overrides[i]);
             else Report($"removed the override for upstream {GoText.Quote(overrides[i]!.Name)}, which is not a local service", remote);
         }
 
-        return defaults with { UpstreamConfig = upstreams with { Overrides = kept } };
+        return defaults with { UpstreamConfig = upstreams with { Overrides = retained } };
     }
 
     /// <summary>A listener that loses TLS settings would accept plaintext or weaker connections.</summary>
     private IngressGatewayConfigEntry RemoveTlsListeners(IngressGatewayConfigEntry gateway)
     {
         if (gateway.Listeners is not { } listeners) return gateway;
-        var kept = new List<IngressListener>();
+        var retained = new List<IngressListener>();
         for (int i = 0; i < listeners.Count; i++)
         {
             UnknownFields listener = unknown["Listeners"][i];
@@ -95,11 +95,11 @@ internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unk
                 .. unknown["TLS"].AllNames, .. listener["TLS"].AllNames, .. listener.AllNames.Where(static field => field == "TLS"),
                 .. Enumerable.Range(0, listeners[i].Services?.Count ?? 0).SelectMany(each => listener["Services"][each]["TLS"].AllNames),
             ];
-            if (tls.Length == 0) kept.Add(listeners[i]);
+            if (tls.Length == 0) retained.Add(listeners[i]);
             else Report($"removed the listener on port {listeners[i].Port}", tls);
         }
 
-        return gateway with { Listeners = kept };
+        return gateway with { Listeners = retained };
     }
 
     private void Report(string change, IEnumerable<string> fields) =>

@@ -14,6 +14,6 @@ internal static class PolicyDowngrade
         // The last of several operator rules takes effect.
         bool isJson = rules.TrimStart().StartsWith('{') && rules.EndsWith('}');
         policy = policy with { Rules = isJson ? rules[..^1] + ",\"operator\":\"deny\"}" : rules + "\noperator = \"deny\"\n" };
-        return policy with { Hash = AclHash.Of(policy) };
+        return policy with { Hash = AclHash.Compute(policy) };
     }
 }

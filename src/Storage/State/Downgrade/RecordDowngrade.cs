@@ -67,10 +67,10 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         if (read(ref reader) is not { } value || reader.Failed) return record;
         var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
         if (unknown.Any) _report.AddFields(kind, unknown.AllNames);
-        if ((restrict is null ? value : restrict(value, unknown)) is not { } kept) return default;
+        if ((restrict is null ? value : restrict(value, unknown)) is not { } retained) return default;
         if (!unknown.Any && !IsLowering) return Keep(record, value);
-        ReadOnlySpan<byte> encoded = Encode(_scratch, kept, write);
-        if (_scratch.Required.Level <= level) return Keep(encoded, kept);
+        ReadOnlySpan<byte> encoded = Encode(_scratch, retained, write);
+        if (_scratch.Required.Level <= level) return Keep(encoded, retained);
         _newer.Skip($"skipped {{count}} {kind} that need state level {_scratch.Required.Level}");
         return default;
     }
@@ -137,14 +137,14 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     {
         if (!LosesTemplates($"token {token.AccessorId}", unknown)) return token;
         token = token with { TemplatedPolicies = null };
-        return token with { Hash = AclHash.Of(token) };
+        return token with { Hash = AclHash.Compute(token) };
     }
 
     private AclRole Restrict(AclRole role, UnknownFields unknown)
     {
         if (!LosesTemplates($"role {GoText.Quote(role.Name)}", unknown)) return role;
         role = role with { TemplatedPolicies = null };
-        return role with { Hash = AclHash.Of(role) };
+        return role with { Hash = AclHash.Compute(role) };
     }
 
     /// <summary>An unknown field inside a templated policy may narrow what it grants.</summary>
@@ -169,8 +169,8 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         }
 
         if (!unknown.Any && !IsLevelZero) return Keep(record, request.Entry);
-        return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } kept
-            ? Keep(Encode(_scratch, request with { Entry = kept }, ConfigEntryRequestCodec.Write), kept) : default;
+        return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } retained
+            ? Keep(Encode(_scratch, request with { Entry = retained }, ConfigEntryRequestCodec.Write), retained) : default;
     }
 
     /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
@@ -185,13 +185,13 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
 
         if (IsLevelZero) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
-        var kept = new List<ProxyUpstream>();
+        var retained = new List<ProxyUpstream>();
         for (int i = 0; i < upstreams.Count; i++)
         {
             string[] remote = [.. unknown["Service"]["Proxy"]["Upstreams"][i].Names.Intersect(["DestinationPeer", "DestinationPartition"])];
             if (remote.Length == 0)
             {
-                kept.Add(upstreams[i]);
+                retained.Add(upstreams[i]);
                 continue;
             }
 
@@ -199,7 +199,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
             _report.AddChange($"service {GoText.Quote(service.Service)}", change, remote);
         }
 
-        return request with { Service = service with { Proxy = service.Proxy with { Upstreams = kept } } };
+        return request with { Service = service with { Proxy = service.Proxy with { Upstreams = retained } } };
     }
 
     /// <summary>Removes what the servers of level 0 would not keep up to date.</summary>

@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     /// <summary>Whether any history rule exists. Does not allocate.</summary>
-    public bool HasKvHistory => Tables.Rare.Of(KvHistoryTables.Rules).Count > 0;
+    public bool HasKvHistory => Tables.Generic.Get(KvHistoryTables.Rules).Count > 0;
 
     /// <summary>Returns the history rules, ordered by prefix. The index and the watch cover their settings, but not their totals.</summary>
     public QueryResult<IReadOnlyList<KvHistoryRule>> KvHistoryRules(WatchSet? watches)
@@ -29,10 +29,10 @@ public sealed partial class ClusterState
     /// <summary>Returns whether a prune command with this time would remove a version.</summary>
     public bool HasExpiredKvVersions(GoTime now)
     {
-        foreach (ByteMapEntry<KvHistoryRule> rule in Tables.Rare.Of(KvHistoryTables.Rules).All())
+        foreach (ByteMapEntry<KvHistoryRule> rule in Tables.Generic.Get(KvHistoryTables.Rules).All())
         {
             byte[] scope = KvHistoryTables.CreateScope(rule.Value);
-            ByteMapRange<KvHistoryRecord> records = Tables.Rare.Of(KvHistoryTables.ByIndex).WithPrefix(scope);
+            ByteMapRange<KvHistoryRecord> records = Tables.Generic.Get(KvHistoryTables.ByIndex).WithPrefix(scope);
             if (records.MoveNext() && KvHistoryTables.IsExpired(rule.Value, records.Current.Value, now)) return true;
         }
 

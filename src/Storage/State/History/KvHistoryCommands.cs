@@ -44,7 +44,7 @@ internal static class KvHistoryCommands
             case KvHistoryRequest.SetRule when request.Rule is { } limits:
                 return SetRule(edit, index, request.Key, limits, request.Now);
             case KvHistoryRequest.DeleteRule:
-                return ApplyResults.Of(DeleteRule(edit, index, request.Key));
+                return ApplyResults.From(DeleteRule(edit, index, request.Key));
             case KvHistoryRequest.Prune:
                 Prune(edit, request.Now);
                 return null;
@@ -72,7 +72,7 @@ internal static class KvHistoryCommands
         writer.PruneBySize(index);
         writer.Save();
         edit.SetIndex(KvHistoryTables.RulesIndex, index);
-        return ApplyResults.Of(true);
+        return ApplyResults.From(true);
     }
 
     private static ApplyError? CheckNewRule(ByteMapEdit<KvHistoryRule> rules, byte[] prefix)
@@ -124,7 +124,7 @@ internal static class KvHistoryCommands
                 continue;
             }
 
-            DirEntryView entry = DirEntryView.Of(target);
+            DirEntryView entry = DirEntryView.From(target);
             // Lock holders use the lock index as a sequencer, so it must not decrease.
             entry.LockIndex = Math.Max(target.LockIndex, step.Current?.LockIndex ?? 0);
             if (target.Expiry is { } expiry)

@@ -21,7 +21,7 @@ public sealed class KvHistoryView
     private KvHistoryView(StateTables tables, KvHistoryRule rule, ReadOnlySpan<byte> key, bool recurse)
     {
         (_tables, _rule, _recurse) = (tables, rule, recurse);
-        _changed = Select(tables.Rare.Of(KvHistoryTables.ByKey), key, recurse);
+        _changed = Select(tables.Generic.Get(KvHistoryTables.ByKey), key, recurse);
         _current = Select(tables.Kv, key, recurse);
         ulong index = Math.Max(Math.Max(rule.ModifyIndex, rule.OldestIndex), rule.Gaps is [.., var gap] ? gap.RestoreIndex : 0);
         foreach (KvHistoryRecord[] records in _changed) index = Math.Max(index, records[^1].Index);
@@ -39,7 +39,7 @@ public sealed class KvHistoryView
     /// <summary>Returns all known versions, including the current ones, newest first.</summary>
     public IEnumerable<KvVersion> ListVersions()
     {
-        ByteMap<KvHistoryRecord[]> byKey = _tables.Rare.Of(KvHistoryTables.ByKey);
+        ByteMap<KvHistoryRecord[]> byKey = _tables.Generic.Get(KvHistoryTables.ByKey);
         IEnumerable<KvVersion> unchanged = _current.Where(entry => byKey.Get(entry.Key) is null).Select(DescribeUnrecorded);
         return _changed.SelectMany(DescribeChanges).Concat(unchanged)
             .OrderByDescending(static version => version.Index).ThenBy(static version => version.Key, StringComparer.Ordinal);
@@ -69,7 +69,7 @@ public sealed class KvHistoryView
 
     /// <returns>Null if no rule covers the key, or the whole prefix.</returns>
     internal static KvHistoryView? Find(StateTables tables, ReadOnlySpan<byte> key, bool recurse) =>
-        KvHistoryTables.FindRule(tables.Rare.Of(KvHistoryTables.Rules).All(), key) is { } rule ? new(tables, rule, key, recurse) : null;
+        KvHistoryTables.FindRule(tables.Generic.Get(KvHistoryTables.Rules).All(), key) is { } rule ? new(tables, rule, key, recurse) : null;
 
     /// <returns>Null on success, otherwise the error.</returns>
     internal string? Plan(ulong index, ulong cas, out List<KvRollbackStep> steps)
@@ -85,7 +85,7 @@ public sealed class KvHistoryView
     private string? CheckUnchanged(ulong cas)
     {
         if (IsDiscarded(cas)) return KvHistoryErrors.Conflict($"a snapshot was restored after index {cas}");
-        bool skipsRenewals = SystemMetadataCommands.LevelOf(_tables) >= KvHistoryTables.RenewalLevel;
+        bool skipsRenewals = SystemMetadataCommands.GetLevel(_tables) >= KvHistoryTables.RenewalLevel;
         foreach (KvHistoryRecord[] records in _changed)
         {
             KvHistoryRecord last = records[^1];

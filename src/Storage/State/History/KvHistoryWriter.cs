@@ -92,10 +92,10 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
             PreviousIndex = change.Before?.ModifyIndex ?? lastIndex,
             // A command lacks its origin only if the leader proposed it before applying the first rule.
             Time = edit.Origin is { } origin
-                ? GoTime.Of(DateTimeOffset.FromUnixTimeMilliseconds(origin.UnixMilliseconds).UtcDateTime) : rule.ModifyTime,
+                ? GoTime.From(DateTimeOffset.FromUnixTimeMilliseconds(origin.UnixMilliseconds).UtcDateTime) : rule.ModifyTime,
             Accessor = edit.Origin?.Accessor ?? "",
         };
-        bool mergesRenewals = change.Before?.Expiry is not null && SystemMetadataCommands.LevelOf(edit) >= KvHistoryTables.RenewalLevel;
+        bool mergesRenewals = change.Before?.Expiry is not null && SystemMetadataCommands.GetLevel(edit) >= KvHistoryTables.RenewalLevel;
         if (mergesRenewals && records is [.., var last] && KvHistoryTables.IsRenewal(last, change.Before))
         {
             record = record with { Previous = last.Previous, PreviousIndex = last.PreviousIndex };

@@ -7,18 +7,18 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     /// <summary>The number of keys that have a TTL.</summary>
-    public int KvTtlCount => Tables.Rare.Of(KvDeadlines.Queue).Count;
+    public int KvTtlCount => Tables.Generic.Get(KvDeadlines.Queue).Count;
 
     /// <summary>The TTL clock, in nanoseconds.</summary>
-    public long KvTtlClock => Tables.Rare.Of(KvDeadlines.Clock).Get([]);
+    public long KvTtlClock => Tables.Generic.Get(KvDeadlines.Clock).Get([]);
 
     /// <summary>The earliest deadline among the keys whose TTL has been started; null if there is no such key.</summary>
     public long? KvFirstStartedDeadline
     {
         get
         {
-            ByteMapRange<byte[]> started = KvDeadlines.FindStarted(Tables.Rare.Of(KvDeadlines.Queue).Root);
-            return started.MoveNext() ? KvDeadlines.DeadlineOf(started.Current.Key) : null;
+            ByteMapRange<byte[]> started = KvDeadlines.FindStarted(Tables.Generic.Get(KvDeadlines.Queue).Root);
+            return started.MoveNext() ? KvDeadlines.GetDeadline(started.Current.Key) : null;
         }
     }
 
@@ -26,9 +26,9 @@ public sealed partial class ClusterState
     /// <param name="watches">Is notified of each write with a TTL.</param>
     public long? KvNextDeadline(WatchSet? watches)
     {
-        watches?.AddPrefix(WatchTable.Rare, KvDeadlines.Queue.TopicOf([]));
-        ByteMapRange<byte[]> queue = Tables.Rare.Of(KvDeadlines.Queue).All();
-        return queue.MoveNext() ? KvDeadlines.DeadlineOf(queue.Current.Key) : null;
+        watches?.AddPrefix(WatchTable.Generic, KvDeadlines.Queue.GetTopic([]));
+        ByteMapRange<byte[]> queue = Tables.Generic.Get(KvDeadlines.Queue).All();
+        return queue.MoveNext() ? KvDeadlines.GetDeadline(queue.Current.Key) : null;
     }
 
     /// <summary>Returns the indexes of the tombstones up to <paramref name="last"/>, in ascending order.</summary>

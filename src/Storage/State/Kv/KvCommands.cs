@@ -33,14 +33,14 @@ internal static class KvCommands
                 return null;
             case var op when op.SequenceEqual("delete-cas"u8):
                 edit.Operation = KvsOp.DeleteCas;
-                return ApplyResults.Of(KvWriter.DeleteIfUnchanged(edit, index, command.DirEnt));
+                return ApplyResults.From(KvWriter.DeleteIfUnchanged(edit, index, command.DirEnt));
             case var op when op.SequenceEqual("delete-tree"u8):
                 edit.Operation = KvsOp.DeleteTree;
                 KvWriter.DeleteTree(edit, index, command.DirEnt.Key);
                 return null;
             case var op when op.SequenceEqual("cas"u8):
                 edit.Operation = KvsOp.Cas;
-                return ApplyResults.Of(KvWriter.SetIfUnchanged(edit, index, command.DirEnt) is not null);
+                return ApplyResults.From(KvWriter.SetIfUnchanged(edit, index, command.DirEnt) is not null);
             case var op when op.SequenceEqual("lock"u8):
                 edit.Operation = KvsOp.Lock;
                 return Verdict(KvWriter.Lock(edit, index, command.DirEnt));
@@ -53,5 +53,5 @@ internal static class KvCommands
     }
 
     private static object Verdict((DirEntry? Entry, string? Error) outcome) =>
-        outcome.Error is { } error ? new ApplyError(error) : ApplyResults.Of(outcome.Entry is not null);
+        outcome.Error is { } error ? new ApplyError(error) : ApplyResults.From(outcome.Entry is not null);
 }

@@ -56,7 +56,7 @@ internal static class KvDeadlines
         return null;
     }
 
-    public static long DeadlineOf(ReadOnlySpan<byte> queueKey) => BinaryPrimitives.ReadInt64BigEndian(queueKey);
+    public static long GetDeadline(ReadOnlySpan<byte> queueKey) => BinaryPrimitives.ReadInt64BigEndian(queueKey);
 
     /// <summary>Returns the rows of <see cref="Queue"/> that have a deadline.</summary>
     public static ByteMapRange<byte[]> FindStarted(ByteMapNode? queue) => new(queue, [], QueueKey(Unstarted + 1, []));
@@ -88,7 +88,7 @@ internal static class KvDeadlines
         var due = new List<byte[]>();
         foreach (ByteMapEntry<byte[]> row in FindStarted(edit.Rows(Queue).Root))
         {
-            if (due.Count >= request.Limit || DeadlineOf(row.Key) > request.Now) break;
+            if (due.Count >= request.Limit || GetDeadline(row.Key) > request.Now) break;
             due.Add(row.Value);
         }
 

@@ -8,10 +8,10 @@ namespace Consul.Fast.Storage.State;
 public readonly record struct KvLogEntry(ulong Index, byte[] Key, DirEntry? Entry) : ILoggedChange
 {
     /// <summary>The approximate size of a change, in memory or encoded.</summary>
-    public int Size => SizeOf(Key, Entry);
+    public int Size => GetSize(Key, Entry);
 
     /// <inheritdoc cref="Size"/>
-    public static int SizeOf(ReadOnlySpan<byte> key, DirEntry? entry) => 128 + key.Length + (entry?.Value?.Length ?? 0);
+    public static int GetSize(ReadOnlySpan<byte> key, DirEntry? entry) => 128 + key.Length + (entry?.Value?.Length ?? 0);
 }
 
 /// <summary>Selects one key, or all keys with a prefix.</summary>

@@ -23,8 +23,8 @@ internal sealed class KvLookahead
         entries = entries[..Math.Min(entries.Length, ByteMapPrefetch.Width)];
         int count = 0;
         foreach (LogEntry entry in entries)
-            if (KeyOf(entry.Data) is { IsEmpty: false } key) _keys[count++] = key;
-        ByteMapPrefetch.Ways(root, _keys.AsSpan(0, count), _near.AsSpan());
+            if (GetKey(entry.Data) is { IsEmpty: false } key) _keys[count++] = key;
+        ByteMapPrefetch.PrefetchPaths(root, _keys.AsSpan(0, count), _near.AsSpan());
         foreach (DirEntry entry in _near.AsSpan(0, count)) ProcessorCache.Prefetch(entry.Value, lines: 1);
         Array.Clear(_keys);
         Array.Clear(_near);
@@ -32,7 +32,7 @@ internal sealed class KvLookahead
     }
 
     /// <summary>Returns the key of a KV command; empty for other commands.</summary>
-    private static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> command) =>
+    private static ReadOnlyMemory<byte> GetKey(ReadOnlyMemory<byte> command) =>
         CommandEnvelope.Skip(command.Span) is [(byte)CommandType.Kvs, .. var body] && KvsCommand.TryDecode(body, out KvsCommand kvs)
         && command.Span.Overlaps(kvs.DirEnt.Key, out int start) ? command.Slice(start, kvs.DirEnt.Key.Length) : default;
 }

@@ -103,7 +103,7 @@ internal static class KvWriter
     /// <summary>Releases a session's lock on a key, leaving the rest of the entry and its deadline unchanged.</summary>
     public static void Release(StateEdit edit, ulong index, DirEntry held)
     {
-        DirEntryView view = DirEntryView.Of(held);
+        DirEntryView view = DirEntryView.From(held);
         Replace(edit, index, view, held, "", held.LockIndex);
     }
 

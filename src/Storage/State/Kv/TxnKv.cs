@@ -11,7 +11,7 @@ internal static class TxnKv
     /// <returns>The error that fails the transaction, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, TxnKvOp op, List<TxnResult> results)
     {
-        DirEntryView request = DirEntryView.Of(op.DirEnt);
+        DirEntryView request = DirEntryView.From(op.DirEnt);
         switch (op.Verb)
         {
             case KvsOp.Set:
@@ -29,13 +29,13 @@ internal static class TxnKv
                 return KvWriter.SetIfUnchanged(edit, index, request) is { } set
                     ? Written(set, results) : $"failed to set key {GoText.Quote(request.Key)}, index is stale";
             case KvsOp.Lock:
-                (DirEntry? locked, string? lockFault) = KvWriter.Lock(edit, index, request);
+                (DirEntry? locked, string? lockError) = KvWriter.Lock(edit, index, request);
                 if (locked is not null) return Written(locked, results);
-                return lockFault ?? $"failed to lock key {GoText.Quote(request.Key)}, lock is already held";
+                return lockError ?? $"failed to lock key {GoText.Quote(request.Key)}, lock is already held";
             case KvsOp.Unlock:
-                (DirEntry? unlocked, string? unlockFault) = KvWriter.Unlock(edit, index, request);
+                (DirEntry? unlocked, string? unlockError) = KvWriter.Unlock(edit, index, request);
                 if (unlocked is not null) return Written(unlocked, results);
-                return unlockFault ?? $"failed to unlock key {GoText.Quote(request.Key)}, lock isn't held, or is held by another session";
+                return unlockError ?? $"failed to unlock key {GoText.Quote(request.Key)}, lock isn't held, or is held by another session";
             default:
                 return Read(edit, op, results);
         }
@@ -45,37 +45,37 @@ internal static class TxnKv
 
     private static string? Read(StateEdit edit, TxnKvOp op, List<TxnResult> results)
     {
-        DirEntry asked = op.DirEnt;
+        DirEntry requested = op.DirEnt;
         if (op.Verb == KvsOp.GetTree)
         {
-            foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(asked.Key)) results.Add(new TxnResult { Kv = entry.Value });
+            foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(requested.Key)) results.Add(new TxnResult { Kv = entry.Value });
             return null;
         }
 
-        DirEntry? found = edit.Kv.Get(asked.Key);
+        DirEntry? found = edit.Kv.Get(requested.Key);
         switch (op.Verb)
         {
             case KvsOp.Get:
-                if (found is null) return $"key {GoText.Quote(asked.Key)} doesn't exist";
+                if (found is null) return $"key {GoText.Quote(requested.Key)} doesn't exist";
                 results.Add(new TxnResult { Kv = found });
                 return null;
             case KvsOp.GetOrEmpty:
-                results.Add(new TxnResult { Kv = found ?? new DirEntry { Key = asked.Key } });
+                results.Add(new TxnResult { Kv = found ?? new DirEntry { Key = requested.Key } });
                 return null;
             case KvsOp.CheckSession:
-                if (found is null) return $"failed to check session, key {GoText.Quote(asked.Key)} doesn't exist";
-                return found.Session == asked.Session
+                if (found is null) return $"failed to check session, key {GoText.Quote(requested.Key)} doesn't exist";
+                return found.Session == requested.Session
                     ? Written(found, results)
-                    : $"failed session check for key {GoText.Quote(asked.Key)}, "
-                        + $"current session {GoText.Quote(found.Session)} != {GoText.Quote(asked.Session)}";
+                    : $"failed session check for key {GoText.Quote(requested.Key)}, "
+                        + $"current session {GoText.Quote(found.Session)} != {GoText.Quote(requested.Session)}";
             case KvsOp.CheckIndex:
-                if (found is null) return $"failed to check index, key {GoText.Quote(asked.Key)} doesn't exist";
-                return found.ModifyIndex == asked.ModifyIndex
+                if (found is null) return $"failed to check index, key {GoText.Quote(requested.Key)} doesn't exist";
+                return found.ModifyIndex == requested.ModifyIndex
                     ? Written(found, results)
-                    : $"failed index check for key {GoText.Quote(asked.Key)}, "
-                        + $"current modify index {found.ModifyIndex} != {asked.ModifyIndex}";
+                    : $"failed index check for key {GoText.Quote(requested.Key)}, "
+                        + $"current modify index {found.ModifyIndex} != {requested.ModifyIndex}";
             case KvsOp.CheckNotExists:
-                return found is null ? null : $"key {GoText.Quote(asked.Key)} exists";
+                return found is null ? null : $"key {GoText.Quote(requested.Key)} exists";
             default:
                 return FormatUnknownVerb(op.Verb);
         }

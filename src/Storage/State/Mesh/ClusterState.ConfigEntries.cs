@@ -15,14 +15,14 @@ public sealed partial class ClusterState
 
     /// <summary>Returns all entries of a kind, ordered by name.</summary>
     public QueryResult<IReadOnlyList<IConfigEntry>> ConfigEntries(string kind, WatchSet? watches) =>
-        new(IndexOf(IndexNames.ConfigEntries), new ConfigEntrySource(this, watches).OfKind(kind));
+        new(IndexOf(IndexNames.ConfigEntries), new ConfigEntrySource(this, watches).GetByKind(kind));
 
     /// <summary>Returns all entries of several kinds, ordered by kind and name.</summary>
     public QueryResult<IReadOnlyList<IConfigEntry>> ConfigEntries(IEnumerable<string> kinds, WatchSet? watches)
     {
         var source = new ConfigEntrySource(this, watches);
         return new(
-            IndexOf(IndexNames.ConfigEntries), [.. kinds.Distinct().Order(StringComparer.Ordinal).SelectMany(source.OfKind)]);
+            IndexOf(IndexNames.ConfigEntries), [.. kinds.Distinct().Order(StringComparer.Ordinal).SelectMany(source.GetByKind)]);
     }
 
     /// <summary>Returns a service's discovery chain, cached until any config entry changes.</summary>
@@ -32,7 +32,7 @@ public sealed partial class ClusterState
         if (chain is null) _chains.Keep(query, chain = CompileChain(query));
         if (watches is not null)
         {
-            foreach (byte[] topic in chain.Topics) watches.AddKey(WatchTable.Rare, topic);
+            foreach (byte[] topic in chain.Topics) watches.AddKey(WatchTable.Generic, topic);
         }
 
         return new(IndexOf(IndexNames.ConfigEntries), chain);
@@ -41,25 +41,25 @@ public sealed partial class ClusterState
     /// <summary>Compiles a discovery chain, bypassing the cache.</summary>
     internal ServiceChain CompileChain(DiscoveryChainQuery query)
     {
-        var looked = new WatchSet();
-        var source = new ConfigEntrySource(this, looked);
+        var watched = new WatchSet();
+        var source = new ConfigEntrySource(this, watched);
         var compiler = new DiscoveryChainCompiler(query, DiscoveryChainEntries.Collect(source, query.Service));
         CompiledDiscoveryChain? chain = compiler.Compile();
-        return new ServiceChain(chain, compiler.Fault, source.HasFound)
+        return new ServiceChain(chain, compiler.Error, source.HasFound)
         {
-            Topics = [.. looked.Topics.Select(topic => looked.KeyOf(topic).ToArray())],
+            Topics = [.. watched.Topics.Select(topic => watched.GetKey(topic).ToArray())],
         };
     }
 
     /// <summary>
     /// Resolves a proxy's settings from config entries. Returns the settings or an error, and whether any relevant entry exists.
     /// </summary>
-    public QueryResult<(ServiceSettings? Settings, string? Fault, bool HasEntries)> ResolvedServiceConfig(
+    public QueryResult<(ServiceSettings? Settings, string? Error, bool HasEntries)> ResolvedServiceConfig(
         ServiceSettingsQuery query, WatchSet? watches)
     {
         var source = new ConfigEntrySource(this, watches);
-        (ServiceSettings? settings, string? fault) = ServiceSettings.Resolve(source, query);
-        return new(IndexOf(IndexNames.ConfigEntries), (settings, fault, source.HasFound));
+        (ServiceSettings? settings, string? error) = ServiceSettings.Resolve(source, query);
+        return new(IndexOf(IndexNames.ConfigEntries), (settings, error, source.HasFound));
     }
 
     private sealed class ConfigEntrySource(ClusterState state, WatchSet? watches) : IConfigEntrySource
@@ -69,12 +69,12 @@ public sealed partial class ClusterState
 
         public IConfigEntry? Find(string kind, string name)
         {
-            IConfigEntry? found = state.Row(ConfigEntryWriter.Table, ConfigEntryWriter.KeyOf(kind, name), watches);
+            IConfigEntry? found = state.Row(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(kind, name), watches);
             HasFound |= found is not null;
             return found;
         }
 
-        public IReadOnlyList<IConfigEntry> OfKind(string kind) =>
-            state.Rows(ConfigEntryWriter.Table, ConfigEntryWriter.KeyOf(kind, ""), watches);
+        public IReadOnlyList<IConfigEntry> GetByKind(string kind) =>
+            state.Rows(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(kind, ""), watches);
     }
 }

@@ -22,7 +22,7 @@ public sealed partial class ClusterState
         scope.AddScope(service);
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByConnect.WithPrefix(scope.Span))
         {
-            Node node = NodeOf(entry.Key, scope.Span.Length);
+            Node node = GetNode(entry.Key, scope.Span.Length);
             // If the requested service has no index row, node changes determine the index.
             WatchNode(watches, node.Name);
             instances.Add(new ServiceInstance(node, entry.Value));
@@ -55,7 +55,7 @@ public sealed partial class ClusterState
         var checkScope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByConnect.WithPrefix(scope.Span))
         {
-            instances.Add(HealthOf(NodeOf(entry.Key, scope.Span.Length), entry.Value, ref checkScope));
+            instances.Add(GetHealth(GetNode(entry.Key, scope.Span.Length), entry.Value, ref checkScope));
             if (names.Add(entry.Value.Service))
                 index = Math.Max(index, ServiceIndex(entry.Value.Service, exists: true, withChecks: true, watches));
         }

@@ -8,8 +8,8 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     /// <summary>Returns a datacenter's federation state, or null if there is none.</summary>
-    public QueryResult<FederationState?> FederationStateOf(string datacenter, WatchSet? watches) =>
-        new(IndexOf(IndexNames.FederationStates), Row(FederationCommands.Table, RowKey.OfName(datacenter), watches));
+    public QueryResult<FederationState?> GetFederationState(string datacenter, WatchSet? watches) =>
+        new(IndexOf(IndexNames.FederationStates), Row(FederationCommands.Table, RowKey.FromName(datacenter), watches));
 
     /// <summary>Returns all federation states, ordered by datacenter name.</summary>
     public QueryResult<IReadOnlyList<FederationState>> FederationStates(WatchSet? watches) =>

@@ -14,7 +14,7 @@ public sealed partial class ClusterState
     /// does not match the listener's.
     /// </summary>
     public QueryResult<IReadOnlyList<GatewayService>> ServicesOfGateway(string gateway, WatchSet? watches) =>
-        Carried(Rows(GatewayServices.Table, RowKey.ScopeOf(gateway), watches), watches);
+        Carried(Rows(GatewayServices.Table, RowKey.GetScope(gateway), watches), watches);
 
     /// <summary>Returns the services linked to all gateways.</summary>
     public QueryResult<IReadOnlyList<GatewayService>> ServicesOfGateways(WatchSet? watches) =>
@@ -43,7 +43,7 @@ public sealed partial class ClusterState
     private List<string> GatewaysTo(string service, string kind, WatchSet? watches, ref ulong index)
     {
         var gateways = new List<string>();
-        foreach (GatewayService link in Rows(GatewayServices.ByService, RowKey.ScopeOf(service), watches))
+        foreach (GatewayService link in Rows(GatewayServices.ByService, RowKey.GetScope(service), watches))
         {
             if (link.GatewayKind != kind) continue;
             index = Math.Max(index, link.ModifyIndex);
@@ -64,7 +64,7 @@ public sealed partial class ClusterState
             if (link.FromWildcard && link.GatewayKind == ServiceKinds.IngressGateway)
             {
                 index = Math.Max(index, IndexOf(IndexNames.ConfigEntries));
-                if (ProtocolOf(link.Service, watches) != link.Protocol) continue;
+                if (GetProtocol(link.Service, watches) != link.Protocol) continue;
             }
 
             carried.Add(link);
@@ -73,10 +73,10 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<GatewayService>>(index, carried);
     }
 
-    private string ProtocolOf(string service, WatchSet? watches)
+    private string GetProtocol(string service, WatchSet? watches)
     {
         var source = new ConfigEntrySource(this, watches);
-        return Protocols.Of(
+        return Protocols.Get(
             source.Find<ServiceConfigEntry>(ConfigEntryKinds.ServiceDefaults, service),
             source.Find<ProxyConfigEntry>(ConfigEntryKinds.ProxyDefaults, ConfigEntryKinds.Global));
     }

@@ -18,7 +18,7 @@ public sealed partial class ClusterState
 
     /// <summary>Returns all intentions, highest precedence first.</summary>
     public QueryResult<IReadOnlyList<Intention>> Intentions(WatchSet? watches) => HasIntentionEntries(watches)
-        ? new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(IntentionEntries(watches).SelectMany(IntentionList.Of)))
+        ? new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(IntentionEntries(watches).SelectMany(IntentionList.Flatten)))
         : OldIntentions(watches);
 
     /// <summary>Returns the intentions in the legacy table.</summary>
@@ -39,9 +39,9 @@ public sealed partial class ClusterState
         }
 
         IEnumerable<Intention> found = isSource
-            ? IntentionEntries(watches).SelectMany(IntentionList.Of).Where(intention => IsFor(intention.SourceName))
+            ? IntentionEntries(watches).SelectMany(IntentionList.Flatten).Where(intention => IsFor(intention.SourceName))
             : new HashSet<string> { service, ConfigEntryKinds.Wildcard }
-                .Select(name => IntentionEntry(name, watches)).OfType<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Of);
+                .Select(name => IntentionEntry(name, watches)).OfType<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Flatten);
         return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found.Where(static one => one.SourcePeer.Length == 0)));
 
         bool IsFor(string name) => name == ConfigEntryKinds.Wildcard || name == service;
@@ -58,7 +58,7 @@ public sealed partial class ClusterState
         }
 
         Intention? found = IntentionEntry(destination, watches) is { } entry
-            ? IntentionList.Of(entry).FirstOrDefault(IsFromSource) : null;
+            ? IntentionList.Flatten(entry).FirstOrDefault(IsFromSource) : null;
         return new(IndexOf(IndexNames.ConfigEntries), found);
 
         bool IsFromSource(Intention intention) => intention.SourceName == source && intention.SourcePeer == peer;
@@ -68,19 +68,19 @@ public sealed partial class ClusterState
     /// <param name="id">A UUID.</param>
     public QueryResult<Intention?> IntentionById(string id, WatchSet? watches)
     {
-        byte[] key = RowKey.OfUuid(id);
+        byte[] key = RowKey.FromUuid(id);
         if (!HasIntentionEntries(watches)) return new(IndexOf(IndexNames.Intentions), Row(LegacyIntentions.Table, key, watches));
         Intention? found = Row(ConfigEntryWriter.ByIntentionId, key, watches) is { } entryKey
             && Row(ConfigEntryWriter.Table, entryKey, watches) is ServiceIntentionsConfigEntry entry
-                ? IntentionList.Of(entry).FirstOrDefault(intention => intention.Id == id) : null;
+                ? IntentionList.Flatten(entry).FirstOrDefault(intention => intention.Id == id) : null;
         return new(IndexOf(IndexNames.ConfigEntries), found);
     }
 
     private ServiceIntentionsConfigEntry? IntentionEntry(string destination, WatchSet? watches) =>
-        Row(ConfigEntryWriter.Table, ConfigEntryWriter.KeyOf(ConfigEntryKinds.ServiceIntentions, destination), watches)
+        Row(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(ConfigEntryKinds.ServiceIntentions, destination), watches)
             as ServiceIntentionsConfigEntry;
 
     private IEnumerable<ServiceIntentionsConfigEntry> IntentionEntries(WatchSet? watches) =>
-        Rows(ConfigEntryWriter.Table, ConfigEntryWriter.KeyOf(ConfigEntryKinds.ServiceIntentions, ""), watches)
+        Rows(ConfigEntryWriter.Table, ConfigEntryWriter.GetKey(ConfigEntryKinds.ServiceIntentions, ""), watches)
             .Cast<ServiceIntentionsConfigEntry>();
 }

@@ -78,7 +78,7 @@ public sealed partial class ClusterState
         {
             if (other == service) continue;
             Intention? found = IntentionDecision.Find(intentions.Value, isCaller ? null : other, isCaller ? other : null);
-            IntentionDecision decision = IntentionDecision.Of(found, defaultAllow, permissionsAllow: true);
+            IntentionDecision decision = IntentionDecision.From(found, defaultAllow, permissionsAllow: true);
             if (decision.Allowed) possible.Add(new(other, decision));
         }
 
@@ -91,19 +91,19 @@ public sealed partial class ClusterState
     internal QueryResult<IReadOnlyList<string>> RegisteredCalls(string service, bool isCaller, WatchSet? watches)
     {
         IReadOnlyList<string> found = isCaller
-            ? [.. Rows(MeshTopology.Table, RowKey.ScopeOf(service), watches).Select(static pair => pair.Called)]
+            ? [.. Rows(MeshTopology.Table, RowKey.GetScope(service), watches).Select(static pair => pair.Called)]
             : [.. Rows(MeshTopology.Table, [], watches).Where(pair => pair.Called.Equals(service, StringComparison.OrdinalIgnoreCase))
                 .Select(static pair => pair.Caller)];
         return new(IndexOf(IndexNames.MeshTopology), found);
     }
 
     /// <summary>Returns the services whose discovery chains can target a service, including the service itself.</summary>
-    internal QueryResult<IReadOnlyList<string>> SourcesOf(string service, string datacenter, WatchSet? watches)
+    internal QueryResult<IReadOnlyList<string>> GetSources(string service, string datacenter, WatchSet? watches)
     {
         var entries = new ConfigEntrySource(this, watches);
         IEnumerable<string> names = ((string[])
             [ConfigEntryKinds.ServiceRouter, ConfigEntryKinds.ServiceSplitter, ConfigEntryKinds.ServiceResolver])
-            .SelectMany(entries.OfKind).Select(static entry => entry.Name).Prepend(service).Distinct();
+            .SelectMany(entries.GetByKind).Select(static entry => entry.Name).Prepend(service).Distinct();
         var sources = new List<string>();
         foreach (string name in names)
         {
@@ -119,7 +119,7 @@ public sealed partial class ClusterState
     internal QueryResult<string> MetricsProtocol(string service, string kind, WatchSet? watches)
     {
         ulong index = IndexOf(IndexNames.ConfigEntries);
-        if (kind != ServiceKinds.IngressGateway) return new(index, ProtocolOf(service, watches));
+        if (kind != ServiceKinds.IngressGateway) return new(index, GetProtocol(service, watches));
         if (ConfigEntry(ConfigEntryKinds.IngressGateway, service, watches).Value is not IngressGatewayConfigEntry gateway)
             return new(index, "");
         bool isHttp = gateway.Listeners is { Count: > 0 } listeners && listeners.All(static one => Protocols.IsHttpLike(one.Protocol));

@@ -10,11 +10,11 @@ public sealed record ServiceAddresses(string Automatic, IReadOnlyList<string>? M
 public sealed partial class ClusterState
 {
     /// <summary>Whether mesh services get virtual IPs.</summary>
-    public bool HasVirtualIps => Tables.Rare.Of(VirtualIpPool.Free).Count > 0;
+    public bool HasVirtualIps => Tables.Generic.Get(VirtualIpPool.Free).Count > 0;
 
     /// <summary>Returns the virtual IPs of a local service, or null if it has none.</summary>
-    public QueryResult<ServiceAddresses?> VirtualIpsOf(string service, WatchSet? watches) => new(
+    public QueryResult<ServiceAddresses?> GetVirtualIps(string service, WatchSet? watches) => new(
         IndexOf(IndexNames.VirtualIps),
-        Row(VirtualIpPool.Assigned, VirtualIpPool.KeyOf(service), watches) is { } row
-            ? new ServiceAddresses(VirtualIpPool.AddressOf(row), row.ManualIps is { Count: > 0 } manual ? manual : null) : null);
+        Row(VirtualIpPool.Assigned, VirtualIpPool.GetKey(service), watches) is { } row
+            ? new ServiceAddresses(VirtualIpPool.GetAddress(row), row.ManualIps is { Count: > 0 } manual ? manual : null) : null);
 }

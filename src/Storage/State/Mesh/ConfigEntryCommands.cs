@@ -28,14 +28,14 @@ internal static class ConfigEntryCommands
         {
             case ConfigEntryRequest.UpsertCas when entry.ModifyIndex != (stored?.ModifyIndex ?? 0):
             case ConfigEntryRequest.DeleteCas when entry.ModifyIndex != stored?.ModifyIndex:
-                return ApplyResults.Of(false);
+                return ApplyResults.From(false);
             case ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas:
-                return ConfigEntryWriter.Set(edit, index, entry) is { } refusal ? new ApplyError(refusal) : ApplyResults.Of(true);
+                return ConfigEntryWriter.Set(edit, index, entry) is { } rejection ? new ApplyError(rejection) : ApplyResults.From(true);
             case ConfigEntryRequest.Delete:
-                return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } fault ? new ApplyError(fault) : null;
+                return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } problem ? new ApplyError(problem) : null;
             case ConfigEntryRequest.DeleteCas:
                 return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } error
-                    ? new ApplyError(error) : ApplyResults.Of(true);
+                    ? new ApplyError(error) : ApplyResults.From(true);
             default:
                 return new ApplyError($"invalid config entry operation type: {request.Op}");
         }

@@ -21,11 +21,11 @@ internal static class ConfigEntryWriter
     /// <summary>Maps legacy intention IDs to the keys of the entries that contain them.</summary>
     public static readonly DerivedTable<byte[]> ByIntentionId = new();
 
-    public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, KeyOf(kind, name));
+    public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, GetKey(kind, name));
 
     /// <summary>Finds the entry that contains the intention with a legacy ID.</summary>
     public static ServiceIntentionsConfigEntry? FindByIntentionId(StateEdit edit, string id) =>
-        edit.Get(ByIntentionId, RowKey.OfUuid(id)) is { } key ? edit.Get(Table, key) as ServiceIntentionsConfigEntry : null;
+        edit.Get(ByIntentionId, RowKey.FromUuid(id)) is { } key ? edit.Get(Table, key) as ServiceIntentionsConfigEntry : null;
 
     /// <returns>The reason the write is rejected, or null.</returns>
     public static string? Set(StateEdit edit, ulong index, IConfigEntry entry)
@@ -33,8 +33,8 @@ internal static class ConfigEntryWriter
         IConfigEntry? stored = Find(edit, entry.EntryKind, entry.Name);
         if (entry is ServiceIntentionsConfigEntry intentions && stored is ServiceIntentionsConfigEntry known)
         {
-            (ServiceIntentionsConfigEntry? updated, string? fault) = IntentionUpdate.Over(known, intentions);
-            if (updated is null) return fault;
+            (ServiceIntentionsConfigEntry? updated, string? problem) = IntentionUpdate.Over(known, intentions);
+            if (updated is null) return problem;
             entry = updated;
         }
 
@@ -54,9 +54,9 @@ internal static class ConfigEntryWriter
     public static string? Delete(StateEdit edit, ulong index, string kind, string name)
     {
         if (Find(edit, kind, name) is not { } stored) return null;
-        if (ConfigEntryGraph.Check(new StoredConfigEntries(edit), kind, name, proposed: null) is { } refusal) return refusal;
+        if (ConfigEntryGraph.Check(new StoredConfigEntries(edit), kind, name, proposed: null) is { } rejection) return rejection;
         GatewayServices.DeleteGateway(edit, index, kind, name);
-        byte[] key = KeyOf(kind, name);
+        byte[] key = GetKey(kind, name);
         RemoveIds(edit, stored);
         edit.Remove(Table, key);
         edit.SetIndex(IndexNames.ConfigEntries, index);
@@ -73,11 +73,11 @@ internal static class ConfigEntryWriter
                 return $"failed inserting config entry: failed to build index 'intention-legacy-id': {malformed}";
         }
 
-        byte[] key = KeyOf(entry.EntryKind, entry.Name);
+        byte[] key = GetKey(entry.EntryKind, entry.Name);
         IConfigEntry? stored = edit.Get(Table, key);
         GatewayServices.SetGateway(edit, index, stored, entry);
         RemoveIds(edit, stored);
-        foreach (string id in IntentionIds(entry)) edit.Set(ByIntentionId, RowKey.OfUuid(id), key);
+        foreach (string id in IntentionIds(entry)) edit.Set(ByIntentionId, RowKey.FromUuid(id), key);
         edit.Set(Table, key, entry);
         edit.RaiseIndex(IndexNames.ConfigEntries, index);
         return null;
@@ -85,14 +85,14 @@ internal static class ConfigEntryWriter
 
     private static void RemoveIds(StateEdit edit, IConfigEntry? stored)
     {
-        foreach (string id in IntentionIds(stored)) edit.Remove(ByIntentionId, RowKey.OfUuid(id));
+        foreach (string id in IntentionIds(stored)) edit.Remove(ByIntentionId, RowKey.FromUuid(id));
     }
 
     private static IEnumerable<string> IntentionIds(IConfigEntry? entry) => entry is ServiceIntentionsConfigEntry { Sources: { } sources }
         ? sources.Select(static source => source.LegacyId).Where(static id => id.Length > 0)
         : [];
 
-    public static byte[] KeyOf(string kind, string name)
+    public static byte[] GetKey(string kind, string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(kind);
@@ -106,7 +106,7 @@ internal sealed class StoredConfigEntries(StateEdit edit) : IConfigEntrySource
 {
     public IConfigEntry? Find(string kind, string name) => ConfigEntryWriter.Find(edit, kind, name);
 
-    public IReadOnlyList<IConfigEntry> OfKind(string kind)
+    public IReadOnlyList<IConfigEntry> GetByKind(string kind)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(kind);

@@ -34,13 +34,13 @@ internal static class ConnectCaCommands
 
     public static void Restore(StateEdit edit, CARoot root)
     {
-        edit.Set(Roots, RowKey.OfText(root.Id), root);
+        edit.Set(Roots, RowKey.FromText(root.Id), root);
         edit.RaiseIndex(IndexNames.CaRoots, root.ModifyIndex);
     }
 
     public static void Restore(StateEdit edit, CAConsulProviderState state)
     {
-        edit.Set(ProviderStates, RowKey.OfText(state.Id), state);
+        edit.Set(ProviderStates, RowKey.FromText(state.Id), state);
         edit.RaiseIndex(IndexNames.CaProvider, state.ModifyIndex);
     }
 
@@ -52,7 +52,7 @@ internal static class ConnectCaCommands
 
     private static object? Apply(StateEdit edit, ulong index, CARequest request)
     {
-        if (!HasWhatItNeeds(request)) return RaftCommand.Malformed;
+        if (!HasRequiredFields(request)) return RaftCommand.Malformed;
         edit.Operation = request.Op;
         return request.Op switch
         {
@@ -70,7 +70,7 @@ internal static class ConnectCaCommands
         };
     }
 
-    private static bool HasWhatItNeeds(CARequest request) => request.Op switch
+    private static bool HasRequiredFields(CARequest request) => request.Op switch
     {
         CARequest.SetConfig or CARequest.SetRootsAndConfig => request.Configuration is not null,
         CARequest.SetProviderState or CARequest.DeleteProviderState => request.ProviderState is not null,
@@ -94,42 +94,42 @@ internal static class ConnectCaCommands
         if ((edit.Get(Configuration, [])?.ModifyIndex ?? 0) != configuration.ModifyIndex)
             return new ApplyError("ModifyIndex did not match existing");
         SetConfiguration(edit, index, configuration);
-        return ApplyResults.Of(true);
+        return ApplyResults.From(true);
     }
 
     private static object SetRoots(StateEdit edit, ulong index, CARequest request)
     {
         IReadOnlyList<CARoot> roots = request.Roots ?? [];
         if (roots.Count(static root => root.Active) != 1) return new ApplyError("there must be exactly one active CA");
-        if (edit.IndexOf(IndexNames.CaRoots) != request.Index) return ApplyResults.Of(false);
+        if (edit.IndexOf(IndexNames.CaRoots) != request.Index) return ApplyResults.From(false);
         if (roots.Any(static root => root.Id.Length == 0)) return new ApplyError("Missing CA Root ID");
         CARoot[] written =
         [
             .. from root in roots
-               let stored = edit.Get(Roots, RowKey.OfText(root.Id))
+               let stored = edit.Get(Roots, RowKey.FromText(root.Id))
                select root with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index },
         ];
         edit.RemoveRange(Roots, []);
         // If an ID appears twice, the later root wins.
-        foreach (CARoot root in written) edit.Set(Roots, RowKey.OfText(root.Id), root);
+        foreach (CARoot root in written) edit.Set(Roots, RowKey.FromText(root.Id), root);
         edit.SetIndex(IndexNames.CaRoots, index);
-        return ApplyResults.Of(true);
+        return ApplyResults.From(true);
     }
 
     private static object SetProviderState(StateEdit edit, ulong index, CAConsulProviderState state)
     {
         if (state.Id.Length == 0) return new ApplyError("failed updating built-in CA state: object missing primary index");
-        byte[] key = RowKey.OfText(state.Id);
+        byte[] key = RowKey.FromText(state.Id);
         ulong createIndex = edit.Get(ProviderStates, key)?.CreateIndex ?? index;
         edit.Set(ProviderStates, key, state with { CreateIndex = createIndex, ModifyIndex = index });
         edit.SetIndex(IndexNames.CaProvider, index);
-        return ApplyResults.Of(true);
+        return ApplyResults.From(true);
     }
 
     private static object DeleteProviderState(StateEdit edit, ulong index, string id)
     {
-        if (edit.Remove(ProviderStates, RowKey.OfText(id))) edit.SetIndex(IndexNames.CaProvider, index);
-        return ApplyResults.Of(true);
+        if (edit.Remove(ProviderStates, RowKey.FromText(id))) edit.SetIndex(IndexNames.CaProvider, index);
+        return ApplyResults.From(true);
     }
 
     /// <summary>

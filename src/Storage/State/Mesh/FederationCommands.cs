@@ -23,7 +23,7 @@ internal static class FederationCommands
     public static void Restore(StateEdit edit, FederationStateRequest record)
     {
         if (record.State is not { } state) return;
-        edit.Set(Table, RowKey.OfName(state.Datacenter), state);
+        edit.Set(Table, RowKey.FromName(state.Datacenter), state);
         edit.RaiseIndex(IndexNames.FederationStates, state.ModifyIndex);
     }
 
@@ -33,14 +33,14 @@ internal static class FederationCommands
             return new ApplyError($"invalid federation state operation type: {request.Op}");
         if (request.State is not { } state) return RaftCommand.Malformed;
         if (request.Op == FederationStateRequest.Upsert) return Set(edit, index, state);
-        if (edit.Remove(Table, RowKey.OfName(state.Datacenter))) edit.SetIndex(IndexNames.FederationStates, index);
+        if (edit.Remove(Table, RowKey.FromName(state.Datacenter))) edit.SetIndex(IndexNames.FederationStates, index);
         return null;
     }
 
     private static object Set(StateEdit edit, ulong index, FederationState state)
     {
         if (state.Datacenter.Length == 0) return new ApplyError("missing datacenter on federation state");
-        byte[] key = RowKey.OfName(state.Datacenter);
+        byte[] key = RowKey.FromName(state.Datacenter);
         edit.Set(Table, key, state with
         {
             CreateIndex = edit.Get(Table, key)?.CreateIndex ?? index,
@@ -49,6 +49,6 @@ internal static class FederationCommands
             PrimaryModifyIndex = state.PrimaryModifyIndex == 0 ? index : state.PrimaryModifyIndex,
         });
         edit.SetIndex(IndexNames.FederationStates, index);
-        return ApplyResults.Of(true);
+        return ApplyResults.From(true);
     }
 }

@@ -30,11 +30,11 @@ internal static class GatewayServices
         {
             case IngressGatewayConfigEntry ingress:
                 if (stored is IngressGatewayConfigEntry old && RecordEquality.Same(old.Listeners, ingress.Listeners)) return;
-                services = Of(ingress);
+                services = Get(ingress);
                 break;
             case TerminatingGatewayConfigEntry terminating:
                 if (stored is TerminatingGatewayConfigEntry known && RecordEquality.Same(known.Services, terminating.Services)) return;
-                services = Of(terminating);
+                services = Get(terminating);
                 break;
             default:
                 return;
@@ -64,7 +64,7 @@ internal static class GatewayServices
     public static void AddInstance(StateEdit edit, ulong index, NodeService service)
     {
         if (service.Kind.Length > 0 || service.Service == Consul || edit.Rows(ByService).Count == 0) return;
-        foreach (GatewayService wildcard in OfService(edit, ConfigEntryKinds.Wildcard))
+        foreach (GatewayService wildcard in ForService(edit, ConfigEntryKinds.Wildcard))
             Set(edit, index, wildcard with { Service = service.Service, FromWildcard = true });
     }
 
@@ -72,7 +72,7 @@ internal static class GatewayServices
     public static void RemoveService(StateEdit edit, ulong index, string service)
     {
         if (edit.Rows(ByService).Count == 0) return;
-        foreach (GatewayService row in OfService(edit, service))
+        foreach (GatewayService row in ForService(edit, service))
         {
             if (!row.FromWildcard) continue;
             Remove(edit, row);
@@ -81,7 +81,7 @@ internal static class GatewayServices
         }
     }
 
-    private static IEnumerable<GatewayService> Of(IngressGatewayConfigEntry entry) =>
+    private static IEnumerable<GatewayService> Get(IngressGatewayConfigEntry entry) =>
         from listener in entry.Listeners ?? []
         from service in listener.Services ?? []
         select new GatewayService
@@ -94,7 +94,7 @@ internal static class GatewayServices
             Protocol = listener.Protocol,
         };
 
-    private static IEnumerable<GatewayService> Of(TerminatingGatewayConfigEntry entry) =>
+    private static IEnumerable<GatewayService> Get(TerminatingGatewayConfigEntry entry) =>
         from service in entry.Services ?? []
         select new GatewayService
         {
@@ -116,7 +116,7 @@ internal static class GatewayServices
         {
             if (instance.Value.Kind.Length > 0 || instance.Value.Service == Consul) continue;
             GatewayService row = wildcard with { Service = instance.Value.Service, FromWildcard = true };
-            if (edit.Get(Table, KeyOf(row.Gateway, row.Service, row.Port)) is null) Set(edit, index, row);
+            if (edit.Get(Table, GetKey(row.Gateway, row.Service, row.Port)) is null) Set(edit, index, row);
         }
 
         Set(edit, index, wildcard);
@@ -124,12 +124,12 @@ internal static class GatewayServices
 
     private static void Set(StateEdit edit, ulong index, GatewayService row)
     {
-        byte[] key = KeyOf(row.Gateway, row.Service, row.Port);
+        byte[] key = GetKey(row.Gateway, row.Service, row.Port);
         GatewayService? stored = edit.Get(Table, key);
         if (stored is not null && Same(stored, row)) return;
         row = row with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index };
         edit.Set(Table, key, row);
-        edit.Set(ByService, KeyOf(row.Service, row.Gateway, row.Port), row);
+        edit.Set(ByService, GetKey(row.Service, row.Gateway, row.Port), row);
         edit.RaiseIndex(IndexNames.GatewayServices, index);
         if (row.GatewayKind == ServiceKinds.IngressGateway && row.Service != ConfigEntryKinds.Wildcard)
             MeshTopology.SetGateway(edit, index, row);
@@ -137,19 +137,19 @@ internal static class GatewayServices
 
     private static void RemoveAll(StateEdit edit, ulong index, string kind, string gateway)
     {
-        foreach (GatewayService row in RowsOf(edit, Table, gateway)) Remove(edit, row);
+        foreach (GatewayService row in GetRows(edit, Table, gateway)) Remove(edit, row);
         if (kind == ConfigEntryKinds.IngressGateway) MeshTopology.RemoveCaller(edit, index, gateway);
     }
 
     private static void Remove(StateEdit edit, GatewayService row)
     {
-        edit.Remove(Table, KeyOf(row.Gateway, row.Service, row.Port));
-        edit.Remove(ByService, KeyOf(row.Service, row.Gateway, row.Port));
+        edit.Remove(Table, GetKey(row.Gateway, row.Service, row.Port));
+        edit.Remove(ByService, GetKey(row.Service, row.Gateway, row.Port));
     }
 
-    private static List<GatewayService> OfService(StateEdit edit, string service) => RowsOf(edit, ByService, service);
+    private static List<GatewayService> ForService(StateEdit edit, string service) => GetRows(edit, ByService, service);
 
-    private static List<GatewayService> RowsOf(StateEdit edit, GenericTable<GatewayService> table, string name)
+    private static List<GatewayService> GetRows(StateEdit edit, GenericTable<GatewayService> table, string name)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(name);
@@ -163,7 +163,7 @@ internal static class GatewayServices
         (left.Hosts ?? []).SequenceEqual(right.Hosts ?? [])
         && left == right with { Hosts = left.Hosts, CreateIndex = left.CreateIndex, ModifyIndex = left.ModifyIndex };
 
-    private static byte[] KeyOf(string first, string second, long port)
+    private static byte[] GetKey(string first, string second, long port)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(first);

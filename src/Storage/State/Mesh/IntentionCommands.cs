@@ -60,7 +60,7 @@ internal static class IntentionCommands
             case IntentionRequest.Create or IntentionRequest.Update:
                 return LegacyIntentions.Apply(edit, index, request);
             case IntentionRequest.Delete:
-                return LegacyIntentions.Apply(edit, index, request) is { } fault ? $"failed intention delete: {fault}" : null;
+                return LegacyIntentions.Apply(edit, index, request) is { } error ? $"failed intention delete: {error}" : null;
             case IntentionRequest.DeleteAll:
                 LegacyIntentions.Clear(edit, index);
                 // Secondary datacenters use this index to tell that they have replicated all migrated intentions.
@@ -87,7 +87,7 @@ internal static class IntentionCommands
     private static string? Create(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
-        if (stored is not null && RefuseIds(stored) is { } refusal) return refusal;
+        if (stored is not null && ValidateWriteById(stored) is { } rejection) return rejection;
         return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: true);
     }
 
@@ -99,23 +99,23 @@ internal static class IntentionCommands
         ServiceIntentionsConfigEntry? stored = ConfigEntryWriter.FindByIntentionId(edit, mutation.Id);
         if (stored?.Sources?.FirstOrDefault(source => source.LegacyId == mutation.Id) is not { } old)
             return $"Cannot {verb} non-existent intention: '{mutation.Id}'";
-        return RefuseIds(stored) ?? Replace(edit, index, stored, old, mutation.Value, isLegacy: true);
+        return ValidateWriteById(stored) ?? Replace(edit, index, stored, old, mutation.Value, isLegacy: true);
     }
 
     private static string? DeleteByName(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
-        return SourceOf(stored, mutation) is { } old ? Replace(edit, index, stored!, old, null, isLegacy: false) : null;
+        return GetSource(stored, mutation) is { } old ? Replace(edit, index, stored!, old, null, isLegacy: false) : null;
     }
 
     private static string? Upsert(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
-        if (SourceOf(stored, mutation) is { } old) return Replace(edit, index, stored!, old, mutation.Value, isLegacy: false);
+        if (GetSource(stored, mutation) is { } old) return Replace(edit, index, stored!, old, mutation.Value, isLegacy: false);
         return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: false);
     }
 
-    private static SourceIntention? SourceOf(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
+    private static SourceIntention? GetSource(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
         entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name && source.Peer.Length == 0);
 
     /// <param name="replacement">Null to remove the source. Removing the last source deletes the entry.</param>
@@ -125,9 +125,9 @@ internal static class IntentionCommands
         SourceIntention[] sources =
         [
             .. from source in entry.Sources!
-               let kept = ReferenceEquals(source, old) ? replacement : source
-               where kept is not null
-               select kept,
+               let retained = ReferenceEquals(source, old) ? replacement : source
+               where retained is not null
+               select retained,
         ];
         return sources.Length == 0
             ? ConfigEntryWriter.Delete(edit, index, ConfigEntryKinds.ServiceIntentions, entry.Name)
@@ -144,7 +144,7 @@ internal static class IntentionCommands
         (stored ?? new ServiceIntentionsConfigEntry { Name = destination }) with { Sources = sources };
 
     /// <summary>Rejects writes by ID to an entry that has intentions written by name.</summary>
-    private static string? RefuseIds(ServiceIntentionsConfigEntry stored) =>
+    private static string? ValidateWriteById(ServiceIntentionsConfigEntry stored) =>
         (stored.Sources ?? []).Any(static source => source.LegacyId.Length == 0)
             ? $"cannot use legacy intention API to edit intentions with a destination of {GoText.Quote(stored.Name)} "
                 + "after editing them via a service-intentions config entry"
@@ -153,6 +153,6 @@ internal static class IntentionCommands
     private static ServiceIntentionsConfigEntry? Find(StateEdit edit, string destination) =>
         ConfigEntryWriter.Find(edit, ConfigEntryKinds.ServiceIntentions, destination) as ServiceIntentionsConfigEntry;
 
-    private static bool IsMigrated(StateEdit edit) => SystemMetadataCommands.ValueOf(edit, SystemMetadataEntry.IntentionFormat)
+    private static bool IsMigrated(StateEdit edit) => SystemMetadataCommands.GetValue(edit, SystemMetadataEntry.IntentionFormat)
         == SystemMetadataEntry.IntentionsAreConfigEntries;
 }

@@ -24,7 +24,7 @@ internal static class LegacyIntentions
 
     public static void Restore(StateEdit edit, Intention intention)
     {
-        edit.Set(Table, RowKey.OfUuid(intention.Id), intention);
+        edit.Set(Table, RowKey.FromUuid(intention.Id), intention);
         edit.RaiseIndex(IndexNames.Intentions, intention.ModifyIndex);
     }
 
@@ -38,7 +38,7 @@ internal static class LegacyIntentions
     {
         if (intention.Id.Length == 0) return "Missing Intention ID";
         if (UuidText.Check(intention.Id) is { } malformed) return $"failed intention lookup: index error: {malformed}";
-        byte[] key = RowKey.OfUuid(intention.Id);
+        byte[] key = RowKey.FromUuid(intention.Id);
         Intention? stored = edit.Get(Table, key);
         intention = intention with
         {
@@ -57,24 +57,24 @@ internal static class LegacyIntentions
     private static string? Delete(StateEdit edit, ulong index, string id)
     {
         if (UuidText.Check(id) is { } malformed) return $"failed intention lookup: index error: {malformed}";
-        if (edit.Remove(Table, RowKey.OfUuid(id))) edit.SetIndex(IndexNames.Intentions, index);
+        if (edit.Remove(Table, RowKey.FromUuid(id))) edit.SetIndex(IndexNames.Intentions, index);
         return null;
     }
 
     /// <summary>Finds an intention with the same source and destination. Returns null if any name is empty.</summary>
     private static Intention? FindSame(StateEdit edit, Intention intention)
     {
-        string[] names = NamesOf(intention);
+        string[] names = GetNames(intention);
         if (names.Contains("")) return null;
         foreach (ByteMapEntry<Intention> other in edit.Rows(Table).WithPrefix([]))
         {
-            if (NamesOf(other.Value).SequenceEqual(names, StringComparer.OrdinalIgnoreCase)) return other.Value;
+            if (GetNames(other.Value).SequenceEqual(names, StringComparer.OrdinalIgnoreCase)) return other.Value;
         }
 
         return null;
     }
 
-    private static string[] NamesOf(Intention intention) =>
+    private static string[] GetNames(Intention intention) =>
         [intention.SourceNamespace, intention.SourceName, intention.DestinationNamespace, intention.DestinationName];
 
     /// <summary>Computes the precedence of a legacy intention, which may have wildcard namespaces.</summary>

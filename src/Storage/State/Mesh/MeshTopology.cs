@@ -20,12 +20,12 @@ internal static class MeshTopology
     {
         if (proxy.Kind != ServiceKinds.ConnectProxy) return;
         string caller = proxy.Proxy.DestinationServiceName;
-        string reference = ReferenceOf(node, proxy.Id);
+        string reference = GetReference(node, proxy.Id);
         var called = new HashSet<string>(StringComparer.Ordinal);
         foreach (ProxyUpstream upstream in proxy.Proxy.Upstreams ?? [])
         {
             if (upstream.DestinationType == PreparedQuery || upstream.DestinationPeer.Length > 0) continue;
-            ServicePair? known = edit.Get(Table, KeyOf(upstream.DestinationName, caller));
+            ServicePair? known = edit.Get(Table, GetKey(upstream.DestinationName, caller));
             ServicePair pair = known is null
                 ? new ServicePair(upstream.DestinationName, caller, [reference], index, index)
                 : known with { References = [.. known.References.Union([reference])], ModifyIndex = index };
@@ -44,13 +44,13 @@ internal static class MeshTopology
     public static void RemoveProxy(StateEdit edit, ulong index, string node, NodeService proxy)
     {
         if (proxy.Kind != ServiceKinds.ConnectProxy) return;
-        string reference = ReferenceOf(node, proxy.Id);
-        foreach (ServicePair pair in OfCaller(edit, proxy.Proxy.DestinationServiceName))
+        string reference = GetReference(node, proxy.Id);
+        foreach (ServicePair pair in ForCaller(edit, proxy.Proxy.DestinationServiceName))
         {
             string[] others = [.. pair.References.Where(other => other != reference)];
             if (others.Length == pair.References.Count) continue;
             if (others.Length == 0) RemovePair(edit, index, pair.Called, pair.Caller);
-            else edit.Set(Table, KeyOf(pair.Called, pair.Caller), pair with { References = others });
+            else edit.Set(Table, GetKey(pair.Called, pair.Caller), pair with { References = others });
         }
     }
 
@@ -60,23 +60,23 @@ internal static class MeshTopology
 
     public static void RemoveCaller(StateEdit edit, ulong index, string caller)
     {
-        foreach (ServicePair pair in OfCaller(edit, caller)) edit.Remove(Table, KeyOf(pair.Called, pair.Caller));
+        foreach (ServicePair pair in ForCaller(edit, caller)) edit.Remove(Table, GetKey(pair.Called, pair.Caller));
         edit.RaiseIndex(IndexNames.MeshTopology, index);
     }
 
     public static void RemovePair(StateEdit edit, ulong index, string called, string caller)
     {
-        edit.Remove(Table, KeyOf(called, caller));
+        edit.Remove(Table, GetKey(called, caller));
         edit.RaiseIndex(IndexNames.MeshTopology, index);
     }
 
     private static void Set(StateEdit edit, ulong index, ServicePair pair)
     {
-        edit.Set(Table, KeyOf(pair.Called, pair.Caller), pair);
+        edit.Set(Table, GetKey(pair.Called, pair.Caller), pair);
         edit.RaiseIndex(IndexNames.MeshTopology, index);
     }
 
-    private static List<ServicePair> OfCaller(StateEdit edit, string caller)
+    private static List<ServicePair> ForCaller(StateEdit edit, string caller)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(caller);
@@ -85,9 +85,9 @@ internal static class MeshTopology
         return pairs;
     }
 
-    private static string ReferenceOf(string node, string serviceId) => $"{node}/{serviceId}".ToLowerInvariant();
+    private static string GetReference(string node, string serviceId) => $"{node}/{serviceId}".ToLowerInvariant();
 
-    private static byte[] KeyOf(string called, string caller)
+    private static byte[] GetKey(string called, string caller)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(caller);

@@ -7,9 +7,9 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>The result of compiling a service's discovery chain.</summary>
 /// <param name="Chain">The chain, or null if the config entries are inconsistent.</param>
-/// <param name="Fault">The compilation error, or null.</param>
+/// <param name="Error">The compilation error, or null.</param>
 /// <param name="HasEntries">Whether any config entry contributed to the chain.</param>
-public sealed record ServiceChain(CompiledDiscoveryChain? Chain, string? Fault, bool HasEntries)
+public sealed record ServiceChain(CompiledDiscoveryChain? Chain, string? Error, bool HasEntries)
 {
     /// <summary>The watch topics for the entries looked up during compilation.</summary>
     internal IReadOnlyList<byte[]> Topics { get; init; } = [];
@@ -21,10 +21,10 @@ public sealed record ServiceChain(CompiledDiscoveryChain? Chain, string? Fault, 
 /// <summary>
 /// Caches the chains compiled since the last config entry change, because thousands of proxies request the same chain. Thread safe.
 /// </summary>
-internal sealed class ChainMemory
+internal sealed class ChainCache
 {
     /// <summary>Bounds the cache, because clients control the queries and can send any number of distinct ones.</summary>
-    private const int KeptMax = 8192;
+    private const int CachedMax = 8192;
 
     private readonly ConcurrentDictionary<DiscoveryChainQuery, ServiceChain> _chains = new();
     private int _count;
@@ -33,6 +33,6 @@ internal sealed class ChainMemory
 
     public void Keep(DiscoveryChainQuery query, ServiceChain chain)
     {
-        if (Volatile.Read(ref _count) < KeptMax && _chains.TryAdd(query, chain)) Interlocked.Increment(ref _count);
+        if (Volatile.Read(ref _count) < CachedMax && _chains.TryAdd(query, chain)) Interlocked.Increment(ref _count);
     }
 }

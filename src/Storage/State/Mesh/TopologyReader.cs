@@ -25,14 +25,14 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
 
         Dictionary<string, string> called = Registered(Take(state.RegisteredCalls(service, isCaller: true, watches)));
         if (takesAllCalls) AddPossible(service, isCaller: true, called);
-        IReadOnlyList<CheckServiceNode> upstreams = [.. InstancesOf(called.Keys)
-            .Where(instance => takesAllCalls || called.GetValueOrDefault(NameOf(instance)) == TopologySources.Registration)];
+        IReadOnlyList<CheckServiceNode> upstreams = [.. GetInstances(called.Keys)
+            .Where(instance => takesAllCalls || called.GetValueOrDefault(GetName(instance)) == TopologySources.Registration)];
         MarkRouted(called, upstreams);
 
-        Dictionary<string, string> callers = Registered(Take(state.SourcesOf(service, datacenter, watches))
+        Dictionary<string, string> callers = Registered(Take(state.GetSources(service, datacenter, watches))
             .SelectMany(source => Take(state.RegisteredCalls(source, isCaller: false, watches))));
         AddPossible(service, isCaller: false, callers);
-        IReadOnlyList<CheckServiceNode> downstreams = KeepCalling(callers, InstancesOf(callers.Keys));
+        IReadOnlyList<CheckServiceNode> downstreams = KeepCalling(callers, GetInstances(callers.Keys));
 
         return new QueryResult<ServiceTopology>(_index, new ServiceTopology
         {
@@ -68,7 +68,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
     }
 
     /// <summary>Returns the services' instances and their proxies and gateways. Connect-native instances are listed only once.</summary>
-    private List<CheckServiceNode> InstancesOf(IEnumerable<string> services)
+    private List<CheckServiceNode> GetInstances(IEnumerable<string> services)
     {
         var instances = new List<CheckServiceNode>();
         foreach (string service in services)
@@ -95,23 +95,23 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
     private static List<CheckServiceNode> KeepCalling(Dictionary<string, string> callers, List<CheckServiceNode> instances)
     {
         HashSet<string> transparent =
-            [.. instances.Where(static instance => instance.Service.Proxy.Mode == Transparent).Select(NameOf)];
+            [.. instances.Where(static instance => instance.Service.Proxy.Mode == Transparent).Select(GetName)];
         foreach ((string name, string origin) in callers)
         {
             if (origin != TopologySources.Registration && !transparent.Contains(name)) callers.Remove(name);
         }
 
-        return [.. instances.Where(instance => callers.ContainsKey(NameOf(instance)))];
+        return [.. instances.Where(instance => callers.ContainsKey(GetName(instance)))];
     }
 
     private SortedMap<IntentionDecision> Decisions(string service, bool isCaller, IEnumerable<string> others)
     {
         IReadOnlyList<Intention> intentions = Take(state.IntentionsFor(service, isCaller, watches));
-        return SortedMap<IntentionDecision>.Create(others.Select(other => KeyValuePair.Create(other, IntentionDecision.Of(
+        return SortedMap<IntentionDecision>.Create(others.Select(other => KeyValuePair.Create(other, IntentionDecision.From(
             IntentionDecision.Find(intentions, isCaller ? null : other, isCaller ? other : null), defaultAllow))));
     }
 
     /// <summary>Returns an instance's service name or, for a proxy, the name of its destination service.</summary>
-    private static string NameOf(CheckServiceNode instance) => instance.Service.Kind == ServiceKinds.ConnectProxy
+    private static string GetName(CheckServiceNode instance) => instance.Service.Kind == ServiceKinds.ConnectProxy
         ? instance.Service.Proxy.DestinationServiceName : instance.Service.Service;
 }

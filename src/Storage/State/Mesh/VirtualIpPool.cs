@@ -36,15 +36,15 @@ internal static class VirtualIpPool
 
     public static void Enable(StateEdit edit) => RaiseCounter(edit, 0);
 
-    public static byte[] KeyOf(string service) => RowKey.ScopeOf(service);
+    public static byte[] GetKey(string service) => RowKey.GetScope(service);
 
-    public static string AddressOf(ServiceVirtualIp row) => new IPAddress(BigEndian(FirstAddress + Decode(row.Offset))).ToString();
+    public static string GetAddress(ServiceVirtualIp row) => new IPAddress(BigEndian(FirstAddress + Decode(row.Offset))).ToString();
 
     /// <summary>Returns a service's virtual IP, and assigns one if it has none. Returns null if all addresses are taken.</summary>
     public static string? Assign(StateEdit edit, ulong index, string service)
     {
-        byte[] key = KeyOf(service);
-        if (edit.Get(Assigned, key) is { } known) return AddressOf(known);
+        byte[] key = GetKey(service);
+        if (edit.Get(Assigned, key) is { } known) return GetAddress(known);
         ByteMapRange<FreeVirtualIp> free = edit.Rows(Free).WithPrefix([]);
         if (!free.MoveNext()) return null;
         FreeVirtualIp first = free.Current.Value;
@@ -54,13 +54,13 @@ internal static class VirtualIpPool
         else edit.Remove(Free, BigEndian(offset));
         var row = new ServiceVirtualIp { Service = PeeredServiceName.Local(service), Offset = Encode(offset), CreateIndex = index };
         Store(edit, index, key, row);
-        return AddressOf(row);
+        return GetAddress(row);
     }
 
     /// <summary>Releases a service's virtual IP, and drops its manual IPs.</summary>
     public static void Release(StateEdit edit, ulong index, string service)
     {
-        byte[] key = KeyOf(service);
+        byte[] key = GetKey(service);
         if (edit.Get(Assigned, key) is not { } row) return;
         edit.Remove(Assigned, key);
         edit.Set(Free, BigEndian(Decode(row.Offset)), new FreeVirtualIp(row.Offset, IsCounter: false));
@@ -70,7 +70,7 @@ internal static class VirtualIpPool
     /// <summary>Replaces a service's manual IPs, and removes those addresses from all other services.</summary>
     public static ManualVirtualIpsResult SetManual(StateEdit edit, ulong index, string service, IReadOnlyList<string> addresses)
     {
-        byte[] key = KeyOf(service);
+        byte[] key = GetKey(service);
         if (edit.Get(Assigned, key) is not { } own) return new(Found: false, null);
         var others = new List<(byte[] Key, ServiceVirtualIp Row)>();
         foreach (ByteMapEntry<ServiceVirtualIp> entry in edit.Rows(Assigned).WithPrefix([]))
@@ -90,7 +90,7 @@ internal static class VirtualIpPool
     {
         if (!IsValid(row.Offset)) return InvalidOffset;
         if (row.Service.LegacyName.Length > 0) row = row with { Service = PeeredServiceName.Local(row.Service.LegacyName) };
-        Store(edit, row.ModifyIndex, [.. KeyOf(row.Service.ServiceName.Name), .. RowKey.OfName(row.Service.Peer)], row);
+        Store(edit, row.ModifyIndex, [.. GetKey(row.Service.ServiceName.Name), .. RowKey.FromName(row.Service.Peer)], row);
         RaiseCounter(edit, Decode(row.Offset));
         return null;
     }

@@ -72,19 +72,20 @@ internal static class VirtualIps
         if (!VirtualIpPool.IsEnabled(edit)) return;
         foreach (string name in NamesIn(after)) VirtualIpPool.Assign(edit, index, name);
         if ((after ?? before) is TerminatingGatewayConfigEntry gateway)
-            Retag(edit, index, edit.ServicesByName.WithPrefix(RowKey.ScopeOf(gateway.Name)));
+            Retag(edit, index, edit.ServicesByName.WithPrefix(RowKey.GetScope(gateway.Name)));
         foreach (string name in NamesIn(before).Except(NamesIn(after))) ReleaseIfUnused(edit, index, name);
     }
 
     /// <summary>A service keeps its address while it has any instance, so that the address survives a restart of its only proxy.</summary>
     private static void ReleaseIfUnused(StateEdit edit, ulong index, string service)
     {
-        byte[] scope = RowKey.ScopeOf(service);
+        byte[] scope = RowKey.GetScope(service);
         if (edit.Get(VirtualIpPool.Assigned, scope) is null) return;
         if (edit.ServicesByName.WithPrefix(scope).MoveNext() || edit.ServicesByConnect.WithPrefix(scope).MoveNext()) return;
         var entries = new StoredConfigEntries(edit);
         bool isNamed = s_serviceKinds.Any(kind => entries.Find(kind, service) is not null)
-            || entries.OfKind(ConfigEntryKinds.TerminatingGateway).SelectMany(NamesIn).Contains(service, StringComparer.OrdinalIgnoreCase);
+            || entries.GetByKind(ConfigEntryKinds.TerminatingGateway).SelectMany(NamesIn).Contains(
+                service, StringComparer.OrdinalIgnoreCase);
         if (!isNamed) VirtualIpPool.Release(edit, index, service);
     }
 
@@ -97,7 +98,7 @@ internal static class VirtualIps
         {
             NodeService tagged = Tag(edit, index, service);
             if (ReferenceEquals(tagged, service)) continue;
-            Range node = RowKey.ScopeOf(service.Service).Length..^(RowKey.OfName(service.Id).Length + 1);
+            Range node = RowKey.GetScope(service.Service).Length..^(RowKey.FromName(service.Id).Length + 1);
             ServiceWriter.Store(edit, Encoding.UTF8.GetString(key.AsSpan(node)), tagged with { ModifyIndex = index });
         }
     }

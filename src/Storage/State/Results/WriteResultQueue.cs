@@ -39,7 +39,7 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
     /// <summary>Null if the queue is empty. The newest row is never evicted.</summary>
     public WriteResult? Newest => _rows.Last?.Value;
 
-    public static byte[] KeyOf(WriteResult row)
+    public static byte[] GetKey(WriteResult row)
     {
         byte[] key = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(key, row.Sequence);
@@ -66,13 +66,13 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
         _rowShares.Clear();
         _byteShares.Clear();
         _bytes = 0;
-        foreach (ByteMapEntry<WriteResult> entry in tables.Rare.Of(table).All()) Track(entry.Value);
+        foreach (ByteMapEntry<WriteResult> entry in tables.Generic.Get(table).All()) Track(entry.Value);
     }
 
     /// <remarks>Nothing watches these rows, so they are written without recording a change.</remarks>
     public void Add(StateEdit edit, WriteResult row)
     {
-        edit.Rows(table).Set(KeyOf(row), row);
+        edit.Rows(table).Set(GetKey(row), row);
         Track(row);
     }
 
@@ -98,7 +98,7 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
     {
         WriteResult row = node.Value;
         bool leavesGap = node != _rows.First;
-        edit.Rows(table).Remove(KeyOf(row));
+        edit.Rows(table).Remove(GetKey(row));
         _byId.Remove(new UInt128(row.High, row.Low));
         _rows.Remove(node);
         _rowShares.Remove(row);
@@ -116,7 +116,7 @@ internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteRes
     }
 
     private void Replace(StateEdit edit, LinkedListNode<WriteResult> node, WriteResult row) =>
-        edit.Rows(table).Set(KeyOf(row), node.Value = row);
+        edit.Rows(table).Set(GetKey(row), node.Value = row);
 
     private void Track(WriteResult row)
     {

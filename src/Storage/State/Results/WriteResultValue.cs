@@ -45,7 +45,7 @@ public static class WriteResultValue
     internal static object? Decode(byte[]? value) => value switch
     {
         null or [] => null,
-        [False or True] => ApplyResults.Of(value[0] == True),
+        [False or True] => ApplyResults.From(value[0] == True),
         [Text, ..] => Encoding.UTF8.GetString(value.AsSpan(1)),
         [Error, ..] => new ApplyError(Encoding.UTF8.GetString(value.AsSpan(1))),
         [Transaction, ..] => Read(value, TxnResponseCodec.Read),

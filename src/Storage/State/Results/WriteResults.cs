@@ -63,7 +63,7 @@ public sealed class WriteResults
     }
 
     internal static void Restore(StateEdit edit, WriteResult row) =>
-        edit.Rows(row.Fingerprint != 0 ? KeyedTable : row.IsRetried ? RetriedTable : AutomaticTable).Set(WriteResultQueue.KeyOf(row), row);
+        edit.Rows(row.Fingerprint != 0 ? KeyedTable : row.IsRetried ? RetriedTable : AutomaticTable).Set(WriteResultQueue.GetKey(row), row);
 
     /// <summary>
     /// Completes a restore. Below <see cref="WriteId.OwnerLevel"/>, this drops the fields that a server of that level does not know, so
@@ -71,7 +71,7 @@ public sealed class WriteResults
     /// </summary>
     internal static void FinishRestore(StateEdit edit)
     {
-        if (SystemMetadataCommands.LevelOf(edit) >= WriteId.OwnerLevel) return;
+        if (SystemMetadataCommands.GetLevel(edit) >= WriteId.OwnerLevel) return;
         foreach (GenericTable<WriteResult> table in (ReadOnlySpan<GenericTable<WriteResult>>)[KeyedTable, AutomaticTable, RetriedTable])
         {
             foreach (ByteMapEntry<WriteResult> row in edit.Rows(table).Freeze().All())
@@ -82,12 +82,12 @@ public sealed class WriteResults
     }
 
     /// <summary>Returns true, with the result, if the write must not be applied because it was or may have been applied before.</summary>
-    internal bool TryAnswer(StateEdit edit, CommandOrigin origin, out object? result)
+    internal bool TryGetResult(StateEdit edit, CommandOrigin origin, out object? result)
     {
         WriteId id = origin.WriteId!;
         if (Find(id) is { } row)
         {
-            if (QueueOf(id) == _retried && !row.IsRetried) Retain(edit, origin, row.Caller, row.Value);
+            if (GetQueue(id) == _retried && !row.IsRetried) Retain(edit, origin, row.Caller, row.Value);
             result = origin.Caller == 0 ? Replay(row, id, caller: 0) : s_duplicate;
             return true;
         }
@@ -148,9 +148,9 @@ public sealed class WriteResults
     private void Retain(StateEdit edit, CommandOrigin origin, ulong caller, byte[]? value)
     {
         long clock = Math.Max(_clock, origin.Clock);
-        bool isFair = SystemMetadataCommands.LevelOf(edit) >= WriteId.OwnerLevel;
+        bool isFair = SystemMetadataCommands.GetLevel(edit) >= WriteId.OwnerLevel;
         WriteId id = origin.WriteId!;
-        WriteResultQueue target = QueueOf(id);
+        WriteResultQueue target = GetQueue(id);
         var row = new WriteResult
         {
             Sequence = (target.Newest?.Sequence ?? 0) + 1,
@@ -172,5 +172,5 @@ public sealed class WriteResults
         Volatile.Write(ref _clock, clock);
     }
 
-    private WriteResultQueue QueueOf(WriteId id) => id.HasKey ? _keyed : id.MayBeApplied ? _retried : _automatic;
+    private WriteResultQueue GetQueue(WriteId id) => id.HasKey ? _keyed : id.MayBeApplied ? _retried : _automatic;
 }

@@ -12,12 +12,12 @@ internal static class SessionChecks
 
     public static void Add(StateEdit edit, HealthCheck check)
     {
-        if (check.FollowsSession) edit.Set(s_table, KeyOf(check), check.CheckId);
+        if (check.FollowsSession) edit.Set(s_table, GetKey(check), check.CheckId);
     }
 
     public static void Remove(StateEdit edit, HealthCheck check)
     {
-        if (check.FollowsSession) edit.Remove(s_table, KeyOf(check));
+        if (check.FollowsSession) edit.Remove(s_table, GetKey(check));
     }
 
     public static bool Follows(HealthCheck check, Session session) => check.FollowsSession && check.Definition.SessionName == session.Name;
@@ -26,7 +26,7 @@ internal static class SessionChecks
     public static void Update(StateEdit edit, ulong index, Session session)
     {
         if (session.Name.Length == 0 || edit.Rows(s_table).Count == 0) return;
-        byte[] node = RowKey.ScopeOf(session.Node);
+        byte[] node = RowKey.GetScope(session.Node);
         var ids = new List<string>();
         foreach (ByteMapEntry<string> row in edit.Rows(s_table).WithPrefix(node)) ids.Add(row.Value);
         foreach (string id in ids)
@@ -53,5 +53,5 @@ internal static class SessionChecks
         return false;
     }
 
-    private static byte[] KeyOf(HealthCheck check) => [.. RowKey.ScopeOf(check.Node), .. RowKey.OfName(check.CheckId)];
+    private static byte[] GetKey(HealthCheck check) => [.. RowKey.GetScope(check.Node), .. RowKey.FromName(check.CheckId)];
 }

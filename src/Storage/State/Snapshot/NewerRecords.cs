@@ -55,7 +55,7 @@ internal sealed class NewerRecords
             case CommandType.ConfigEntry:
                 return SkipsConfigEntry(encoded);
             case CommandType.AclTokenSet or CommandType.AclRoleSet when TryFind(encoded, "TemplatedPolicies"u8, out MsgPackReader policies):
-                TellMissingRights(type, encoded, policies);
+                ReportMissingPermissions(type, encoded, policies);
                 return false;
             // Skip a secret that only the source cluster used.
             case CommandType.SystemMetadata when TryFind(encoded, "Key"u8, out MsgPackReader key):
@@ -99,19 +99,19 @@ internal sealed class NewerRecords
         var reader = new MsgPackReader(wrapped);
         string kind = reader.ReadString();
         if (reader.Failed || ConfigEntryRules.LaterKind(kind) is null) return false;
-        string name = TryFind(wrapped[reader.Consumed..], "Entry"u8, out MsgPackReader entry) ? TextOf(ref entry, "Name"u8) : "";
+        string name = TryFind(wrapped[reader.Consumed..], "Entry"u8, out MsgPackReader entry) ? GetText(ref entry, "Name"u8) : "";
         Skip($"skipped config entry {kind}/{name}: kind not supported");
         return true;
     }
 
     /// <summary>Reports a token's or role's unsupported templated policies. The object is restored, but grants fewer permissions.</summary>
-    private void TellMissingRights(CommandType type, ReadOnlySpan<byte> encoded, MsgPackReader policies)
+    private void ReportMissingPermissions(CommandType type, ReadOnlySpan<byte> encoded, MsgPackReader policies)
     {
         bool isToken = type == CommandType.AclTokenSet;
         string owner = TryFind(encoded, isToken ? "AccessorID"u8 : "Name"u8, out MsgPackReader id) ? id.ReadString() : "";
         for (int left = policies.ReadArrayHeader(); left > 0 && !policies.Failed; left--)
         {
-            string template = TextOf(ref policies, "TemplateName"u8);
+            string template = GetText(ref policies, "TemplateName"u8);
             if (AclTemplate.Find(template) is not null) continue;
             Skip($"{(isToken ? "token" : "role")} {owner}: templated policy {template} not supported, its permissions are missing");
         }
@@ -141,7 +141,7 @@ internal sealed class NewerRecords
     }
 
     /// <summary>Reads the next map and returns the value of one of its string fields.</summary>
-    private static string TextOf(ref MsgPackReader reader, ReadOnlySpan<byte> field)
+    private static string GetText(ref MsgPackReader reader, ReadOnlySpan<byte> field)
     {
         string text = "";
         for (int left = reader.ReadMapHeader(); left > 0 && !reader.Failed; left--)

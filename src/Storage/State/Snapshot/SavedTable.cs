@@ -32,7 +32,7 @@ internal sealed class SavedTable<TRow> : GenericTable<TRow>, ISnapshotTable
     public SavedTable(
         ISnapshotRecord record, (string One, string Many) noun, Action<MsgPackWriter, byte[], TRow> write,
         Func<byte[], TRow, string>? name = null, bool isSecret = false) =>
-        _saved = new(record, noun, tables => tables.Rare.Of(this), write, name, isSecret);
+        _saved = new(record, noun, tables => tables.Generic.Get(this), write, name, isSecret);
 
     public ISnapshotRecord Record => _saved.Record;
 

@@ -31,8 +31,8 @@ internal sealed class SnapshotReader
         {
             long position = records.Position;
             if (!records.TryReadByte(out byte type)) break;
-            if (reader.ReadRecord((CommandType)type, records.ReadObject()) is { } fault)
-                throw new InvalidDataException($"{fault} (record at byte {position} of the state stream)");
+            if (reader.ReadRecord((CommandType)type, records.ReadObject()) is { } error)
+                throw new InvalidDataException($"{error} (record at byte {position} of the state stream)");
         }
 
         WriteResults.FinishRestore(reader._edit);

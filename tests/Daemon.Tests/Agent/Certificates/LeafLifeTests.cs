@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Agent.Certificates;
 public sealed class LeafLifeTests
 {
     private static readonly DateTimeOffset Start = new(2026, 12, 18, 0, 0, 0, TimeSpan.Zero);
-    private readonly LeafLife _life = new();
+    private readonly LeafRenewal _renewal = new();
 
     [Theory]
     [InlineData(0, 60)]
@@ -15,37 +15,37 @@ public sealed class LeafLifeTests
     [InlineData(1, 90)]
     public void Renewal_comes_between_60_and_90_percent(double chance, int hours)
     {
-        _life.Accept(Certificate(100), "a", Start, chance);
-        Assert.Equal(Start.AddHours(hours), _life.DueAt("a", Start, chance, atOnce: true), TimeSpan.FromSeconds(1));
+        _renewal.Accept(Certificate(100), "a", Start, chance);
+        Assert.Equal(Start.AddHours(hours), _renewal.DueAt("a", Start, chance, atOnce: true), TimeSpan.FromSeconds(1));
     }
 
     [Fact]
     public void New_root_triggers_renewal_within_30_seconds_or_immediately()
     {
-        _life.Accept(Certificate(100), "a", Start, 0);
-        DateTimeOffset due = _life.DueAt("b", Start, 0.5, atOnce: false);
+        _renewal.Accept(Certificate(100), "a", Start, 0);
+        DateTimeOffset due = _renewal.DueAt("b", Start, 0.5, atOnce: false);
         Assert.Equal(Start.AddSeconds(15), due);
         // The renewal time is stable across calls.
-        Assert.Equal(due, _life.DueAt("b", Start.AddSeconds(3), 0.9, atOnce: false));
-        Assert.Equal(Start, _life.DueAt("b", Start, 0.9, atOnce: true));
-        Assert.Equal(Start.AddHours(60), _life.DueAt("", Start, 0.9, atOnce: true));
+        Assert.Equal(due, _renewal.DueAt("b", Start.AddSeconds(3), 0.9, atOnce: false));
+        Assert.Equal(Start, _renewal.DueAt("b", Start, 0.9, atOnce: true));
+        Assert.Equal(Start.AddHours(60), _renewal.DueAt("", Start, 0.9, atOnce: true));
     }
 
     [Fact]
     public void Rejections_delay_the_next_attempt()
     {
-        _life.Accept(Certificate(100), "a", Start, 0);
+        _renewal.Accept(Certificate(100), "a", Start, 0);
         DateTimeOffset late = Start.AddHours(99);
-        Assert.True(_life.DueAt("a", late, 0, atOnce: true) <= late);
-        _life.PutOff(late, 0.5);
-        Assert.Equal(late.AddSeconds(30), _life.DueAt("a", late, 0, atOnce: true));
-        _life.PutOff(late.AddSeconds(30), 0.5);
-        Assert.Equal(late.AddSeconds(45), _life.DueAt("a", late, 0, atOnce: true));
+        Assert.True(_renewal.DueAt("a", late, 0, atOnce: true) <= late);
+        _renewal.PutOff(late, 0.5);
+        Assert.Equal(late.AddSeconds(30), _renewal.DueAt("a", late, 0, atOnce: true));
+        _renewal.PutOff(late.AddSeconds(30), 0.5);
+        Assert.Equal(late.AddSeconds(45), _renewal.DueAt("a", late, 0, atOnce: true));
     }
 
     private static IssuedCert Certificate(int hours) => new()
     {
-        ValidAfter = GoTime.Of(Start.UtcDateTime),
-        ValidBefore = GoTime.Of(Start.UtcDateTime.AddHours(hours)),
+        ValidAfter = GoTime.From(Start.UtcDateTime),
+        ValidBefore = GoTime.From(Start.UtcDateTime.AddHours(hours)),
     };
 }

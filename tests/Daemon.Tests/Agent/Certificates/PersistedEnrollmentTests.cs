@@ -92,7 +92,7 @@ public sealed class PersistedEnrollmentTests : IDisposable
         using SigningKey key = SigningKey.Create();
         var certificate = new IssuedCert
         {
-            CertPem = MeshAuthority.CreateRoot(key.Export(), "host", new SpiffeSigning(Guid.NewGuid().ToString()), 1, DateTimeOffset.UtcNow),
+            CertPem = MeshCa.CreateRoot(key.Export(), "host", new SpiffeSigning(Guid.NewGuid().ToString()), 1, DateTimeOffset.UtcNow),
             PrivateKeyPem = key.Export(),
         };
         Assert.Null(new AutoConfigFile(_folder, kind).Write(new AutoConfigResponse
@@ -105,7 +105,7 @@ public sealed class PersistedEnrollmentTests : IDisposable
                 Tls = new AutoConfigTls { VerifyServerHostname = true },
             },
             Certificate = certificate,
-            CaRoots = AutoConfigRoots.Of(IndexedCARoots.None, 0),
+            CaRoots = AutoConfigRoots.From(IndexedCARoots.None, 0),
             ExtraCaCertificates = [ServersCa],
         }));
         return certificate;

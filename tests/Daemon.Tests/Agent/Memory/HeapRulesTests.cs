@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Tests.Agent.Memory;
 public sealed class HeapRulesTests
 {
     private const long MiB = 1L << 20;
-    private static readonly TimeSpan s_look = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(15);
     private readonly HeapRules _rules = new();
     private long _allocated;
     private int _fullCollections;
@@ -15,29 +15,29 @@ public sealed class HeapRulesTests
     public void Memory_of_deleted_data_is_returned_to_the_OS()
     {
         Settle(committed: 700, live: 690);
-        Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 7), Looks(7, committed: 700, live: 690));
-        Assert.Equal(HeapAction.Collect, Look(committed: 700, live: 690));
+        Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 7), EvaluateMany(7, committed: 700, live: 690));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 700, live: 690));
         _fullCollections++;
-        Assert.Equal(HeapAction.Trim, Look(committed: 700, live: 30));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 700, live: 30));
         _fullCollections++;
-        Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 50), Looks(50, committed: 31, live: 30));
+        Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 50), EvaluateMany(50, committed: 31, live: 30));
     }
 
     [Fact]
     public void Small_heap_is_left_alone()
     {
         Settle(committed: 25, live: 10);
-        Assert.All(Looks(200, committed: 40, live: 10), Expect(HeapAction.Nothing));
+        Assert.All(EvaluateMany(200, committed: 40, live: 10), Expect(HeapAction.Nothing));
     }
 
     [Fact]
     public void Peak_is_collected_as_soon_as_the_load_has_passed()
     {
         Settle(committed: 25, live: 10);
-        Assert.Equal(HeapAction.Nothing, Look(committed: 500, live: 450, allocated: 900, shareOfCore: 0.5));
-        Assert.Equal(HeapAction.Collect, Look(committed: 500, live: 450, allocated: 1, shareOfCore: 0.02));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 500, live: 450, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 500, live: 450, allocated: 1, shareOfCore: 0.02));
         _fullCollections++;
-        Assert.Equal(HeapAction.Trim, Look(committed: 450, live: 60, allocated: 1, shareOfCore: 0.02));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 450, live: 60, allocated: 1, shareOfCore: 0.02));
     }
 
     [Fact]
@@ -45,61 +45,61 @@ public sealed class HeapRulesTests
     {
         Settle(committed: 25, live: 10);
         _fullCollections += 5;
-        Assert.Equal(HeapAction.Nothing, Look(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
-        Assert.Equal(HeapAction.Collect, Look(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 70, live: 40, allocated: 900, shareOfCore: 0.5));
         _fullCollections++;
-        Assert.Equal(HeapAction.Trim, Look(committed: 70, live: 8, allocated: 900, shareOfCore: 0.5));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 70, live: 8, allocated: 900, shareOfCore: 0.5));
         _fullCollections++;
-        for (int i = 0; i < 20; i++) Assert.Equal(HeapAction.Nothing, Look(committed: 20, live: 9, allocated: 900, shareOfCore: 0.5));
+        for (int i = 0; i < 20; i++) Assert.Equal(HeapAction.Nothing, Evaluate(committed: 20, live: 9, allocated: 900, shareOfCore: 0.5));
     }
 
     [Fact]
     public void Small_idle_agent_trims_when_garbage_has_accumulated()
     {
-        Assert.Equal(HeapAction.Trim, Look(committed: 5, live: 2, allocated: 4));
-        Assert.Equal(HeapAction.Nothing, Look(committed: 5, live: 2));
-        Assert.Equal(HeapAction.Nothing, Look(committed: 9, live: 2, allocated: 1));
-        Assert.Equal(HeapAction.Trim, Look(committed: 9, live: 2));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 5, live: 2, allocated: 4));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 5, live: 2));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 9, live: 2, allocated: 1));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 9, live: 2));
         Assert.Equal(
             [HeapAction.Nothing, HeapAction.Nothing, HeapAction.Trim, HeapAction.Nothing],
-            Enumerable.Range(0, 4).Select(_ => Look(committed: 3, live: 2, allocated: 0.2)));
+            Enumerable.Range(0, 4).Select(_ => Evaluate(committed: 3, live: 2, allocated: 0.2)));
     }
 
     [Fact]
     public void Idle_agent_with_live_data_is_not_paused_for_a_trim()
     {
-        Assert.Equal(HeapAction.Collect, Look(committed: 40, live: 0, allocated: 30));
-        Assert.All(Looks(20, committed: 40, live: 30), Expect(HeapAction.Nothing));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 40, live: 0, allocated: 30));
+        Assert.All(EvaluateMany(20, committed: 40, live: 30), Expect(HeapAction.Nothing));
     }
 
     [Fact]
     public void Heap_under_load_keeps_its_headroom()
     {
         _fullCollections++;
-        Assert.Equal(HeapAction.Trim, Look(committed: 300, live: 40, allocated: 50));
-        Assert.Equal(HeapAction.Nothing, Look(committed: 300, live: 40, allocated: 100));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 300, live: 40, allocated: 50));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 300, live: 40, allocated: 100));
     }
 
     [Fact]
     public void Busy_agent_is_paused_only_when_much_memory_is_wasted()
     {
         Settle(committed: 200, live: 190);
-        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, allocated: 20, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.02));
-        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.Collect, Look(committed: 230, live: 100, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.CollectOrCompact, Look(committed: 1000, live: 300, allocated: 300, shareOfCore: 0.3));
-        Assert.Equal(HeapAction.Trim, Look(committed: 230, live: 100, shareOfCore: 0.005));
-        Assert.Equal(HeapAction.Trim, Look(committed: 700, live: 30, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 230, live: 100, allocated: 20, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 230, live: 100, shareOfCore: 0.02));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed: 230, live: 100, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed: 230, live: 100, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.CollectOrCompact, Evaluate(committed: 1000, live: 300, allocated: 300, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 230, live: 100, shareOfCore: 0.005));
+        Assert.Equal(HeapAction.Trim, Evaluate(committed: 700, live: 30, shareOfCore: 0.3));
     }
 
     [Fact]
     public void Large_heap_is_never_trimmed_and_rarely_collected()
     {
         Settle(committed: 9000, live: 2000);
-        HeapAction[] looks = [.. Looks(4 * 60, committed: 9000, live: 2000)];
-        Assert.DoesNotContain(HeapAction.Trim, looks);
-        Assert.Equal((4 * 4) - 1, Array.IndexOf(looks, HeapAction.CollectOrCompact));
+        HeapAction[] actions = [.. EvaluateMany(4 * 60, committed: 9000, live: 2000)];
+        Assert.DoesNotContain(HeapAction.Trim, actions);
+        Assert.Equal((4 * 4) - 1, Array.IndexOf(actions, HeapAction.CollectOrCompact));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class HeapRulesTests
         Settle(committed: 100, live: 90);
         for (int minute = 0; minute < 20; minute++)
         {
-            Assert.All(Looks(3, committed: 100, live: 90), Expect(HeapAction.Nothing));
+            Assert.All(EvaluateMany(3, committed: 100, live: 90), Expect(HeapAction.Nothing));
             _fullCollections++;
         }
     }
@@ -127,17 +127,18 @@ public sealed class HeapRulesTests
     /// <summary>Lets the rules collect the heap that startup has grown.</summary>
     private void Settle(long committed, long live)
     {
-        Assert.Equal(HeapAction.Collect, Look(committed, live));
+        Assert.Equal(HeapAction.Collect, Evaluate(committed, live));
         _fullCollections++;
-        Assert.Equal(HeapAction.Nothing, Look(committed, live));
+        Assert.Equal(HeapAction.Nothing, Evaluate(committed, live));
     }
 
-    private HeapAction[] Looks(int count, long committed, long live) => [.. Enumerable.Range(0, count).Select(_ => Look(committed, live))];
+    private HeapAction[] EvaluateMany(int count, long committed, long live) =>
+        [.. Enumerable.Range(0, count).Select(_ => Evaluate(committed, live))];
 
-    private HeapAction Look(long committed, long live, double allocated = 0, double shareOfCore = 0)
+    private HeapAction Evaluate(long committed, long live, double allocated = 0, double shareOfCore = 0)
     {
-        _cpu += s_look * shareOfCore;
+        _cpu += s_interval * shareOfCore;
         _allocated += (long)(allocated * MiB);
-        return _rules.Look(new HeapState(committed * MiB, live * MiB, _allocated, _fullCollections, _cpu), s_look);
+        return _rules.Evaluate(new HeapState(committed * MiB, live * MiB, _allocated, _fullCollections, _cpu), s_interval);
     }
 }

@@ -54,7 +54,7 @@ public sealed class ClientLookupTests : IAsyncLifetime
         await RegisterAsync("a", 3);
         await HoldAsync(name, after);
         foreach (string node in new[] { "a", "b" }) await _leader.ManageAsync("PUT", "/v1/catalog/deregister", $$"""{"Node":"{{node}}"}""");
-        Assert.Equal("NXDOMAIN", await AskAsync(name));
+        Assert.Equal("NXDOMAIN", await QueryAsync(name));
     }
 
     [Theory]
@@ -65,11 +65,11 @@ public sealed class ClientLookupTests : IAsyncLifetime
     {
         await HoldAsync(name, all);
         _token = await _leader.SecretAsync(Services + """node "b" { policy = "read" }""");
-        Assert.Equal(visible, await AskAsync(name));
+        Assert.Equal(visible, await QueryAsync(name));
         _token = Guid.NewGuid().ToString();
-        Assert.Equal("SERVFAIL", await AskAsync(name));
+        Assert.Equal("SERVFAIL", await QueryAsync(name));
         _token = _leader.Manager;
-        Assert.Equal(all, await AskAsync(name));
+        Assert.Equal(all, await QueryAsync(name));
     }
 
     [Fact]
@@ -120,12 +120,12 @@ public sealed class ClientLookupTests : IAsyncLifetime
     /// <summary>Repeats a lookup until the server omits its rows.</summary>
     private async Task HoldAsync(string name, string expected)
     {
-        for (int i = 0; i < 4; i++) Assert.Equal(expected, await AskAsync(name));
+        for (int i = 0; i < 4; i++) Assert.Equal(expected, await QueryAsync(name));
         Assert.True(_client.WasUnchanged);
     }
 
     /// <summary>Returns the last digit of each address, sorted, or else the response code.</summary>
-    private async Task<string> AskAsync(string name)
+    private async Task<string> QueryAsync(string name)
     {
         DnsMessage response = await ResolveAsync(name);
         return response.Answers.Length == 0 ? response.Code : string.Join(' ', response.Answers.Select(static record => record[^1]).Order());
@@ -134,7 +134,7 @@ public sealed class ClientLookupTests : IAsyncLifetime
     private async Task<DnsMessage> ResolveAsync(string name)
     {
         byte[] question = DnsMessage.Query(name, "A"), target = new byte[1000];
-        int length = _responder.TryAnswer(default, question, _writer, target, out Search? later);
+        int length = _responder.TryRespond(default, question, _writer, target, out PendingQuery? later);
         return DnsMessage.Parse(later is null ? target[..length] : await _responder.FinishAsync(later, question, _writer));
     }
 }

@@ -54,15 +54,15 @@ internal sealed class DnsLab : IAsyncDisposable
         }
     }
 
-    public Task<DnsMessage> AskAsync(string name, string type, int? payload = 1232, bool isStream = false) =>
-        AskAsync(DnsMessage.Query(name, type, payload: payload), isStream);
+    public Task<DnsMessage> QueryAsync(string name, string type, int? payload = 1232, bool isStream = false) =>
+        QueryAsync(DnsMessage.Query(name, type, payload: payload), isStream);
 
-    public async Task<DnsMessage> AskAsync(byte[] question, bool isStream = false) => DnsMessage.Parse(await AnswerAsync(question, isStream));
+    public async Task<DnsMessage> QueryAsync(byte[] question, bool isStream = false) => DnsMessage.Parse(await RespondAsync(question, isStream));
 
-    public async Task<byte[]> AnswerAsync(byte[] question, bool isStream = false)
+    public async Task<byte[]> RespondAsync(byte[] question, bool isStream = false)
     {
         byte[] target = new byte[65_536];
-        int length = Responder.TryAnswer(new DnsRequest(s_client, isStream), question, _writer, target, out Search? later);
+        int length = Responder.TryRespond(new DnsRequest(s_client, isStream), question, _writer, target, out PendingQuery? later);
         return later is null ? target[..length] : await Responder.FinishAsync(later, question, _writer);
     }
 

@@ -53,7 +53,7 @@ public sealed class ResponseReuseTests : IMethodBinder
         })
         {
             _reply = reply;
-            Assert.Equal(code, (await AskAsync("web.service.consul", "A")).Code);
+            Assert.Equal(code, (await QueryAsync("web.service.consul", "A")).Code);
         }
     }
 
@@ -71,7 +71,7 @@ public sealed class ResponseReuseTests : IMethodBinder
         _reply = result with { TieGroupEnds = null };
         Assert.Equal(["1 2 3 4 5"], await OrdersAsync("q.query.consul", type));
         _reply = result with { TieGroupEnds = null, Dns = new QueryDnsOptions { Ttl = "9s" } };
-        Assert.Contains(" 9 IN ", (await AskAsync("q.query.consul", type)).Answers[0], StringComparison.Ordinal);
+        Assert.Contains(" 9 IN ", (await QueryAsync("q.query.consul", type)).Answers[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ResponseReuseTests : IMethodBinder
         var orders = new SortedSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < Rounds; i++)
         {
-            DnsMessage response = await AskAsync(name, type, payload);
+            DnsMessage response = await QueryAsync(name, type, payload);
             orders.Add(string.Join(' ', response.Answers.Select(static record =>
                 record.Replace("dc1", "", StringComparison.Ordinal).Last(char.IsAsciiDigit))));
         }
@@ -128,10 +128,10 @@ public sealed class ResponseReuseTests : IMethodBinder
         return [.. orders];
     }
 
-    private async Task<DnsMessage> AskAsync(string name, string type, int? payload = 1232)
+    private async Task<DnsMessage> QueryAsync(string name, string type, int? payload = 1232)
     {
         byte[] question = DnsMessage.Query(name, type, payload: payload), target = new byte[2000];
-        int length = _responder.TryAnswer(default, question, _writer, target, out Search? later);
+        int length = _responder.TryRespond(default, question, _writer, target, out PendingQuery? later);
         return DnsMessage.Parse(later is null ? target[..length] : await _responder.FinishAsync(later, question, _writer));
     }
 }

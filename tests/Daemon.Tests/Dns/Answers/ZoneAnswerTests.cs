@@ -384,7 +384,7 @@ public sealed class ZoneAnswerTests
     public async Task Nodes()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { NodeTtl = TimeSpan.FromSeconds(5.9) });
-        await AnswerScript.CheckAsync(lab, NodeAnswers);
+        await DnsScript.CheckAsync(lab, NodeAnswers);
     }
 
     [Fact]
@@ -392,7 +392,7 @@ public sealed class ZoneAnswerTests
     {
         var ttl = SortedMap<TimeSpan>.Create([new("we*", TimeSpan.FromSeconds(3)), new("w*", TimeSpan.FromSeconds(2)), new("db", TimeSpan.FromSeconds(1))]);
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { ServiceTtl = ttl, EnableAdditionalNodeMetaTxt = false });
-        await AnswerScript.CheckAsync(lab, ServiceAnswers);
+        await DnsScript.CheckAsync(lab, ServiceAnswers);
     }
 
     [Fact]
@@ -403,7 +403,7 @@ public sealed class ZoneAnswerTests
         Assert.Equal(200, (await lab.Server.SendAsync(HttpMethod.Post, "/v1/query", query)).Status);
 
         Assert.Equal(
-            ["_a.b._tcp.query.consul. 0 IN SRV 1 1 1 Alpha.node.dc1.consul."], (await lab.AskAsync("_a.b._tcp.query.consul", "SRV")).Answers);
+            ["_a.b._tcp.query.consul. 0 IN SRV 1 1 1 Alpha.node.dc1.consul."], (await lab.QueryAsync("_a.b._tcp.query.consul", "SRV")).Answers);
     }
 
     [Theory]
@@ -420,7 +420,7 @@ public sealed class ZoneAnswerTests
         byte[] bytes = System.Net.IPAddress.Parse(address).GetAddressBytes();
         string name = bytes.Length == 4
             ? $"{string.Join('.', Enumerable.Reverse(bytes))}.in-addr.arpa" : $"{string.Join('.', Convert.ToHexStringLower(bytes).Reverse())}.ip6.arpa";
-        Assert.Equal([$"{name}. 0 IN PTR {expected}.dc1.consul."], (await lab.AskAsync(name, "PTR")).Answers);
+        Assert.Equal([$"{name}. 0 IN PTR {expected}.dc1.consul."], (await lab.QueryAsync(name, "PTR")).Answers);
     }
 
     [Fact]
@@ -430,7 +430,7 @@ public sealed class ZoneAnswerTests
         byte[] query = DnsMessage.Query("web.service.consul", "A", payload: 1232);
         query[^5] = 1;
 
-        byte[] response = await lab.AnswerAsync(query);
+        byte[] response = await lab.RespondAsync(query);
 
         // The question and an OPT record with extended code 1 and version 0.
         Assert.Equal([.. query[..2], 0x81, 0, .. query[4..^6], 1, 0, 0, 0, 0, 0], response);
@@ -440,7 +440,7 @@ public sealed class ZoneAnswerTests
     public async Task Services_with_hostname_addresses()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { EnableAdditionalNodeMetaTxt = false });
-        await AnswerScript.CheckAsync(lab, HostAnswers);
+        await DnsScript.CheckAsync(lab, HostAnswers);
     }
 
     [Fact]
@@ -451,6 +451,6 @@ public sealed class ZoneAnswerTests
         await lab.RegisterAsync(
             """{"Node":"Alpha","Address":"10.1.0.1","SkipNodeUpdate":true,"Service":{"ID":"consul","Service":"consul","Port":8300}}""",
             """{"Node":"under_score","Address":"10.1.0.8","SkipNodeUpdate":true,"Service":{"ID":"consul","Service":"consul","Port":8300}}""");
-        await AnswerScript.CheckAsync(lab, OtherAnswers);
+        await DnsScript.CheckAsync(lab, OtherAnswers);
     }
 }

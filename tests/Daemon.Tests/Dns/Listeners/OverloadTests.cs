@@ -48,19 +48,19 @@ public sealed class OverloadTests
     public void The_longest_waiting_query_is_evicted()
     {
         var settings = new DnsSettings(new AgentConfig());
-        Search[] searches = [.. Enumerable.Range(0, 4).Select(_ => new Search(default, settings, 0))];
-        var waiting = new WaitingQuestions(2);
-        LinkedListNode<Search> first = waiting.Enter(searches[0]);
-        LinkedListNode<Search> second = waiting.Enter(searches[1]);
+        PendingQuery[] searches = [.. Enumerable.Range(0, 4).Select(_ => new PendingQuery(default, settings, 0))];
+        var waiting = new PendingQueryList(2);
+        LinkedListNode<PendingQuery> first = waiting.Enter(searches[0]);
+        LinkedListNode<PendingQuery> second = waiting.Enter(searches[1]);
         waiting.Enter(searches[2]);
-        Assert.Equal([true, false, false, false], searches.Select(static search => search.Stop.IsCancellationRequested));
+        Assert.Equal([true, false, false, false], searches.Select(static pending => pending.Stop.IsCancellationRequested));
         waiting.Leave(first);
         waiting.Leave(second);
         waiting.Enter(searches[3]);
         Assert.Equal(2, waiting.Count);
         Assert.False(searches[2].Stop.IsCancellationRequested);
         waiting.Clear();
-        Assert.Equal([true, false, true, true], searches.Select(static search => search.Stop.IsCancellationRequested));
+        Assert.Equal([true, false, true, true], searches.Select(static pending => pending.Stop.IsCancellationRequested));
         Assert.Equal(0, waiting.Count);
     }
 }

@@ -18,7 +18,7 @@ public sealed class DnsFuzzTests
         DnsMessage.Query("4.3.2.1.in-addr.arpa", "PTR", payload: 1232, options: Convert.FromHexString("000a0008000102030405060700030000")),
         Replies.Bytes(Replies.Instances(5), DnsMessage.Query("web.service.consul", "SRV"), Replies.Ample),
         Replies.Bytes(
-            new StoredAnswer(ResponseCode.NoError, new AnswerSection(
+            new EncodedResponse(ResponseCode.NoError, new AnswerSection(
                 [new AnswerPart(DnsRecords.Name(null, RecordType.Cname, 3, Replies.Name("a.b"))), new AnswerPart(DnsRecords.Address(Replies.Name("a.b"), 3, [1, 2, 3, 4]))]),
                 AnswerSection.Empty),
             DnsMessage.Query("c.d", "A"),
@@ -36,9 +36,9 @@ public sealed class DnsFuzzTests
         if (status == QueryStatus.Valid)
         {
             Assert.InRange(DnsName.Format(query.Name).Length, 1, 1020);
-            int length = new ReplyWriter(1).Write(StoredAnswer.Empty(ResponseCode.NameError), query, Replies.Ample, target);
+            int length = new ReplyWriter(1).Write(EncodedResponse.Empty(ResponseCode.NameError), query, Replies.Ample, target);
             Assert.Equal(query.Id, DnsMessage.Parse(target.AsSpan(0, length)).Id);
-            Assert.True(ReplyReader.Answers(target.AsSpan(0, length), query));
+            Assert.True(ReplyReader.IsResponseTo(target.AsSpan(0, length), query));
         }
 
         if (ReplyReader.TryReadAddresses(message) is { } records)
@@ -51,18 +51,19 @@ public sealed class DnsFuzzTests
     {
         var random = new Random(seed);
         AnswerSection answers = Section(random, 40, random.Next(2) == 0), authority = Section(random, 4, !answers.IsShuffled);
-        var answer = new StoredAnswer(ResponseCode.NoError, answers, authority);
-        AnswerForm form = Replies.Ample with
+        var response = new EncodedResponse(ResponseCode.NoError, answers, authority);
+        ResponseOptions options = Replies.Ample with
         {
             BytesMax = random.Next(100, 3000),
             AnswersMax = random.Next(0, 45),
             IsCompressed = random.Next(4) > 0,
         };
         byte[] question = DnsMessage.Query("web.consul", "SRV", payload: random.Next(2) == 0 ? null : 4096);
-        byte[] bytes = Replies.Bytes(answer, question, form, new ReplyWriter((ulong)seed));
+        byte[] bytes = Replies.Bytes(response, question, options, new ReplyWriter((ulong)seed));
         DnsMessage reply = DnsMessage.Parse(bytes);
-        Assert.True(bytes.Length <= form.BytesMax || reply.Answers.Length <= 1, $"seed {seed}: {bytes.Length} bytes in {form.BytesMax}");
-        DnsMessage all = Replies.Write(answer, question, Replies.Ample with { IsCompressed = false });
+        Assert.True(
+            bytes.Length <= options.BytesMax || reply.Answers.Length <= 1, $"seed {seed}: {bytes.Length} bytes in {options.BytesMax}");
+        DnsMessage all = Replies.Write(response, question, Replies.Ample with { IsCompressed = false });
         Assert.Subset(all.Additional.ToHashSet(), reply.Additional.ToHashSet());
         if (!answers.IsShuffled) Assert.Equal(all.Answers[..reply.Answers.Length], reply.Answers);
     }, Seeds / 10);
@@ -114,9 +115,9 @@ public sealed class DnsFuzzTests
         {
             test(seed);
         }
-        catch (Exception fault) when (fault is not Xunit.Sdk.XunitException)
+        catch (Exception ex) when (ex is not Xunit.Sdk.XunitException)
         {
-            throw new InvalidOperationException($"seed {seed}", fault);
+            throw new InvalidOperationException($"seed {seed}", ex);
         }
     }
 }

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 internal static class Replies
 {
     /// <summary>Response options with no effective size limit, and with compression and the TC flag enabled.</summary>
-    public static readonly AnswerForm Ample = new(65_000, int.MaxValue, IsRecursive: false, IsCompressed: true, MarksTruncated: true, Now());
+    public static readonly ResponseOptions Ample = new(65_000, int.MaxValue, IsRecursive: false, IsCompressed: true, MarksTruncated: true, Now());
 
     public static uint Now() => (uint)DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
@@ -22,19 +22,19 @@ internal static class Replies
         return part;
     }
 
-    public static StoredAnswer Instances(int count, bool isShuffled = false, int max = int.MaxValue) => new(
+    public static EncodedResponse Instances(int count, bool isShuffled = false, int max = int.MaxValue) => new(
         ResponseCode.NoError,
         new AnswerSection([.. Enumerable.Range(0, count).Select(static i => Instance(i))], max, isShuffled),
         AnswerSection.Empty);
 
-    public static DnsMessage Write(StoredAnswer answer, byte[] question, AnswerForm form, ReplyWriter? writer = null) =>
-        DnsMessage.Parse(Bytes(answer, question, form, writer));
+    public static DnsMessage Write(EncodedResponse response, byte[] question, ResponseOptions options, ReplyWriter? writer = null) =>
+        DnsMessage.Parse(Bytes(response, question, options, writer));
 
-    public static byte[] Bytes(StoredAnswer answer, byte[] question, AnswerForm form, ReplyWriter? writer = null)
+    public static byte[] Bytes(EncodedResponse response, byte[] question, ResponseOptions options, ReplyWriter? writer = null)
     {
         Assert.Equal(QueryStatus.Valid, DnsQuery.TryRead(question, out DnsQuery query));
         byte[] target = new byte[65_536];
-        int length = (writer ?? new ReplyWriter(1)).Write(answer, query, form, target);
+        int length = (writer ?? new ReplyWriter(1)).Write(response, query, options, target);
         Assert.True(length > 0);
         Assert.False(target.AsSpan(length).ContainsAnyExcept((byte)0));
         return target[..length];

@@ -27,7 +27,7 @@ public sealed class ReplyWriterTests
     [Fact]
     public void Names_are_written_out_without_compression()
     {
-        AnswerForm plain = Replies.Ample with { IsCompressed = false };
+        ResponseOptions plain = Replies.Ample with { IsCompressed = false };
         byte[] bytes = Replies.Bytes(Replies.Instances(2), s_question, plain);
         Assert.Equal(Replies.Write(Replies.Instances(2), s_question, Replies.Ample).Text, DnsMessage.Parse(bytes).Text);
         Assert.DoesNotContain(bytes, static letter => letter >= 0xc0);
@@ -36,18 +36,18 @@ public sealed class ReplyWriterTests
     [Fact]
     public void Flags_follow_the_question_and_the_agent()
     {
-        var refused = new StoredAnswer(ResponseCode.Refused, AnswerSection.Empty, AnswerSection.Empty)
+        var rejected = new EncodedResponse(ResponseCode.Refused, AnswerSection.Empty, AnswerSection.Empty)
         {
             IsAuthoritative = false,
             HasEdns = false,
         };
-        AnswerForm recursive = Replies.Ample with { IsRecursive = true };
+        ResponseOptions recursive = Replies.Ample with { IsRecursive = true };
         byte[] plain = DnsMessage.Query("x", "A", flags: 0x0010, payload: 4096), notify = DnsMessage.Query("x", "A", flags: 0x2110);
-        Assert.Equal("REFUSED qr cd\n? x. IN A\n", Replies.Write(refused, plain, Replies.Ample).Text);
+        Assert.Equal("REFUSED qr cd\n? x. IN A\n", Replies.Write(rejected, plain, Replies.Ample).Text);
         Assert.Equal(
             "NXDOMAIN qr aa ra cd\n? x. IN A\n+ . OPT 4096 0 \n",
-            Replies.Write(StoredAnswer.Empty(ResponseCode.NameError), plain, recursive).Text);
-        Assert.Equal("NOERROR qr aa ra\n? x. IN A\n", Replies.Write(StoredAnswer.Empty(ResponseCode.NoError), notify, recursive).Text);
+            Replies.Write(EncodedResponse.Empty(ResponseCode.NameError), plain, recursive).Text);
+        Assert.Equal("NOERROR qr aa ra\n? x. IN A\n", Replies.Write(EncodedResponse.Empty(ResponseCode.NoError), notify, recursive).Text);
     }
 
     [Fact]
@@ -55,10 +55,10 @@ public sealed class ReplyWriterTests
     {
         ResourceRecord soa = DnsRecords.Authority(
             Replies.Name("consul"), Replies.Name("ns.consul"), Replies.Name("hostmaster.consul"), (3600, 600, 86400, 7));
-        var answer = new StoredAnswer(ResponseCode.NameError, AnswerSection.Empty, new AnswerSection([new AnswerPart(soa)]));
+        var response = new EncodedResponse(ResponseCode.NameError, AnswerSection.Empty, new AnswerSection([new AnswerPart(soa)]));
         Assert.Equal(
             "NXDOMAIN qr aa rd\n? Web.service.CONSUL. IN SRV\n@ consul. 7 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 7\n",
-            Replies.Write(answer, s_question, Replies.Ample).Text);
+            Replies.Write(response, s_question, Replies.Ample).Text);
     }
 
     /// <summary>A truncated response keeps the address records of its instances and drops their TXT records.</summary>
@@ -73,12 +73,12 @@ public sealed class ReplyWriterTests
     [InlineData(9, 50, int.MaxValue, 1, 0, "qr aa tc rd")]
     public void Records_that_do_not_fit_are_dropped(int parts, int bytesMax, int answersMax, int answers, int additional, string flags)
     {
-        AnswerForm form = Replies.Ample with { BytesMax = bytesMax, AnswersMax = answersMax };
-        byte[] bytes = Replies.Bytes(Replies.Instances(parts, isShuffled: true), s_question, form);
+        ResponseOptions options = Replies.Ample with { BytesMax = bytesMax, AnswersMax = answersMax };
+        byte[] bytes = Replies.Bytes(Replies.Instances(parts, isShuffled: true), s_question, options);
         DnsMessage reply = DnsMessage.Parse(bytes);
         Assert.Equal((answers, additional, flags), (reply.Answers.Length, reply.Additional.Length, reply.Flags));
         Assert.True(bytes.Length <= bytesMax || answers == 1);
-        Assert.DoesNotContain("tc", Replies.Write(Replies.Instances(parts), s_question, form with { MarksTruncated = false }).Flags);
+        Assert.DoesNotContain("tc", Replies.Write(Replies.Instances(parts), s_question, options with { MarksTruncated = false }).Flags);
     }
 
     [Fact]
@@ -97,17 +97,17 @@ public sealed class ReplyWriterTests
     {
         const int Rounds = 8000, Parts = 8;
         var writer = new ReplyWriter(7);
-        StoredAnswer answer = Replies.Instances(Parts, isShuffled: true, max: 3), other = Replies.Instances(5, isShuffled: true);
-        var places = new int[3, Parts];
+        EncodedResponse response = Replies.Instances(Parts, isShuffled: true, max: 3), other = Replies.Instances(5, isShuffled: true);
+        var positions = new int[3, Parts];
         for (int round = 0; round < Rounds; round++)
         {
             if (round % 3 == 0) Replies.Bytes(other, s_question, Replies.Ample, writer);
-            string[] answers = Replies.Write(answer, s_question, Replies.Ample, writer).Answers;
+            string[] answers = Replies.Write(response, s_question, Replies.Ample, writer).Answers;
             Assert.Equal(3, answers.Distinct().Count());
-            for (int place = 0; place < answers.Length; place++) places[place, answers[place].Split(' ')[6][3] - '0']++;
+            for (int index = 0; index < answers.Length; index++) positions[index, answers[index].Split(' ')[6][3] - '0']++;
         }
 
-        foreach (int count in places) Assert.InRange(count, Rounds / Parts * 0.8, Rounds / Parts * 1.2);
+        foreach (int count in positions) Assert.InRange(count, Rounds / Parts * 0.8, Rounds / Parts * 1.2);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class ReplyWriterTests
     [Fact]
     public void A_reply_allocates_nothing()
     {
-        StoredAnswer answer = Replies.Instances(100, isShuffled: true);
+        EncodedResponse response = Replies.Instances(100, isShuffled: true);
         var writer = new ReplyWriter(1);
         byte[] target = new byte[65_536], question = DnsMessage.Query("web.service.consul", "SRV", payload: 1232);
         Allocations.AssertNone(() =>
@@ -135,7 +135,7 @@ public sealed class ReplyWriterTests
             for (int i = 0; i < 100; i++)
             {
                 DnsQuery.TryRead(question, out DnsQuery query);
-                writer.Write(answer, query, Replies.Ample with { BytesMax = query.Edns.PayloadSize }, target);
+                writer.Write(response, query, Replies.Ample with { BytesMax = query.Edns.PayloadSize }, target);
             }
         });
     }

@@ -19,8 +19,8 @@ public sealed class DirectSessionTests
             $"GET /echo?1{End}\r\nPUT /echo?2{End}Content-Length: 4\r\n\r\nbodyGET /echo?3{End}\r\n"
             + $"PUT /echo?4{End}Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\nGET /echo?5{End}Connection: close\r\n\r\n"));
 
-        string answers = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client));
-        Assert.Equal(["?1 ", "?2 body", "?3 ", "?4 abc", "?5 "], Bodies(answers));
+        string responses = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client));
+        Assert.Equal(["?1 ", "?2 body", "?3 ", "?4 abc", "?5 "], Bodies(responses));
     }
 
     [Fact]
@@ -37,21 +37,21 @@ public sealed class DirectSessionTests
             for (int sent = 0; sent < request.Length; sent += part)
                 await client.SendAsync(Encoding.ASCII.GetBytes(request[sent..Math.Min(request.Length, sent + part)]));
 
-            string answers = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client));
-            Assert.Equal(["? " + body, "?last "], Bodies(answers));
+            string responses = Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client));
+            Assert.Equal(["? " + body, "?last "], Bodies(responses));
         }
     }
 
     [Fact]
     public async Task Blocked_handler_is_notified_of_client_disconnect()
     {
-        var gone = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var aborted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var waits = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/wait", "GET", async exchange =>
         {
-            using CancellationTokenRegistration registration = exchange.Aborted.Register(gone.SetResult);
+            using CancellationTokenRegistration registration = exchange.Aborted.Register(aborted.SetResult);
             waits.SetResult();
-            await gone.Task;
+            await aborted.Task;
         }));
         using (Socket client = await server.ConnectAsync())
         {
@@ -59,7 +59,7 @@ public sealed class DirectSessionTests
             await waits.Task.WaitAsync(TimeSpan.FromSeconds(20));
         }
 
-        await gone.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await aborted.Task.WaitAsync(TimeSpan.FromSeconds(20));
     }
 
     [Fact]
@@ -74,9 +74,9 @@ public sealed class DirectSessionTests
         using Socket client = await server.ConnectAsync();
         await client.SendAsync("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
         change.SetResult();
-        byte[] answer = new byte[2000];
-        int received = await client.ReceiveAsync(answer);
-        Assert.EndsWith("changed", Encoding.ASCII.GetString(answer, 0, received), StringComparison.Ordinal);
+        byte[] response = new byte[2000];
+        int received = await client.ReceiveAsync(response);
+        Assert.EndsWith("changed", Encoding.ASCII.GetString(response, 0, received), StringComparison.Ordinal);
 
         await client.SendAsync("GET /echo?next HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"u8.ToArray());
 
@@ -93,11 +93,11 @@ public sealed class DirectSessionTests
             exchange.Text(StatusCodes.Status200OK, exchange.RequestHeaders is RequestHead ? "direct" : "handed over");
         }));
         using Socket client = await server.ConnectAsync();
-        byte[] answer = new byte[2000];
+        byte[] response = new byte[2000];
         for (int round = 0; round < 50; round++)
         {
             await client.SendAsync(Encoding.ASCII.GetBytes($"GET /wait HTTP/1.1\r\nHost: a\r\nX: {new string('x', round * 37 % 700)}\r\n\r\n"));
-            Assert.EndsWith("direct", Encoding.ASCII.GetString(answer, 0, await client.ReceiveAsync(answer)), StringComparison.Ordinal);
+            Assert.EndsWith("direct", Encoding.ASCII.GetString(response, 0, await client.ReceiveAsync(response)), StringComparison.Ordinal);
         }
     }
 
@@ -113,12 +113,12 @@ public sealed class DirectSessionTests
             return default;
         }));
         using Socket client = await server.ConnectAsync();
-        byte[] answer = new byte[2000];
+        byte[] response = new byte[2000];
         for (int length = 0; length < 700; length++)
         {
             await client.SendAsync(Encoding.ASCII.GetBytes($"GET /refuse HTTP/1.1\r\nHost: a\r\nX: {new string('x', length * 37 % 700)}\r\n\r\n"));
-            int received = await client.ReceiveAsync(answer);
-            Assert.StartsWith("HTTP/1.1 500", Encoding.ASCII.GetString(answer, 0, received), StringComparison.Ordinal);
+            int received = await client.ReceiveAsync(response);
+            Assert.StartsWith("HTTP/1.1 500", Encoding.ASCII.GetString(response, 0, received), StringComparison.Ordinal);
         }
     }
 
@@ -139,7 +139,7 @@ public sealed class DirectSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Stopping_server_waits_for_an_in_flight_request_until_the_timeout(bool isPatient)
+    public async Task Stopping_server_waits_for_an_in_flight_request_until_the_timeout(bool hasLongTimeout)
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var change = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -153,10 +153,10 @@ public sealed class DirectSessionTests
         await client.SendAsync("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
         await begun.Task.WaitAsync(TimeSpan.FromSeconds(20));
 
-        Task stopped = server.Server.StopAsync(new CancellationToken(canceled: !isPatient));
-        if (isPatient) change.SetResult();
+        Task stopped = server.Server.StopAsync(new CancellationToken(canceled: !hasLongTimeout));
+        if (hasLongTimeout) change.SetResult();
 
-        Assert.Equal(isPatient ? ["changed"] : [], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
+        Assert.Equal(hasLongTimeout ? ["changed"] : [], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
         await stopped.WaitAsync(TimeSpan.FromSeconds(20));
     }
 
@@ -171,6 +171,6 @@ public sealed class DirectSessionTests
         });
     });
 
-    private static IEnumerable<string> Bodies(string answers) => answers.Split("HTTP/1.1 200 OK\r\n").Skip(1)
-        .Select(static answer => answer[(answer.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4)..]);
+    private static IEnumerable<string> Bodies(string responses) => responses.Split("HTTP/1.1 200 OK\r\n").Skip(1)
+        .Select(static response => response[(response.IndexOf("\r\n\r\n", StringComparison.Ordinal) + 4)..]);
 }

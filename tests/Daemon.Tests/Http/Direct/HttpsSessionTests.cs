@@ -21,7 +21,7 @@ public sealed class HttpsSessionTests : IDisposable
     private const string Http11 = " HTTP/1.1\r\nHost: a\r\n";
     private const string Close = "Connection: close\r\n\r\n";
 
-    private readonly TestAuthority _authority = new();
+    private readonly TestCa _ca = new();
     private readonly TlsFiles _files;
     private readonly Channel<TaskCompletionSource<string>> _waits = Channel.CreateUnbounded<TaskCompletionSource<string>>();
     private readonly byte[] _large = RandomNumberGenerator.GetBytes(8_000_000);
@@ -29,14 +29,14 @@ public sealed class HttpsSessionTests : IDisposable
 
     public HttpsSessionTests()
     {
-        using X509Certificate2 certificate = _authority.Server();
-        _files = TlsFiles.With(_authority, certificate);
+        using X509Certificate2 certificate = _ca.Server();
+        _files = TlsFiles.With(_ca, certificate);
     }
 
     public void Dispose()
     {
         _files.Dispose();
-        _authority.Dispose();
+        _ca.Dispose();
     }
 
     [Fact]
@@ -145,14 +145,14 @@ public sealed class HttpsSessionTests : IDisposable
     {
         TlsContext tls = _files.Load();
         await using HttpTestServer server = await StartAsync(tls);
-        using X509Certificate2 certificate = _authority.Client();
+        using X509Certificate2 certificate = _ca.Client();
         Assert.True(await IsServedAsync(server));
 
         Assert.True(tls.TryReload(tls.Settings with { VerifyIncomingHttps = true }, out _));
         Assert.False(await IsServedAsync(server));
         Assert.True(await IsServedAsync(server, certificate));
 
-        using var other = new TestAuthority("Other CA");
+        using var other = new TestCa("Other CA");
         Assert.True(tls.TryReload(tls.Settings with { CaFile = _files.Write("other.pem", other.Pem) }, out _));
         Assert.False(await IsServedAsync(server, certificate));
         Assert.Equal(2, _echoes);
@@ -280,7 +280,7 @@ public sealed class HttpsSessionTests : IDisposable
         await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = "localhost",
-            CertificateChainPolicy = ChainPolicies.Of([_authority.Certificate]),
+            CertificateChainPolicy = ChainPolicies.Create([_ca.Certificate]),
             ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
         });
         return stream;

@@ -32,12 +32,12 @@ public sealed class ParkedQueryTests
         for (int i = 0; i < 200; i++) watches.Add((await SendAsync(server, Get($"key-{i}?index=1", Close)), await NextCallAsync()));
         Assert.InRange(_runs.Distinct().Count(), 1, watches.Count / 2);
 
-        foreach ((_, Call call) in watches) call.Answer();
+        foreach ((_, Call call) in watches) call.Respond();
 
         for (int i = 0; i < watches.Count; i++)
         {
             using Socket client = watches[i].Client;
-            Assert.Contains($"\"Key\":\"key-{i}\"", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(client)).Body, StringComparison.Ordinal);
+            Assert.Contains($"\"Key\":\"key-{i}\"", RawResponse.Parse(await HttpTestServer.ReadToEndAsync(client)).Body, StringComparison.Ordinal);
         }
 
         Assert.Equal(0, _calls.Reader.Count);
@@ -63,7 +63,7 @@ public sealed class ParkedQueryTests
         {
             using Socket client = watches[i].Client;
             watches[i].Wait.SetResult($"result {i}");
-            Assert.Equal($"result {i}", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(client)).Body);
+            Assert.Equal($"result {i}", RawResponse.Parse(await HttpTestServer.ReadToEndAsync(client)).Body);
         }
 
         Assert.Equal(0, waits.Reader.Count);
@@ -86,11 +86,11 @@ public sealed class ParkedQueryTests
     {
         await using HttpTestServer server = await StartAsync();
 
-        Task<RawAnswer> bothWays = server.GetRawAsync("/v1/kv/" + target);
-        for (int way = 0; way < 2; way++) (await NextCallAsync()).Answer(error);
+        Task<RawResponse> bothWays = server.GetRawAsync("/v1/kv/" + target);
+        for (int way = 0; way < 2; way++) (await NextCallAsync()).Respond(error);
 
-        RawAnswer answer = await bothWays;
-        Assert.Equal(error ?? "7", error is null ? answer.Header("X-Consul-Index") : answer.Body);
+        RawResponse response = await bothWays;
+        Assert.Equal(error ?? "7", error is null ? response.Header("X-Consul-Index") : response.Body);
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class ParkedQueryTests
         using Socket client = await SendAsync(server, Get("before?raw") + Get("watch?raw&index=1") + Get("behind?raw", Close));
         Assert.Equal("before", (await ReceiveAsync(client)).Body);
 
-        (await NextCallAsync()).Answer();
+        (await NextCallAsync()).Respond();
 
         Assert.Matches("(?s)^HTTP/1.1 200.*\r\n\r\nwatchHTTP/1.1 200.*\r\n\r\nbehind$", Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client)));
     }
@@ -172,7 +172,7 @@ public sealed class ParkedQueryTests
         client.Dispose();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(s_deadline, call.Request.Cancellation));
-        call.Answer(RpcErrors.Canceled);
+        call.Respond(RpcErrors.Canceled);
     }
 
     [Fact]
@@ -198,10 +198,10 @@ public sealed class ParkedQueryTests
         return client;
     }
 
-    private static async Task<RawAnswer> ReceiveAsync(Socket client)
+    private static async Task<RawResponse> ReceiveAsync(Socket client)
     {
         byte[] bytes = new byte[2000];
-        return RawAnswer.Parse(bytes[..await client.ReceiveAsync(bytes).WaitAsync(s_deadline)]);
+        return RawResponse.Parse(bytes[..await client.ReceiveAsync(bytes).WaitAsync(s_deadline)]);
     }
 
     /// <summary>
@@ -245,7 +245,7 @@ public sealed class ParkedQueryTests
     private ValueTask<RpcResult<DirEntry?>> ReadAsync(KeyRequest request)
     {
         var call = new Call(request, new Completion());
-        if (request.MinQueryIndex == 0) call.Answer();
+        if (request.MinQueryIndex == 0) call.Respond();
         else _calls.Writer.TryWrite(call);
         return new ValueTask<RpcResult<DirEntry?>>(call.Result, 0);
     }
@@ -281,7 +281,7 @@ public sealed class ParkedQueryTests
     private sealed record Call(KeyRequest Request, Completion Result)
     {
         /// <summary>Completes the RPC, using the request's current key as the value.</summary>
-        public void Answer(string? error = null) => Result.SetResult(error is null
+        public void Respond(string? error = null) => Result.SetResult(error is null
             ? RpcResult<DirEntry?>.Ok(
                 new DirEntry { Key = Request.Key.ToArray(), Value = Request.Key.ToArray(), ModifyIndex = 7 }, new QueryMeta(7, TimeSpan.Zero, true))
             : RpcResult<DirEntry?>.Fail(error));

@@ -61,14 +61,14 @@ public sealed class ResponseBatchTests : IDisposable
             ResponseBatch.SendAsync(open).OnCompleted(static () => { });
         }
 
-        Assert.Equal((true, 0L, true), (closed.IsGone, open.UnflushedBytes, isNextAtOnce));
+        Assert.Equal((true, 0L, true), (closed.IsAborted, open.UnflushedBytes, isNextAtOnce));
     });
 
-    private ResponseWriter Written(byte[] answer)
+    private ResponseWriter Written(byte[] response)
     {
         _pairs.Add(SocketPair.Open());
         var output = new ResponseWriter(_pairs[^1].Server);
-        output.Write(answer);
+        output.Write(response);
         return output;
     }
 }

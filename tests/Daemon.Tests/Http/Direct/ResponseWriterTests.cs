@@ -41,8 +41,8 @@ public sealed class ResponseWriterTests
     [InlineData(0, 1000, 1_000_000, true)]
     [InlineData(0, 2_000_000, 4096, false)]
     [InlineData(100, 1000, 1_000_000, false)]
-    public Task A_reused_response_arrives_complete_and_in_order(int gathered, int answer, int socketBytes, bool leavesWhole) =>
-        ArrivesAsync(gathered, answer, socketBytes, (writer, bytes) =>
+    public Task A_reused_response_arrives_complete_and_in_order(int gathered, int response, int socketBytes, bool leavesWhole) =>
+        ArrivesAsync(gathered, response, socketBytes, (writer, bytes) =>
         {
             writer.Repeat(bytes.Span);
             Assert.Equal(leavesWhole, writer.UnflushedBytes == 0);
@@ -76,6 +76,6 @@ public sealed class ResponseWriterTests
         byte[] received = new byte[all.Length];
         await Task.WhenAll(writer.FlushAsync(cancellation).AsTask(), pair.Client.ReadExactlyAsync(received, cancellation).AsTask());
         Assert.Equal(all, received);
-        Assert.False(writer.IsGone);
+        Assert.False(writer.IsAborted);
     }
 }

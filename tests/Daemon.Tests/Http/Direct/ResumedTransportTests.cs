@@ -39,9 +39,9 @@ public sealed class ResumedTransportTests
         long consumed = random.NextInt64(result.Buffer.Length + 1);
         bool isLast = result.IsCompleted && consumed == result.Buffer.Length;
         seen.AddRange(result.Buffer.Slice(0, consumed).ToArray());
-        bool looksAtAll = random.Next(2) == 0;
+        bool checksAll = random.Next(2) == 0;
         SequencePosition end = result.Buffer.GetPosition(consumed);
-        reader.AdvanceTo(end, looksAtAll ? result.Buffer.End : end);
+        reader.AdvanceTo(end, checksAll ? result.Buffer.End : end);
         return !isLast;
     }
 

@@ -274,7 +274,7 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     public async Task Invalid_request_gets_a_400(string query, string header, string reason)
     {
         await StartAsync();
-        RawAnswer response = await _server!.GetRawAsync("/events" + query, header);
+        RawResponse response = await _server!.GetRawAsync("/events" + query, header);
         Assert.Equal(400, response.Status);
         Assert.Contains(reason, response.Body, StringComparison.Ordinal);
     }
@@ -300,9 +300,9 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
     private async Task StartAsync(string transport = "http")
     {
         bool isEncrypted = transport is "https" or "h2";
-        using var authority = new TestAuthority();
-        using X509Certificate2 certificate = authority.Server();
-        using TlsFiles files = TlsFiles.With(authority, certificate);
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using TlsFiles files = TlsFiles.With(ca, certificate);
         var options = new HttpOptions
         {
             Listeners = [new HttpListenAddress { EndPoint = new IPEndPoint(IPAddress.Loopback, 0), IsEncrypted = isEncrypted }],
@@ -310,7 +310,7 @@ public sealed class EventStreamTests : IAsyncLifetime, IDisposable
         };
         _server = await HttpTestServer.StartAsync(routes => routes.Add("/events", "GET", HandleAsync), options, tls: files.Load());
         var handler = new SocketsHttpHandler { MaxResponseDrainSize = 0, ResponseDrainTimeout = TimeSpan.Zero };
-        handler.SslOptions.CertificateChainPolicy = ChainPolicies.Of([X509Certificate2.CreateFromPem(authority.Pem)]);
+        handler.SslOptions.CertificateChainPolicy = ChainPolicies.Create([X509Certificate2.CreateFromPem(ca.Pem)]);
         _http = new HttpClient(handler)
         {
             BaseAddress = new Uri($"{(isEncrypted ? "https" : "http")}://{_server.EndPoint}"),

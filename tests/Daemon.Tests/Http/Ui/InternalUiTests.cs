@@ -83,9 +83,9 @@ public sealed class InternalUiTests : IAsyncLifetime
                     """),
             };
             Assert.Equal(200, (await _server.PutAsync("/v1/" + path, body)).Status);
-            string asked = "/v1/internal/ui/services?" + Any("summary", "stale") + Any("", "", "", "&filter=Service.Port==80");
-            JsonElement anew = (await _server.GetAsync(asked + "&pretty")).Json, kept = (await _server.GetAsync(asked)).Json;
-            Assert.True(JsonElement.DeepEquals(anew, kept), $"step {step}: {anew}\n{kept}");
+            string requested = "/v1/internal/ui/services?" + Any("summary", "stale") + Any("", "", "", "&filter=Service.Port==80");
+            JsonElement recreated = (await _server.GetAsync(requested + "&pretty")).Json, cached = (await _server.GetAsync(requested)).Json;
+            Assert.True(JsonElement.DeepEquals(recreated, cached), $"step {step}: {recreated}\n{cached}");
         }
     }
 
@@ -105,17 +105,17 @@ public sealed class InternalUiTests : IAsyncLifetime
     {
         JsonElement nodes = (await _server.GetAsync("/v1/internal/ui/nodes")).Json;
         Assert.Equal(nodes[1].GetRawText(), (await _server.GetAsync("/v1/internal/ui/node/a1")).Body);
-        Assert.Equal((404, ""), Of(await _server.GetAsync("/v1/internal/ui/node/none")));
-        Assert.Equal((400, "Missing node name"), Of(await _server.GetAsync("/v1/internal/ui/node/")));
+        Assert.Equal((404, ""), Create(await _server.GetAsync("/v1/internal/ui/node/none")));
+        Assert.Equal((400, "Missing node name"), Create(await _server.GetAsync("/v1/internal/ui/node/")));
     }
 
     [Theory]
     [InlineData("history")]
     [InlineData("outages")]
     public async Task History_requires_the_ui_to_be_enabled(string endpoint) =>
-        Assert.Equal((404, "The web UI is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/" + endpoint)));
+        Assert.Equal((404, "The web UI is not enabled"), Create(await _server.GetAsync("/v1/internal/ui/" + endpoint)));
 
-    private static (int Status, string Body) Of(Reply reply) => (reply.Status, reply.Body);
+    private static (int Status, string Body) Create(Reply reply) => (reply.Status, reply.Body);
 
-    private async Task Register(string body) => Assert.Equal((200, "true"), Of(await _server.PutAsync("/v1/catalog/register", body)));
+    private async Task Register(string body) => Assert.Equal((200, "true"), Create(await _server.PutAsync("/v1/catalog/register", body)));
 }

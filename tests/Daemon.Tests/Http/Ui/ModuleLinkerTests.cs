@@ -53,14 +53,14 @@ public sealed partial class ModuleLinkerTests
             .EnumerateFiles(Path.Combine(Checkout.Root(), "src", "Daemon", "Ui"), "*.js", SearchOption.AllDirectories)
             .ToDictionary(static path => path, File.ReadAllText);
         Assert.All(modules.Values.SelectMany(static text => text.Split('\n')), static line => Assert.Equal(0, line.Count('`') % 2));
-        while (modules.Keys.Where(path => !ImportsOf(path).Any(modules.ContainsKey)).ToArray() is [_, ..] leaves)
+        while (modules.Keys.Where(path => !GetImports(path).Any(modules.ContainsKey)).ToArray() is [_, ..] leaves)
         {
             foreach (string leaf in leaves) modules.Remove(leaf);
         }
 
         Assert.Empty(modules.Keys);
 
-        IEnumerable<string> ImportsOf(string path) =>
+        IEnumerable<string> GetImports(string path) =>
             Import().Matches(modules[path]).Select(match => Path.GetFullPath(match.Groups[1].Value, Path.GetDirectoryName(path)!));
     }
 

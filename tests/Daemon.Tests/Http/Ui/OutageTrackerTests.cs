@@ -84,7 +84,7 @@ public sealed class OutageTrackerTests : IAsyncLifetime
     [InlineData("""node_prefix "" { policy = "read" } service "db" { policy = "read" }""", 0, 0)]
     public void Report_is_filtered_by_acls(string rules, int services, int checks)
     {
-        OutageReport report = _tracker.Report(Rights.Of(rules), "web", "a");
+        OutageReport report = _tracker.Report(TestAuthorizers.Create(rules), "web", "a");
         Assert.Equal((services, checks), (report.Services.Count, report.Checks.Count));
     }
 

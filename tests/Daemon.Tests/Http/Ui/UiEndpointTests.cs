@@ -23,9 +23,9 @@ public sealed partial class UiEndpointTests
     public async Task Index_is_served_for_every_path_with_the_right_base_href(string target, string root)
     {
         await using HttpTestServer server = await StartAsync();
-        RawAnswer answer = await server.GetRawAsync(target);
-        Assert.Equal((200, "text/html; charset=utf-8", "no-cache"), (answer.Status, answer.Header("Content-Type"), answer.Header("Cache-Control")));
-        Assert.Contains($"<base href=\"{root}\">", answer.Body, StringComparison.Ordinal);
+        RawResponse response = await server.GetRawAsync(target);
+        Assert.Equal((200, "text/html; charset=utf-8", "no-cache"), (response.Status, response.Header("Content-Type"), response.Header("Cache-Control")));
+        Assert.Contains($"<base href=\"{root}\">", response.Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -38,9 +38,9 @@ public sealed partial class UiEndpointTests
         Assert.Equal(all.All.Keys.Select(name => $"~{all.Version}/{name}").Order(), files.Order());
         foreach (string file in files)
         {
-            RawAnswer answer = await server.GetRawAsync("/ui/" + file);
-            Assert.Equal((200, "public, max-age=31536000, immutable"), (answer.Status, answer.Header("Cache-Control")));
-            Assert.Equal(304, (await server.GetRawAsync("/ui/" + file, $"If-None-Match: {answer.Header("ETag")}")).Status);
+            RawResponse response = await server.GetRawAsync("/ui/" + file);
+            Assert.Equal((200, "public, max-age=31536000, immutable"), (response.Status, response.Header("Cache-Control")));
+            Assert.Equal(304, (await server.GetRawAsync("/ui/" + file, $"If-None-Match: {response.Header("ETag")}")).Status);
         }
     }
 
@@ -57,7 +57,7 @@ public sealed partial class UiEndpointTests
     public async Task Matching_etag_returns_304()
     {
         await using HttpTestServer server = await StartAsync();
-        RawAnswer first = await server.GetRawAsync("/ui/dc1/nodes");
+        RawResponse first = await server.GetRawAsync("/ui/dc1/nodes");
         Assert.Equal(304, (await server.GetRawAsync("/ui/dc1/nodes", $"If-None-Match: \"x\", {first.Header("ETag")}")).Status);
         Assert.Equal(200, (await server.GetRawAsync("/ui/", $"If-None-Match: {first.Header("ETag")}")).Status);
     }
@@ -66,9 +66,9 @@ public sealed partial class UiEndpointTests
     public async Task Security_headers_block_cross_origin_content()
     {
         await using HttpTestServer server = await StartAsync();
-        RawAnswer answer = await server.GetRawAsync("/ui/");
-        Assert.StartsWith("default-src 'none'; script-src 'self';", answer.Header("Content-Security-Policy"), StringComparison.Ordinal);
-        Assert.Equal(("nosniff", "no-referrer", "DENY"), (answer.Header("X-Content-Type-Options"), answer.Header("Referrer-Policy"), answer.Header("X-Frame-Options")));
+        RawResponse response = await server.GetRawAsync("/ui/");
+        Assert.StartsWith("default-src 'none'; script-src 'self';", response.Header("Content-Security-Policy"), StringComparison.Ordinal);
+        Assert.Equal(("nosniff", "no-referrer", "DENY"), (response.Header("X-Content-Type-Options"), response.Header("Referrer-Policy"), response.Header("X-Frame-Options")));
         await using HttpTestServer own = await StartAsync(s_options with { Http = new() { ResponseHeaders = [new("Content-Security-Policy", "default-src 'self'")] } });
         Assert.Equal("default-src 'self'", (await own.GetRawAsync("/ui/")).Header("Content-Security-Policy"));
     }
@@ -77,8 +77,8 @@ public sealed partial class UiEndpointTests
     public async Task Head_has_no_body()
     {
         await using HttpTestServer server = await StartAsync();
-        RawAnswer answer = await server.SendRawAsync("HEAD", $"/ui/~{UiFiles.Load().Version}/app.js");
-        Assert.Equal((200, ""), (answer.Status, answer.Body));
+        RawResponse response = await server.SendRawAsync("HEAD", $"/ui/~{UiFiles.Load().Version}/app.js");
+        Assert.Equal((200, ""), (response.Status, response.Body));
         Assert.Equal(405, (await server.SendRawAsync("POST", "/ui/")).Status);
     }
 
@@ -93,7 +93,7 @@ public sealed partial class UiEndpointTests
         string settings = System.Net.WebUtility.HtmlDecode(Settings().Match(page).Groups[1].Value);
         Assert.Equal(interfaceRoot, JsonDocument.Parse(settings).RootElement.GetProperty("api").GetString());
         // Keys may contain empty segments, which are preserved in their URL.
-        RawAnswer odd = await server.GetRawAsync(root + "dc1/kv/a//b/%2E/edit");
+        RawResponse odd = await server.GetRawAsync(root + "dc1/kv/a//b/%2E/edit");
         Assert.Equal((200, true), (odd.Status, odd.Body.Contains("<base href=\"../../../../../../\">", StringComparison.Ordinal)));
     }
 
@@ -115,9 +115,9 @@ public sealed partial class UiEndpointTests
             await File.WriteAllTextAsync(Path.Combine(site, "a b.css"), "p {}");
             await File.WriteAllTextAsync(Path.Combine(folder, "secret"), "no");
             await using HttpTestServer server = await StartAsync(s_options, new UiConfig { Dir = site });
-            RawAnswer page = await server.GetRawAsync("/ui/dc1/services");
+            RawResponse page = await server.GetRawAsync("/ui/dc1/services");
             Assert.Equal((200, "<p>mine", null), (page.Status, page.Body, page.Header("Content-Security-Policy")));
-            RawAnswer style = await server.GetRawAsync("/ui/a%20b.css");
+            RawResponse style = await server.GetRawAsync("/ui/a%20b.css");
             Assert.Equal(("text/css; charset=utf-8", "p {}"), (style.Header("Content-Type"), style.Body));
             foreach (string way in new[] { "../secret", "%2e%2e/secret", "..%2fsecret", "//" + folder + "/secret", "%00", "~x/../secret" })
                 Assert.DoesNotContain("no", (await server.GetRawAsync("/ui/" + way)).Body, StringComparison.Ordinal);
@@ -146,7 +146,7 @@ public sealed partial class UiEndpointTests
     {
         await using HttpTestServer server = await StartAsync();
         Assert.Equal((200, "# http://www.robotstxt.org\nUser-agent: *\nDisallow: /"), await StatusAsync(server, "/robots.txt"));
-        RawAnswer root = await server.GetRawAsync("/");
+        RawResponse root = await server.GetRawAsync("/");
         Assert.Equal((301, "/ui/"), (root.Status, root.Header("Location")));
         Assert.Equal("/ui/", (await server.GetRawAsync("/ui")).Header("Location"));
     }
@@ -160,8 +160,8 @@ public sealed partial class UiEndpointTests
 
     private static async Task<(int Status, string Body)> StatusAsync(HttpTestServer server, string target)
     {
-        RawAnswer answer = await server.GetRawAsync(target);
-        return (answer.Status, answer.Body);
+        RawResponse response = await server.GetRawAsync(target);
+        return (response.Status, response.Body);
     }
 
     [GeneratedRegex("(?:href|src)=\"(~[^\"]+)\"")]

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Gossip.Membership;
 using Microsoft.Extensions.Logging.Abstractions;
-using static Consul.Fast.Daemon.Tests.Leader.AutopilotBed;
+using static Consul.Fast.Daemon.Tests.Leader.AutopilotFixture;
 
 namespace Consul.Fast.Daemon.Tests.Server.Admission;
 
@@ -17,7 +17,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
 {
     private const string Foreign = "because it has Raft state of another cluster";
 
-    private readonly AutopilotBed _fixture = new();
+    private readonly AutopilotFixture _fixture = new();
     private readonly ClusterIdentity _cluster = new(null, NullLogger.Instance);
     private readonly MemberHistory _history = new(null, isLogEmpty: true, NullLogger.Instance);
     private readonly ServerFence _fence;
@@ -53,10 +53,10 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     {
         _fixture.AddVoters(2, 3);
         Assert.Null(await AdmitAsync(3));
-        await _fixture.Membership.RemoveServerAsync(IdOf(2));
+        await _fixture.Membership.RemoveServerAsync(GetId(2));
         _stats = new RaftStats("never", 500, 2);
         Assert.Null(await AdmitAsync(2));
-        _leader = AddressOf(9);
+        _leader = GetAddress(9);
         Assert.Contains(Foreign, await AdmitAsync(2), StringComparison.Ordinal);
         // Only a single-server cluster fences itself.
         Assert.Null(_fence.Reason);
@@ -76,7 +76,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     [Fact]
     public async Task Lone_server_is_fenced_while_an_established_cluster_is_in_its_pool()
     {
-        (_stats, _leader) = (new RaftStats("0", 500, 2), AddressOf(2));
+        (_stats, _leader) = (new RaftStats("0", 500, 2), GetAddress(2));
         Assert.Contains(Foreign, await AdmitAsync(2), StringComparison.Ordinal);
         Assert.StartsWith("No cluster leader: server s1 bootstrapped its own cluster", _fence.Reason, StringComparison.Ordinal);
         _leader = "";
@@ -95,14 +95,14 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         servers.Refresh(_fixture);
         _fixture.Raft.LeaderAddress = "";
         var policy = new RaftPeerPolicy(_cluster, _fence, static () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
-        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(9)));
+        Assert.Null(policy.CheckUnidentifiedPeer(GetAddress(9)));
         _cluster.Learn(ClusterId.Create());
-        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(2)));
-        Assert.NotNull(policy.CheckUnidentifiedPeer(AddressOf(4)));
-        _peers = [AddressOf(2), AddressOf(4)];
+        Assert.Null(policy.CheckUnidentifiedPeer(GetAddress(2)));
+        Assert.NotNull(policy.CheckUnidentifiedPeer(GetAddress(4)));
+        _peers = [GetAddress(2), GetAddress(4)];
         await policy.ConfirmPeersAsync(CancellationToken.None);
-        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(4)));
-        Assert.Equal("10.0.0.9:8300 is not a known member of this cluster", policy.CheckUnidentifiedPeer(AddressOf(9)));
+        Assert.Null(policy.CheckUnidentifiedPeer(GetAddress(4)));
+        Assert.Equal("10.0.0.9:8300 is not a known member of this cluster", policy.CheckUnidentifiedPeer(GetAddress(9)));
     }
 
     [Theory]
@@ -111,13 +111,13 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
     [InlineData("1.21.4:", "cf_level", true)]
     public async Task Newer_consul_server_is_neither_added_nor_followed(string build, string tag, bool isAccepted)
     {
-        Member member = ServerOf(2);
+        Member member = GetServer(2);
         member = _fixture.Join(member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", build), new(tag, "1")] });
         var servers = new ServerLookup("dc1");
         servers.Refresh(_fixture);
         var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
         Assert.True(ServerTags.TryRead(member, out ServerTags tags));
-        string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckPeerVersion(AddressOf(2))];
+        string?[] errors = [await _admission.AdmitAsync(tags), policy.CheckPeerVersion(GetAddress(2))];
         if (isAccepted) Assert.All(errors, Assert.Null);
         else Assert.All(errors, static error => Assert.Contains("start the new ones with -restore", error, StringComparison.Ordinal));
     }
@@ -131,13 +131,13 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         var policy = new RaftPeerPolicy(_cluster, _fence, () => 0, () => _fixture.Raft, servers, this, TimeProvider.System, isRestored);
         int exclusions = 0;
         policy.Excluded += () => exclusions++;
-        Assert.Contains("is unknown until it is in the gossip pool", policy.CheckPeerVersion(AddressOf(2)), StringComparison.Ordinal);
+        Assert.Contains("is unknown until it is in the gossip pool", policy.CheckPeerVersion(GetAddress(2)), StringComparison.Ordinal);
         Assert.Equal(0, exclusions);
 
-        Member member = ServerOf(2);
+        Member member = GetServer(2);
         _fixture.Join(member with { Tags = [.. member.Tags.Where(static each => each.Key != "build"), new("build", "1.16.3:")] });
         servers.Refresh(_fixture);
-        string?[] errors = [policy.CheckPeerVersion(AddressOf(2)), policy.CheckPeerVersion(AddressOf(2))];
+        string?[] errors = [policy.CheckPeerVersion(GetAddress(2)), policy.CheckPeerVersion(GetAddress(2))];
         Assert.All(errors, static error => Assert.Contains("runs Consul 1.16.3", error, StringComparison.Ordinal));
         Assert.Equal(expectedExclusions, exclusions);
     }
@@ -148,8 +148,8 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         _fixture.AddVoters(2);
         var policy = new RaftPeerPolicy(
             _cluster, _fence, () => 0, () => _fixture.Raft, new ServerLookup("dc1"), this, TimeProvider.System, isRestored: true);
-        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(2)));
-        Assert.NotNull(policy.CheckUnidentifiedPeer(AddressOf(9)));
+        Assert.Null(policy.CheckUnidentifiedPeer(GetAddress(2)));
+        Assert.NotNull(policy.CheckUnidentifiedPeer(GetAddress(9)));
     }
 
     [Fact]
@@ -159,11 +159,11 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         try
         {
             var history = new MemberHistory(path, isLogEmpty: true, NullLogger.Instance);
-            history.Record(new ClusterConfiguration([new RaftServer(Suffrage.Voter, IdOf(2), AddressOf(2))]));
+            history.Record(new ClusterConfiguration([new RaftServer(Suffrage.Voter, GetId(2), GetAddress(2))]));
             await history.Flushed;
-            Assert.True(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(IdOf(2)));
+            Assert.True(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(GetId(2)));
             await new MemberHistory(path, isLogEmpty: true, NullLogger.Instance).Flushed;
-            Assert.False(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(IdOf(2)));
+            Assert.False(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(GetId(2)));
         }
         finally
         {

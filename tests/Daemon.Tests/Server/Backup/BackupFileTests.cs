@@ -14,10 +14,10 @@ public sealed class BackupFileTests
     [InlineData(0, 5, "cd")]
     [InlineData(2, 5, "cd")]
     [InlineData(0, 1, "bcd")] // the newest snapshot is always retained
-    public void Expired_and_excess_snapshots_are_pruned(int retain, int hours, string gone)
+    public void Expired_and_excess_snapshots_are_pruned(int retain, int hours, string removed)
     {
         (string, DateTime)[] files = [("a", s_now.AddHours(-2)), ("b", s_now.AddHours(-4)), ("c", s_now.AddHours(-6)), ("d", s_now.AddHours(-8))];
-        Assert.Equal(gone, string.Concat(BackupFiles.Outdated(files, retain, TimeSpan.FromHours(hours), s_now)));
+        Assert.Equal(removed, string.Concat(BackupFiles.Outdated(files, retain, TimeSpan.FromHours(hours), s_now)));
     }
 
     [Fact]

@@ -12,17 +12,17 @@ public sealed class LeafTests : IAsyncLifetime
     private const string Web = "/v1/agent/connect/ca/leaf/web";
 
     private TestServer _server = null!;
-    private CertificateAuthority _authority = null!;
+    private CertificateAuthority _ca = null!;
 
     public async Task InitializeAsync()
     {
         _server = await TestServer.StartAsync();
-        _authority = await AuthorityTests.StartAsync(_server);
+        _ca = await CaTests.StartAsync(_server);
     }
 
     public async Task DisposeAsync()
     {
-        await _authority.StopAsync();
+        await _ca.StopAsync();
         await _server.DisposeAsync();
     }
 

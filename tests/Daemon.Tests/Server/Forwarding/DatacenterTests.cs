@@ -96,9 +96,9 @@ public sealed class DatacenterTests : IAsyncLifetime
     {
         Reach("dead", Loopback.ClosedPort());
         Reach("gone", Loopback.ClosedPort());
-        Reply refused = await _here.GetAsync("/v1/kv/a?dc=dc2");
-        Assert.Equal(500, refused.Status);
-        Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", refused.Body, StringComparison.Ordinal);
+        Reply rejected = await _here.GetAsync("/v1/kv/a?dc=dc2");
+        Assert.Equal(500, rejected.Status);
+        Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", rejected.Body, StringComparison.Ordinal);
         Assert.Equal(["dead", "gone"], _here.Datacenters.Failed);
     }
 
@@ -174,8 +174,8 @@ public sealed class DatacenterTests : IAsyncLifetime
         Assert.Equal((200, ""), Both(await _here.PutAsync("/v1/snapshot?dc=dc2", archive)));
         Assert.Equal("1", (await _there.GetAsync("/v1/kv/a?raw")).Body);
         Assert.Equal(404, (await _here.GetAsync("/v1/kv/a")).Status);
-        Reply refused = await _here.PutAsync("/v1/snapshot?dc=dc2", Encoding.ASCII.GetBytes("no archive"));
-        Assert.StartsWith("failed to decompress snapshot: ", refused.Body, StringComparison.Ordinal);
+        Reply rejected = await _here.PutAsync("/v1/snapshot?dc=dc2", Encoding.ASCII.GetBytes("no archive"));
+        Assert.StartsWith("failed to decompress snapshot: ", rejected.Body, StringComparison.Ordinal);
     }
 
     private void Reach(string node, IPEndPoint address) => _here.Datacenters.Add("dc2", node, address);

@@ -92,9 +92,9 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     [Fact]
     public async Task Leader_errors_are_returned_unchanged()
     {
-        Reply refused = await _follower.PutAsync("/v1/snapshot", Encoding.ASCII.GetBytes("no archive"));
-        Assert.Equal(500, refused.Status);
-        Assert.StartsWith("failed to decompress snapshot: ", refused.Body, StringComparison.Ordinal);
+        Reply rejected = await _follower.PutAsync("/v1/snapshot", Encoding.ASCII.GetBytes("no archive"));
+        Assert.Equal(500, rejected.Status);
+        Assert.StartsWith("failed to decompress snapshot: ", rejected.Body, StringComparison.Ordinal);
         _leader.Raft.VerifyError = "not now";
         Assert.Equal((500, "not now"), Both(await _follower.GetAsync("/v1/snapshot")));
         Assert.Equal((500, "stale not allowed for restore"), Both(await _follower.PutAsync("/v1/snapshot?stale", "x")));

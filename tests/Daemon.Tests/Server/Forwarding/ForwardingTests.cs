@@ -78,8 +78,8 @@ public sealed class ForwardingTests : IAsyncLifetime
     [Fact]
     public async Task Coordinates_are_collected_by_the_leader()
     {
-        const string Place = """{"Node":"n1","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1,"Adjustment":0,"Height":0.1}}""";
-        Assert.Equal(200, (await _follower.PutAsync("/v1/coordinate/update", Place)).Status);
+        const string Position = """{"Node":"n1","Coord":{"Vec":[0,0,0,0,0,0,0,0],"Error":1,"Adjustment":0,"Height":0.1}}""";
+        Assert.Equal(200, (await _follower.PutAsync("/v1/coordinate/update", Position)).Status);
         await _leader.Coordinates.FlushAsync();
         Assert.Equal(1, (await _follower.GetAsync("/v1/coordinate/node/n1")).Json.GetArrayLength());
     }
@@ -94,8 +94,8 @@ public sealed class ForwardingTests : IAsyncLifetime
         third.Raft.Role = RaftRole.Follower;
         third.Raft.KnownLeader = third.Know("n2", port.Address);
         var request = new KvsRequest { Op = KvsOp.Set, DirEnt = new DirEntry { Key = [] } };
-        RpcResult<bool> refused = await third.PortServices.CallAsync(KvsMethods.Apply, request);
-        Assert.Equal("rpc error making call: rpc error making call: Must provide key", refused.Error);
+        RpcResult<bool> rejected = await third.PortServices.CallAsync(KvsMethods.Apply, request);
+        Assert.Equal("rpc error making call: rpc error making call: Must provide key", rejected.Error);
     }
 
     [Theory]
@@ -111,15 +111,15 @@ public sealed class ForwardingTests : IAsyncLifetime
         {
             if (line.StartsWith("C ", StringComparison.Ordinal)) await socket.SendAsync(Convert.FromHexString(line[2..]));
             if (!line.StartsWith("S ", StringComparison.Ordinal)) continue;
-            byte[] answer = new byte[(line.Length - 2) / 2];
-            for (int read = 0; read < answer.Length;)
+            byte[] response = new byte[(line.Length - 2) / 2];
+            for (int read = 0; read < response.Length;)
             {
-                int some = await socket.ReceiveAsync(answer.AsMemory(read)).AsTask().WaitAsync(Until.Deadline);
+                int some = await socket.ReceiveAsync(response.AsMemory(read)).AsTask().WaitAsync(Until.Deadline);
                 Assert.NotEqual(0, some);
                 read += some;
             }
 
-            Assert.Equal(line[2..].ToUpperInvariant(), Convert.ToHexString(answer));
+            Assert.Equal(line[2..].ToUpperInvariant(), Convert.ToHexString(response));
         }
     }
 
@@ -163,7 +163,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         Reply current = await _follower.GetAsync($"{path}{and}max_stale=1s");
         Assert.Equal("0", current.Header("X-Consul-Lastcontact"));
         if (current.Header("X-Consul-Effective-Consistency") is { } mode) Assert.Equal("leader", mode);
-        if (old.Header("X-Consul-Effective-Consistency") is { } asked) Assert.Equal("stale", asked);
+        if (old.Header("X-Consul-Effective-Consistency") is { } requested) Assert.Equal("stale", requested);
     }
 
     [Fact]
@@ -185,8 +185,8 @@ public sealed class ForwardingTests : IAsyncLifetime
     public async Task Consistent_read_is_confirmed_by_the_leader()
     {
         _leader.Raft.VerifyError = "leadership lost while verifying";
-        Reply refused = await _follower.GetAsync("/v1/kv/a?consistent");
-        Assert.Equal((500, "rpc error making call: leadership lost while verifying"), Both(refused));
+        Reply rejected = await _follower.GetAsync("/v1/kv/a?consistent");
+        Assert.Equal((500, "rpc error making call: leadership lost while verifying"), Both(rejected));
         Assert.Equal(404, (await _follower.GetAsync("/v1/kv/a")).Status);
     }
 
@@ -214,11 +214,11 @@ public sealed class ForwardingTests : IAsyncLifetime
             await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
         }
 
-        using var gone = new CancellationTokenSource();
-        var request = new KeyRequest { Key = "a"u8.ToArray(), MinQueryIndex = index, Cancellation = gone.Token };
+        using var aborted = new CancellationTokenSource();
+        var request = new KeyRequest { Key = "a"u8.ToArray(), MinQueryIndex = index, Cancellation = aborted.Token };
         ValueTask<RpcResult<DirEntry?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
         await Until.True(() => _leader.Store.Watches.Sleeping == 2, "the second watch sleeps at the leader");
-        await gone.CancelAsync();
+        await aborted.CancelAsync();
         RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(Until.Deadline);
         Assert.Equal("rpc error making call: context canceled", ended.Error);
         // As in Consul, the leader notices only when the watches fire. It does not reply on a closed stream.

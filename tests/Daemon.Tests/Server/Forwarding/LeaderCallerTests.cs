@@ -116,9 +116,9 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     [Fact]
     public async Task Waiting_read_ends_when_the_caller_cancels()
     {
-        using var gone = new CancellationTokenSource();
-        _time.OnPause = pause => { if (pause == 2) gone.Cancel(); };
-        RpcResult<DirEntry?> read = await _server.PortServices.CallAsync(KvsMethods.Get, new KeyRequest { Key = Key, Cancellation = gone.Token });
+        using var aborted = new CancellationTokenSource();
+        _time.OnPause = pause => { if (pause == 2) aborted.Cancel(); };
+        RpcResult<DirEntry?> read = await _server.PortServices.CallAsync(KvsMethods.Get, new KeyRequest { Key = Key, Cancellation = aborted.Token });
         Assert.Equal("No cluster leader", read.Error);
         Assert.Equal(2, _time.Pauses);
     }

@@ -7,8 +7,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
 /// <summary>A fake KV endpoint whose RPC results are scripted by the test.</summary>
-/// <param name="answer">Maps the 1-based RPC number to an error message, or to null for success.</param>
-internal sealed class ScriptedKvs(Func<int, Task<string?>> answer)
+/// <param name="handler">Maps the 1-based RPC number to an error message, or to null for success.</param>
+internal sealed class ScriptedKvs(Func<int, Task<string?>> handler)
 {
     private int _calls;
 
@@ -17,10 +17,10 @@ internal sealed class ScriptedKvs(Func<int, Task<string?>> answer)
     public int Calls => Volatile.Read(ref _calls);
 
     private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request) =>
-        await answer(Interlocked.Increment(ref _calls)) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
+        await handler(Interlocked.Increment(ref _calls)) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
 
     private async ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
-        await answer(Interlocked.Increment(ref _calls)) is { } error
+        await handler(Interlocked.Increment(ref _calls)) is { } error
             ? RpcResult<DirEntry?>.Fail(error)
             : RpcResult<DirEntry?>.Ok(new DirEntry { Key = [1], Value = [2] }, new QueryMeta(7, 0, KnownLeader: true));
 }

@@ -145,7 +145,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
                 .Select(key => (key, Now: _model.Keys.GetValueOrDefault(key), Then: _model.ReadAt(at).GetValueOrDefault(key)))
                 .Where(static each => each.Now?.Value != each.Then?.Value),
         ];
-        Assert.Equal(differences.Select(static each => each.Key), reply.Json.GetProperty("Changes").EnumerateArray().Select(KeyOf));
+        Assert.Equal(differences.Select(static each => each.Key), reply.Json.GetProperty("Changes").EnumerateArray().Select(GetKey));
         Commit(differences.Where(static each => each.Now is not { Session.Length: > 0 } && each.Then is not { Session.Length: > 0 })
             .Select(static each => (each.Key, each.Then)));
         if (differences.Length > 0) _outcomes.Add("rolled back");
@@ -153,7 +153,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
 
     private async Task PruneAsync()
     {
-        var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.Of(_time.GetUtcNow().UtcDateTime) };
+        var command = new KvHistoryRequest { Op = KvHistoryRequest.Prune, Now = GoTime.From(_time.GetUtcNow().UtcDateTime) };
         HistoryModel pruned = _model.Prune(_time.GetUtcNow());
         Assert.Equal(pruned.Retained.Count < _model.Retained.Count, _server.Store.Current.HasExpiredKvVersions(command.Now));
         Assert.Null((await _server.Commands.ProposeAsync(command)).Error);
@@ -197,9 +197,9 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
             _model.Retained.OrderByDescending(static change => change.Index)
                 .Select(static change => (change.Key, change.Index, change.Time)),
             versions.Where(static version => version.TryGetProperty("Time", out _)).Select(static version =>
-                (KeyOf(version), version.GetProperty("Index").GetUInt64(), version.GetProperty("Time").GetDateTimeOffset())));
+                (GetKey(version), version.GetProperty("Index").GetUInt64(), version.GetProperty("Time").GetDateTimeOffset())));
         Assert.All(versions, version => Assert.Equal(
-            _model.ReadAt(version.GetProperty("Index").GetUInt64()).GetValueOrDefault(KeyOf(version)),
+            _model.ReadAt(version.GetProperty("Index").GetUInt64()).GetValueOrDefault(GetKey(version)),
             version.GetProperty("Deleted").GetBoolean() ? null : ReadEntry(version, "Index")));
     }
 
@@ -210,7 +210,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
         if (!CheckStatus(reply, target, selects, at)) return;
         Assert.Equal(
             _model.ReadAt(at).Where(pair => selects(pair.Key)),
-            reply.Json.EnumerateArray().Select(static entry => KeyValuePair.Create(KeyOf(entry), ReadEntry(entry, "ModifyIndex"))));
+            reply.Json.EnumerateArray().Select(static entry => KeyValuePair.Create(GetKey(entry), ReadEntry(entry, "ModifyIndex"))));
         _outcomes.Add("read");
     }
 
@@ -251,7 +251,7 @@ public sealed class HistoryPropertyTests : IAsyncLifetime
     private static Func<string, bool> Select(string key, bool recurse) =>
         each => recurse ? each.StartsWith(key, StringComparison.Ordinal) : each == key;
 
-    private static string KeyOf(JsonElement row) => row.GetProperty("Key").GetString()!;
+    private static string GetKey(JsonElement row) => row.GetProperty("Key").GetString()!;
 
     private static Entry ReadEntry(JsonElement row, string indexField) => new(
         Encoding.UTF8.GetString(row.GetProperty("Value").GetBytesFromBase64()),

@@ -35,8 +35,8 @@ public sealed class BindingNameTests
     [InlineData("${item + 1}", "parse error at 1:8: expected \"}\" but found \"+\"")]
     public void Errors_include_the_position(string template, string error)
     {
-        Assert.Null(BindingName.Compute(template, s_variables, out string fault));
-        Assert.Equal(error, fault);
+        Assert.Null(BindingName.Compute(template, s_variables, out string problem));
+        Assert.Equal(error, problem);
     }
 
     [Theory]

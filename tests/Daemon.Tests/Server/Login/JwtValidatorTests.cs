@@ -56,12 +56,12 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     public async Task Connection_refused_error_names_the_address()
     {
         // Bind the socket to reserve the port, but do not listen.
-        using var nobody = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var unreachable = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        unreachable.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         Assert.Equal(
-            $"error checking JWKSURL: fetching keys oidc: get keys failed Get \"http://{nobody.LocalEndPoint}/keys\": "
-            + $"dial tcp {nobody.LocalEndPoint}: connect: connection refused",
-            (await CreateAsync($$"""{"JWKSURL":"http://{{nobody.LocalEndPoint}}/keys"}""")).Error);
+            $"error checking JWKSURL: fetching keys oidc: get keys failed Get \"http://{unreachable.LocalEndPoint}/keys\": "
+            + $"dial tcp {unreachable.LocalEndPoint}: connect: connection refused",
+            (await CreateAsync($$"""{"JWKSURL":"http://{{unreachable.LocalEndPoint}}/keys"}""")).Error);
     }
 
     /// <summary>Setting names are case-insensitive, and a single value is accepted for a list.</summary>
@@ -200,7 +200,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
         Assert.EndsWith(NotSigned, await EnrollAsync("k1"), StringComparison.Ordinal);
 
         ValueTask<string?> EnrollAsync(string keyId) =>
-            tokens.RefuseAsync(new AutoConfigRequest { Node = "n", Jwt = Sign("""{"exp":<9>}""", keyId) });
+            tokens.AuthorizeAsync(new AutoConfigRequest { Node = "n", Jwt = Sign("""{"exp":<9>}""", keyId) });
     }
 
     [Theory]
@@ -251,7 +251,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
         Assert.Null((await (await MethodAsync("""{"OIDCDiscoveryURL":"@URL","JWTSupportedAlgs":["ES256","PS256"]}""")).CheckAsync(token)).Error);
     }
 
-    private static string Invalid(string fault) => $"error validating claims: square/go-jose/jwt: {fault}";
+    private static string Invalid(string error) => $"error validating claims: square/go-jose/jwt: {error}";
 
     private string Fill(string text) => text.Replace("@URL", _provider.Url, StringComparison.Ordinal)
         .Replace("\"KEY\"", JsonSerializer.Serialize(_provider.PublicKey), StringComparison.Ordinal);

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Server.Login;
 /// <summary>Tests <c>kubernetes</c> auth methods against a mock Kubernetes API server.</summary>
 public sealed class KubernetesValidatorTests : IAsyncLifetime
 {
-    private readonly string _authority = Certificate();
+    private readonly string _ca = Certificate();
     private readonly Accounts _accounts = new();
     private Provider _api = null!;
 
@@ -22,8 +22,8 @@ public sealed class KubernetesValidatorTests : IAsyncLifetime
     [InlineData("h", "x", "JWT", "error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates")]
     [InlineData("h", "CA", "", "Config.ServiceAccountJWT is required")]
     [InlineData("h", "CA", "x", "Config.ServiceAccountJWT is not a valid JWT: square/go-jose: compact JWS format must have three parts")]
-    public async Task Invalid_settings_are_rejected(string host, string authority, string token, string error) => Assert.Equal(
-        error, (await CreateAsync(host, authority == "CA" ? _authority : authority, token == "JWT" ? _api.Sign("{}") : token)).Error);
+    public async Task Invalid_settings_are_rejected(string host, string ca, string token, string error) => Assert.Equal(
+        error, (await CreateAsync(host, ca == "CA" ? _ca : ca, token == "JWT" ? _api.Sign("{}") : token)).Error);
 
     [Theory]
     [InlineData("""{"ok":false}""", "lookup failed: service account jwt not valid")]
@@ -62,16 +62,16 @@ public sealed class KubernetesValidatorTests : IAsyncLifetime
 
     private async Task<ILoginValidator> MethodAsync()
     {
-        RpcResult<ILoginValidator> created = await CreateAsync(_api.Url, _authority, _api.Sign("{}"));
+        RpcResult<ILoginValidator> created = await CreateAsync(_api.Url, _ca, _api.Sign("{}"));
         Assert.Null(created.Error);
         return created.Value;
     }
 
-    private static async Task<RpcResult<ILoginValidator>> CreateAsync(string host, string authority, string token) =>
+    private static async Task<RpcResult<ILoginValidator>> CreateAsync(string host, string ca, string token) =>
         await new LoginMethods(TimeProvider.System).CreateAsync(new AclAuthMethod
         {
             Name = "k",
             Type = "kubernetes",
-            Config = new FreeMap([new("Host", host), new("CACert", authority), new("ServiceAccountJWT", token)]),
+            Config = new FreeMap([new("Host", host), new("CACert", ca), new("ServiceAccountJWT", token)]),
         });
 }

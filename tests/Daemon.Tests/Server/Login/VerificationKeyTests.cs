@@ -83,8 +83,8 @@ public sealed class VerificationKeyTests
     [InlineData("eA.e30.e30", "invalid character 'x' looking for beginning of value")]
     public void Malformed_tokens_are_rejected(string text, string error)
     {
-        Assert.Null(SignedToken.Parse(text, out string fault));
-        Assert.Equal(error, fault);
+        Assert.Null(SignedToken.Parse(text, out string problem));
+        Assert.Equal(error, problem);
     }
 
     /// <summary>Malformed input from the network must produce an error message, never an exception.</summary>

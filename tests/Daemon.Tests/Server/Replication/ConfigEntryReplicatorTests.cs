@@ -24,7 +24,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _server = await TestServer.StartAsync(datacenter: "dc2", place: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
+        _server = await TestServer.StartAsync(datacenter: "dc2", routing: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         _primary = TestPort.Open(new MethodTable()
             .Serve(ConfigEntryMethods.ListAll, _ => new(_listError is null
                 ? RpcResult<IReadOnlyList<IConfigEntry>>.Ok([.. _there], new QueryMeta(7, 0, KnownLeader: true))
@@ -100,7 +100,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     private ValueTask<ReplicationError?> ReplicateAsync() => new ConfigEntryReplicator(_server, _server.Commands, NullLogger.Instance)
         .ReplicateAsync(new PrimaryReader(_server, _server.OtherDatacenters, static () => "", NullLogger.Instance), default);
 
-    private async Task StoreAsync(IConfigEntry entry) => Assert.Null(ProposalError.Of(
+    private async Task StoreAsync(IConfigEntry entry) => Assert.Null(ProposalError.Describe(
         await _server.Commands.ProposeAsync(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry })));
 
     private IEnumerable<string> Names() => _server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value

@@ -226,7 +226,7 @@ public sealed class KvReplicatorTests : IAsyncLifetime
         var tracer = new KvUpstreamTracer(server, [_rule], server.OtherDatacenters, () => _fixture.Token);
         _replicator = new KvReplicator(_rule, server, server.Commands, server.OtherDatacenters, tracer, NullLogger.Instance)
         {
-            RepairPauseMin = TimeSpan.Zero,
+            RepairIntervalMin = TimeSpan.Zero,
             WaitTime = TimeSpan.FromMilliseconds(1),
         };
         return SyncAsync();

@@ -9,7 +9,7 @@ public sealed class ListComparisonTests
     {
         ListedObject[] here = [Item("a", 1), Item("b", 1), Item("c", 1), Item("gone", 1), Item("", 1)];
         ListedObject[] there = [Item("new", 1), Item("c", 2), Item("b", 2), Item("a", 1), Item("", 1)];
-        var comparison = ListComparison.Of(here, there);
+        var comparison = ListComparison.Create(here, there);
         Assert.Equal(["gone"], comparison.Deleted);
         Assert.Equal(["b", "c", "new"], comparison.Changed);
     }
@@ -22,12 +22,12 @@ public sealed class ListComparisonTests
         for (int round = 0; round < 500; round++)
         {
             Dictionary<string, ListedObject> here = Some(), there = Some();
-            var comparison = ListComparison.Of(here.Values, there.Values);
+            var comparison = ListComparison.Create(here.Values, there.Values);
             foreach (string id in comparison.Deleted) Assert.True(here.Remove(id));
             foreach (string id in comparison.Changed) here[id] = there[id];
             Assert.Equal(there.Keys.Order(), here.Keys.Order());
             Assert.All(there, pair => Assert.Equal(pair.Value.Hash, here[pair.Key].Hash));
-            var again = ListComparison.Of(here.Values, there.Values);
+            var again = ListComparison.Create(here.Values, there.Values);
             Assert.Empty(again.Deleted.Concat(again.Changed));
         }
 

@@ -37,14 +37,14 @@ internal sealed class ReplicationFixture : IAsyncDisposable
 
     public static async Task<ReplicationFixture> StartAsync()
     {
-        var place = new PrimaryRouting(isEnabled: true, "dc2", "dc1", static () => true) { HasMesh = true };
-        var primaryPlace = new PrimaryRouting(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true };
+        var routing = new PrimaryRouting(isEnabled: true, "dc2", "dc1", static () => true) { HasMesh = true };
+        var primaryRouting = new PrimaryRouting(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true };
         var fixture = new ReplicationFixture(
-            await TestServer.StartAsync(acl: new TestAcl { Place = primaryPlace }),
-            await TestServer.StartAsync(name: "n2", datacenter: "dc2", acl: new TestAcl { Place = place }));
-        var duty = new AclLeaderRoutine(fixture.Primary.AclContext!, AclFixture.Config, NullLogger.Instance);
-        Assert.Null(await duty.StartAsync(default));
-        await duty.StopAsync();
+            await TestServer.StartAsync(acl: new TestAcl { Routing = primaryRouting }),
+            await TestServer.StartAsync(name: "n2", datacenter: "dc2", acl: new TestAcl { Routing = routing }));
+        var routine = new AclLeaderRoutine(fixture.Primary.AclContext!, AclFixture.Config, NullLogger.Instance);
+        Assert.Null(await routine.StartAsync(default));
+        await routine.StopAsync();
         await fixture.Primary.MigrateIntentionsAsync();
         fixture._policyId = (await fixture.PutAsync("/v1/acl/policy", """{"Name":"replication"}""")).Json.GetProperty("ID").GetString()!;
         await fixture.SetRulesAsync(DocumentedRules);

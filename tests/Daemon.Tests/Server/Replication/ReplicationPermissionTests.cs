@@ -110,7 +110,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
     public async Task Federation_states_are_not_deleted()
     {
         var upsert = new FederationStateRequest { Op = FederationStateRequest.Upsert, State = new FederationState { Datacenter = "dc3" } };
-        Assert.Null(ProposalError.Of(await _fixture.Primary.Commands.ProposeAsync(upsert)));
+        Assert.Null(ProposalError.Describe(await _fixture.Primary.Commands.ProposeAsync(upsert)));
         var states = new FederationReplicator(Secondary, Secondary.Commands, static () => true);
         Assert.Null(await _fixture.ReplicateAsync(states));
         await _fixture.SetRulesAsync("");
@@ -131,7 +131,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
             Action = SourceIntention.Deny,
         };
         var create = new IntentionRequest { Op = IntentionRequest.Create, Intention = legacy };
-        Assert.Null(ProposalError.Of(await Secondary.Commands.ProposeAsync(create)));
+        Assert.Null(ProposalError.Describe(await Secondary.Commands.ProposeAsync(create)));
         await _fixture.SetRulesAsync("");
         var log = new LogLines();
         var migration = new IntentionMigration(
@@ -148,7 +148,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
     {
         Assert.Null(await _fixture.ReplicateAsync(Entries));
         await _fixture.SetRulesAsync("""acl = "write" """);
-        var acls = new AclReplication(Secondary.AclContext!, copiesTokens: false, () => _fixture.Token, NullLogger.Instance);
+        var acls = new AclReplication(Secondary.AclContext!, replicatesTokens: false, () => _fixture.Token, NullLogger.Instance);
         var entries = new ConfigEntryReplication(
             Secondary, Secondary.Commands, Secondary.OtherDatacenters, () => _fixture.Token, acls.Failures, NullLogger.Instance);
         Assert.Null(await acls.StartAsync(default) ?? await entries.StartAsync(default));

@@ -75,7 +75,7 @@ public sealed class ReplicationRestoreTests : IAsyncLifetime
         Assert.Null(await _fixture.ReplicateAsync(new FederationReplicator(_fixture.Secondary, _fixture.Secondary.Commands, static () => true)));
         Assert.Null(Assert.Single(State.FederationStates(watches: null).Value).MeshGateways);
 
-        static async Task UpsertAsync(TestServer server, FederationState state) => Assert.Null(ProposalError.Of(
+        static async Task UpsertAsync(TestServer server, FederationState state) => Assert.Null(ProposalError.Describe(
             await server.Commands.ProposeAsync(new FederationStateRequest { Op = FederationStateRequest.Upsert, State = state })));
     }
 
@@ -101,7 +101,7 @@ public sealed class ReplicationRestoreTests : IAsyncLifetime
             RpcResult<IReadOnlyList<FederationState>>.Ok([], new QueryMeta(request.AllowStale ? staleIndex : 10, 0, KnownLeader: true))));
         await using TestPort port = TestPort.Open(methods);
         await using TestServer secondary = await TestServer.StartAsync(
-            datacenter: "dc2", place: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
+            datacenter: "dc2", routing: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         secondary.Datacenters.Add("dc1", "n1", port.Address);
         var reader = new PrimaryReader(secondary, secondary.OtherDatacenters, static () => "", NullLogger.Instance);
         Assert.Equal(9UL, (await reader.WatchAsync(FederationMethods.List, new DcSpecificRequest { AllowStale = true })).Meta.Index);

@@ -167,9 +167,9 @@ public sealed class MeshSourcesTests(MeshSourcesTests.Cluster cluster) : IClassF
 
         public async Task InitializeAsync()
         {
-            using var authority = new TestAuthority();
-            using X509Certificate2 certificate = authority.Server();
-            _files = TlsFiles.With(authority, certificate);
+            using var ca = new TestCa();
+            using X509Certificate2 certificate = ca.Server();
+            _files = TlsFiles.With(ca, certificate);
             string tls = $"""
                 -hcl=ca_file = "{_files.Path("ca.pem")}" cert_file = "{_files.Path("cert.pem")}" key_file = "{_files.Path("key.pem")}"
                 verify_incoming_rpc = true verify_outgoing = true verify_server_hostname = true

@@ -118,8 +118,8 @@ public sealed class ServerSourceTests : IDisposable
             return new(new IssuedCert
             {
                 CertPem = certificate.ExportCertificatePem(),
-                ValidAfter = GoTime.Of(_time.GetUtcNow().UtcDateTime),
-                ValidBefore = GoTime.Of(_time.GetUtcNow().UtcDateTime.AddDays(3)),
+                ValidAfter = GoTime.From(_time.GetUtcNow().UtcDateTime),
+                ValidBefore = GoTime.From(_time.GetUtcNow().UtcDateTime.AddDays(3)),
                 ModifyIndex = ++issued,
             });
         });
@@ -155,7 +155,7 @@ public sealed class ServerSourceTests : IDisposable
 
     private void Follow(MeshQuery query)
     {
-        _cache ??= Caches.Of(_servers.AsServices(), _time);
+        _cache ??= Caches.Create(_servers.AsServices(), _time);
         _ = new ServerSource(_cache, views: null, new LeafCertificates(_cache, "dc1", _time), "", _sink, _stop.Token).FollowAsync(query);
     }
 

@@ -59,7 +59,7 @@ internal sealed class NullOutput : IGossipOutput
     {
     }
 
-    public void QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload)
+    public void QueryResponded(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload)
     {
     }
 

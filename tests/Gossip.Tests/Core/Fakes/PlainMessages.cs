@@ -9,23 +9,23 @@ internal sealed class PlainMessages
 {
     private readonly ArrayBufferWriter<byte> _writer = new();
 
-    public byte[] Of(in JoinIntent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in JoinIntent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in LeaveIntent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in LeaveIntent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in SerfUserEvent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in SerfUserEvent message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in Query message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in Query message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in QueryResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in QueryResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in Relay message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in Relay message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in SerfKeyRequest message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in SerfKeyRequest message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in SerfKeyResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in SerfKeyResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
-    public byte[] Of(in ConflictResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
+    public byte[] Create(in ConflictResponse message) { PlainCodec.Instance.Encode(message, _writer); return Take(); }
 
     public byte[] NodeFilter(string[] nodes)
     {

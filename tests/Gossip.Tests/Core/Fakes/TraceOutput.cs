@@ -28,13 +28,13 @@ internal sealed class TraceOutput : IGossipOutput
     public void BeginPacket(in PacketHead head)
     {
         _packet.Clear();
-        _packet.Append(CultureInfo.InvariantCulture, $"{head.Urgency.ToString().ToLowerInvariant()} -> {Place(head.Target)}{(head.HasChecksum ? " crc" : "")}");
+        _packet.Append(CultureInfo.InvariantCulture, $"{head.Urgency.ToString().ToLowerInvariant()} -> {FormatAddress(head.Target)}{(head.HasChecksum ? " crc" : "")}");
     }
 
     public void Add(in Ping message) => Part($"ping {message.SeqNo} {Text(message.Node)}");
 
     public void Add(in IndirectPing message) =>
-        Part($"indirect-ping {message.SeqNo} {Text(message.Node)} at {Place(message.Target)}{(message.Nack ? " nack" : "")}");
+        Part($"indirect-ping {message.SeqNo} {Text(message.Node)} at {FormatAddress(message.Target)}{(message.Nack ? " nack" : "")}");
 
     public void Add(in AckResp message) => Part($"ack {message.SeqNo}{(message.Payload.Length == 0 ? " nil" : "")}");
 
@@ -43,7 +43,7 @@ internal sealed class TraceOutput : IGossipOutput
     public void Add(in Suspect message) => Part($"suspect {Text(message.Node)} {message.Incarnation} from {Text(message.From)}");
 
     public void Add(in Alive message) =>
-        Part($"alive {Text(message.Node)} {message.Incarnation} at {Place(message.Addr)} meta {Text(message.Meta)}");
+        Part($"alive {Text(message.Node)} {message.Incarnation} at {FormatAddress(message.Addr)} meta {Text(message.Meta)}");
 
     public void Add(in Dead message) => Part($"dead {Text(message.Node)} {message.Incarnation} from {Text(message.From)}");
 
@@ -62,7 +62,7 @@ internal sealed class TraceOutput : IGossipOutput
         string what = request.Kind == StreamKind.Ping
             ? string.Create(CultureInfo.InvariantCulture, $"ping {request.Ping.SeqNo} until {Seconds(request.Deadline)}")
             : request.IsJoin ? "push/pull join" : "push/pull";
-        Line($"stream -> {Place(request.Target)} {what}");
+        Line($"stream -> {FormatAddress(request.Target)} {what}");
     }
 
     public void Member(in MemberNotice notice) =>
@@ -87,13 +87,14 @@ internal sealed class TraceOutput : IGossipOutput
 
     public void QueryAck(QueryId id, ReadOnlyMemory<byte> from) => Line($"query-ack {id.LTime} from {Text(from)}");
 
-    public void QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload) =>
+    public void QueryResponded(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload) =>
         Line($"query-answer {id.LTime} from {Text(from)}: {Text(payload)}");
 
     public void QueryDone(QueryId id) => Line($"query-done {id.LTime}");
 
     public void KeysCollected(long token, KeyCollection result) => Line(
-        $"keys-collected {token}: {result.Answers} of {result.Nodes}, {result.Errors} errors, keys [{string.Join(' ', result.Keys)}], "
+        $"keys-collected {token}: {result.ResponseCount} of {result.Nodes}, {result.Errors} errors, "
+        + $"keys [{string.Join(' ', result.Keys)}], "
         + $"primary [{string.Join(' ', result.PrimaryKeys)}], messages [{string.Join(' ', result.Messages)}]");
 
     public void Completed(in Completion completion) =>
@@ -101,19 +102,19 @@ internal sealed class TraceOutput : IGossipOutput
 
     public void Warn(in Warning warning)
     {
-        string where = warning.Address.IsEmpty ? "" : " at " + Place(warning.Address);
+        string where = warning.Address.IsEmpty ? "" : " at " + FormatAddress(warning.Address);
         Line($"warn {warning.Kind} {Text(warning.Node)}{where}");
     }
 
     public void NameConflictLost() => Line("name-conflict-lost");
 
     /// <summary>Formats an address as its script node name (a, b, c, ...), or in full if it has none.</summary>
-    private static string Place(GossipAddress address)
+    private static string FormatAddress(GossipAddress address)
     {
         string text = address.ToString();
         for (int i = 0; i < 26; i++)
         {
-            if (address == ScriptBed.AddressOf((char)('a' + i))) return ((char)('a' + i)).ToString();
+            if (address == ScriptFixture.GetAddress((char)('a' + i))) return ((char)('a' + i)).ToString();
         }
 
         return text;
@@ -139,7 +140,7 @@ internal sealed class TraceOutput : IGossipOutput
                 string payload = isText ? Text(response.Payload) : $"{(SerfMessageType)response.Payload.Span[0]}";
                 return $"response {response.LTime} from {Text(response.From)}{(response.Flags == QueryFlags.Ack ? " ack" : ": " + payload)}";
             case SerfMessageType.Relay:
-                return $"relay to {Place(r.Address())} {Text(r.Bytes())} [{Serf(r.Bytes())}]";
+                return $"relay to {FormatAddress(r.Address())} {Text(r.Bytes())} [{Serf(r.Bytes())}]";
             default:
                 return "unknown";
         }

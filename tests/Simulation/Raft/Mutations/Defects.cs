@@ -68,7 +68,7 @@ internal static class Defects
             "Math.Min(request.LeaderCommit, request.LastIndex);",
             "Math.Min(request.LeaderCommit, DurableIndex);"),
         new("A snapshot of the past is taken over", Follower,
-            "if (request.LastLogIndex <= CommitIndex && !_estranged)",
+            "if (request.LastLogIndex <= CommitIndex && !_isDiverged)",
             "if (request.LastLogIndex == 0)"),
         new("Entries are applied while a snapshot replaces the state", Core,
             "if (_held || _install is not null) return;",

@@ -74,7 +74,7 @@ internal sealed class ServiceEvents
         {
             if (change.Kind == EventKind.Unknown) continue;
             if (change.Kind is not (EventKind.Register or EventKind.Deregister) || change.Instance is not { } instance) return false;
-            changes[InstanceKey.Of(instance)] = change.Kind == EventKind.Register ? instance : null;
+            changes[InstanceKey.Create(instance)] = change.Kind == EventKind.Register ? instance : null;
         }
 
         if (_snapshot is null) State = State!.With(Math.Max(index, State.Index), changes);

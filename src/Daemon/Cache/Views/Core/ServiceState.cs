@@ -15,22 +15,23 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
 
     /// <summary>Creates a state from instances in any order.</summary>
     public static ServiceState Create(ulong index, IReadOnlyList<CheckServiceNode> instances) =>
-        new(index, [.. instances.OrderBy(InstanceKey.Of)]);
+        new(index, [.. instances.OrderBy(InstanceKey.Create)]);
 
     /// <summary>Returns a new state with the changes applied.</summary>
     /// <param name="changes">Sorted, with one entry per instance. A null value removes the instance.</param>
     public ServiceState With(ulong next, IReadOnlyCollection<KeyValuePair<InstanceKey, CheckServiceNode?>> changes)
     {
         var merged = new List<CheckServiceNode>(instances.Length + changes.Count);
-        int kept = 0;
+        int retained = 0;
         foreach ((InstanceKey key, CheckServiceNode? instance) in changes)
         {
-            while (kept < instances.Length && InstanceKey.Of(instances[kept]).CompareTo(key) < 0) merged.Add(instances[kept++]);
-            if (kept < instances.Length && InstanceKey.Of(instances[kept]).CompareTo(key) == 0) kept++;
+            while (retained < instances.Length && InstanceKey.Create(instances[retained]).CompareTo(key) < 0)
+                merged.Add(instances[retained++]);
+            if (retained < instances.Length && InstanceKey.Create(instances[retained]).CompareTo(key) == 0) retained++;
             if (instance is not null) merged.Add(instance);
         }
 
-        merged.AddRange(instances.AsSpan(kept));
+        merged.AddRange(instances.AsSpan(retained));
         return new ServiceState(next, [.. merged]);
     }
 }
@@ -38,7 +39,7 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
 /// <summary>Identifies a service instance. The catalog compares both names case-insensitively.</summary>
 internal readonly record struct InstanceKey(string Node, string Id) : IComparable<InstanceKey>
 {
-    public static InstanceKey Of(CheckServiceNode instance) => new(instance.Node.Name, instance.Service.Id);
+    public static InstanceKey Create(CheckServiceNode instance) => new(instance.Node.Name, instance.Service.Id);
 
     public int CompareTo(InstanceKey other) => string.Compare(Node, other.Node, StringComparison.OrdinalIgnoreCase) is not 0 and var byNode
         ? byNode : string.Compare(Id, other.Id, StringComparison.OrdinalIgnoreCase);

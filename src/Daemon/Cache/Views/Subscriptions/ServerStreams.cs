@@ -14,16 +14,16 @@ namespace Consul.Fast.Daemon.Cache.Views.Subscriptions;
 internal sealed class ServerStreams : IDisposable
 {
     /// <summary>How long a server that does not support streaming is skipped.</summary>
-    internal static readonly TimeSpan RefusalTime = TimeSpan.FromMinutes(2);
+    internal static readonly TimeSpan RejectionTime = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// A crashing server closes connections just like a server without streaming, but it does not accept a second connection within this
     /// window.
     /// </summary>
-    private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SuspectedRejectionTime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly ConcurrentDictionary<string, long> _refusals = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _rejections = new(StringComparer.Ordinal);
 
     /// <summary>Servers that have closed one connection without sending any data.</summary>
     private readonly ConcurrentDictionary<string, long> _doubts = new(StringComparer.Ordinal);
@@ -55,9 +55,9 @@ internal sealed class ServerStreams : IDisposable
     {
         get
         {
-            if (_refusals.IsEmpty) return false;
+            if (_rejections.IsEmpty) return false;
             IReadOnlyList<RpcServerAddress> all = _servers.ForStaleReads;
-            return all.Count > 0 && all.All(HasRefused);
+            return all.Count > 0 && all.All(HasRejected);
         }
     }
 
@@ -94,8 +94,8 @@ internal sealed class ServerStreams : IDisposable
         _ = old.DisposeAsync().AsTask();
     }
 
-    private bool HasRefused(RpcServerAddress server) =>
-        _refusals.TryGetValue(server.Node, out long at) && _time.GetElapsedTime(at) < RefusalTime;
+    private bool HasRejected(RpcServerAddress server) =>
+        _rejections.TryGetValue(server.Node, out long at) && _time.GetElapsedTime(at) < RejectionTime;
 
     /// <summary>Connects to the first server that accepts a connection.</summary>
     private async ValueTask<Stream> ConnectAsync(Route route, CancellationToken cancellation)
@@ -103,7 +103,7 @@ internal sealed class ServerStreams : IDisposable
         string error = RpcErrors.NoServers;
         foreach (RpcServerAddress server in _servers.ForStaleReads)
         {
-            if (HasRefused(server)) continue;
+            if (HasRejected(server)) continue;
             // An unresponsive server can stall the TLS handshake, so the route must be able to move before it is connected.
             _servers.Subscribed = route.Server = server;
             DialResult dialed = await _dialer.DialAsync(server.EndPoint, server.Datacenter, ProtocolMode.Grpc, cancellation);
@@ -111,7 +111,7 @@ internal sealed class ServerStreams : IDisposable
             {
                 _metrics.IncrCounter("grpc.client.connection.count");
                 _metrics.SetGauge("grpc.client.connections", Interlocked.Increment(ref _open));
-                return new ServerStream(connection, () => OnRefused(route, server), OnClosed);
+                return new ServerStream(connection, () => OnRejected(route, server), OnClosed);
             }
 
             error = dialed.Error!;
@@ -124,27 +124,27 @@ internal sealed class ServerStreams : IDisposable
     private void OnClosed() => _metrics.SetGauge("grpc.client.connections", Interlocked.Decrement(ref _open));
 
     /// <summary>Handles a connection closed without any data. A server that does this twice is up but does not support streaming.</summary>
-    private void OnRefused(Route route, RpcServerAddress server)
+    private void OnRejected(Route route, RpcServerAddress server)
     {
         long now = _time.GetTimestamp();
-        if (!_doubts.TryRemove(server.Node, out long before) || _time.GetElapsedTime(before) > DoubtTime)
+        if (!_doubts.TryRemove(server.Node, out long before) || _time.GetElapsedTime(before) > SuspectedRejectionTime)
         {
             _doubts[server.Node] = now;
         }
         else
         {
-            if (!HasRefused(server)) ViewLog.NotOffered(_logger, server.Node);
-            _refusals[server.Node] = now;
+            if (!HasRejected(server)) ViewLog.NotOffered(_logger, server.Node);
+            _rejections[server.Node] = now;
         }
 
-        route.NoteRefusal();
+        route.RecordRejection();
     }
 
     /// <summary>The route to one server, valid while that server is the preferred one.</summary>
     internal sealed class Route : IAsyncDisposable
     {
         private readonly CancellationTokenSource _leaving = new();
-        private int _refused;
+        private int _rejected;
 
         public Route(ServerStreams streams)
         {
@@ -161,9 +161,9 @@ internal sealed class ServerStreams : IDisposable
         public RpcServerAddress? Server { get; set; }
 
         /// <summary>How many times a server accepted the connection but did not support streaming.</summary>
-        public int Refusals => Volatile.Read(ref _refused);
+        public int Rejections => Volatile.Read(ref _rejected);
 
-        public void NoteRefusal() => Interlocked.Increment(ref _refused);
+        public void RecordRejection() => Interlocked.Increment(ref _rejected);
 
         public async ValueTask DisposeAsync()
         {

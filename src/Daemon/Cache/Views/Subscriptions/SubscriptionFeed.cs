@@ -24,17 +24,17 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
         if (servers.AreWithoutStreams) return await queries.FollowAsync(view, cancellation);
         if (servers.AreUnknown) return FeedEnd.Lost(RpcErrors.NoServers);
         ServerStreams.Route route = servers.Current;
-        int refusals = route.Refusals;
+        int rejections = route.Rejections;
         servers.NoteRequest();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, route.Leaving);
         try
         {
             GrpcStatus status = await SubscribeAsync(route.Client, view, either.Token);
-            return EndOf(status);
+            return GetEnd(status);
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException or OperationCanceledException)
         {
-            if (either.IsCancellationRequested || route.Refusals != refusals) return FeedEnd.Moved;
+            if (either.IsCancellationRequested || route.Rejections != rejections) return FeedEnd.Moved;
             return FeedEnd.Lost(new GrpcStatus(GrpcCode.Unavailable, ServerStreams.Route.Describe(exception)).ToString());
         }
     }
@@ -42,10 +42,10 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
     public ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation) =>
         queries.ReadFromLeaderAsync(key, cancellation);
 
-    private static FeedEnd EndOf(in GrpcStatus status) => status.Code switch
+    private static FeedEnd GetEnd(in GrpcStatus status) => status.Code switch
     {
         GrpcCode.Aborted => new FeedEnd(FeedEndKind.Reset, status.ToString()),
-        _ => FeedEnd.Of(status.ToString()),
+        _ => FeedEnd.Create(status.ToString()),
     };
 
     private static HttpRequestMessage RequestFor(ServiceView view)
@@ -71,9 +71,9 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
             {
                 ReadResult read = await reader.ReadAsync(cancellation);
                 ReadOnlySequence<byte> rest = read.Buffer;
-                if (ApplyAll(view, ref rest) is { } fault) return fault;
+                if (ApplyAll(view, ref rest) is { } error) return error;
                 reader.AdvanceTo(rest.Start, rest.End);
-                if (read.IsCompleted) return SubscriptionCall.StatusOf(response);
+                if (read.IsCompleted) return SubscriptionCall.GetStatus(response);
             }
         }
         finally

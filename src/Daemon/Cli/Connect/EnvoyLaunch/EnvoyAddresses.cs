@@ -44,10 +44,10 @@ internal static class EnvoyAddresses
         string? error = HostPort.Divide(address, out string host, out string port);
         if (!ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number)) error ??= "invalid port";
         if (error is not null) throw new CommandException($"Invalid Consul HTTP address: address {address}: {error}");
-        NameAnswer names = await NameResolver.Cluster.ResolveAsync(host, cancellation);
+        NameLookupResult names = await NameResolver.Cluster.ResolveAsync(host, cancellation);
         return names.Addresses.OrderBy(static ip => ip.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault() is { } resolved
             ? new ServiceAddress(resolved.ToString(), number)
-            : throw new CommandException($"Failed to resolve {purpose} address: {names.Fault}");
+            : throw new CommandException($"Failed to resolve {purpose} address: {names.Error}");
     }
 
     /// <returns>Null if the ports cannot be read; a service's token usually lacks agent:read.</returns>
@@ -77,7 +77,7 @@ internal static class EnvoyAddresses
             return pem.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal)
                 ? pem : throw new CommandException($"Error loading the {purpose} CA: no certificate in {path}");
         }
-        catch (Exception ex) when (GoErrors.IsFileFault(ex))
+        catch (Exception ex) when (GoErrors.IsFileError(ex))
         {
             throw new CommandException($"Error loading the {purpose} CA: {GoErrors.File("open", path, ex)}");
         }

@@ -108,7 +108,7 @@ internal sealed class GatewayFlags
                 DeregisterCriticalServiceAfterNs = _deregisterAfter.Value,
             },
         };
-        using var body = new StringContent(CliJson.Text(writer => RecordJson.Write(writer, AgentServiceRegistration.Of(definition))));
+        using var body = new StringContent(CliJson.Text(writer => RecordJson.Write(writer, AgentServiceRegistration.From(definition))));
         if ((await client.PutAsync("/v1/agent/service/register", body: body)).Error is { } error)
             throw new CommandException($"Error registering service {GoText.Quote(Service)}: {error}");
     }

@@ -33,9 +33,9 @@ internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, s
                 await using var plain = new NetworkStream(target);
                 await Splice.RunAsync(new(plain, target), new(secure, socket), cancellation);
             }
-            catch (Exception fault) when (fault is AuthenticationException or IOException or SocketException or OperationCanceledException)
+            catch (Exception ex) when (ex is AuthenticationException or IOException or SocketException or OperationCanceledException)
             {
-                if (!cancellation.IsCancellationRequested) ProxyLog.InboundFailed(logger, peer.Failure ?? fault.GetBaseException().Message);
+                if (!cancellation.IsCancellationRequested) ProxyLog.InboundFailed(logger, peer.Failure ?? ex.GetBaseException().Message);
             }
         }
     }
@@ -45,7 +45,7 @@ internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, s
         byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, new AuthorizationQuestion(service, peer.Uri, peer.SerialNumber)));
         var content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
         Reply reply = await client.SendAsync(HttpMethod.Post, "/v1/agent/connect/authorize", query: null, content, cancellation);
-        if (!reply.TryRead(Verdict.Of, out Verdict? verdict, out string error))
+        if (!reply.TryRead(Verdict.Create, out Verdict? verdict, out string error))
         {
             ProxyLog.NotAuthorized(logger, service, error);
             return false;
@@ -57,6 +57,6 @@ internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, s
 
     private sealed record Verdict(bool IsAllowed, string Reason)
     {
-        public static Verdict Of(JsonElement answer) => new(answer.Flag("Authorized"), answer.Text("Reason"));
+        public static Verdict Create(JsonElement response) => new(response.Flag("Authorized"), response.Text("Reason"));
     }
 }

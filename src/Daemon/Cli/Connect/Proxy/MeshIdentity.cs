@@ -14,7 +14,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>The proxied service's leaf certificate and the CA roots, kept current by blocking queries to the agent. Thread safe.</summary>
 internal sealed class MeshIdentity(ConsulClient client, string service, ILogger logger)
 {
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(1);
 
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile SslStreamCertificateContext? _certificate;
@@ -53,7 +53,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
 
     private X509ChainPolicy Policy(string use)
     {
-        X509ChainPolicy policy = ChainPolicies.Of(_roots!);
+        X509ChainPolicy policy = ChainPolicies.Create(_roots!);
         policy.ApplicationPolicy.Add(new Oid(use));
         return policy;
     }
@@ -69,17 +69,17 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
         return leaf.Text("ServiceURI");
     }
 
-    private string TakeRoots(JsonElement answer)
+    private string TakeRoots(JsonElement response)
     {
         var roots = new X509Certificate2Collection();
-        foreach (JsonElement root in answer.Items("Roots")) roots.ImportFromPem(root.Text("RootCert"));
+        foreach (JsonElement root in response.Items("Roots")) roots.ImportFromPem(root.Text("RootCert"));
         _roots = roots;
         return string.Join(", ", roots.Select(static root => root.GetNameInfo(X509NameType.SimpleName, forIssuer: false)));
     }
 
     private async Task FollowAsync(string path, Func<JsonElement, string> take, CancellationToken cancellation)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_backoffMax);
         ulong index = 0;
         while (!cancellation.IsCancellationRequested)
         {
@@ -96,9 +96,9 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
                     continue;
                 }
             }
-            catch (CryptographicException fault)
+            catch (CryptographicException ex)
             {
-                error = fault.Message;
+                error = ex.Message;
             }
             catch (OperationCanceledException)
             {

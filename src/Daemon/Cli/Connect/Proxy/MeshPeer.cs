@@ -19,22 +19,22 @@ internal sealed class MeshPeer(SpiffeService? expected)
     /// <summary>The certificate validation callback for the TLS stream. Host names are not verified.</summary>
     public bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        Failure = Judge(certificate as X509Certificate2, chain, errors);
+        Failure = VerifyCertificate(certificate as X509Certificate2, chain, errors);
         return Failure is null;
     }
 
-    private string? Judge(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? VerifyCertificate(X509Certificate2? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null) return "tls: no certificates from peer";
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)) return Text(chain);
         try
         {
-            if (SubjectNames.Of(certificate.Extensions).Uris is not [var uri, ..]) return "connect: invalid leaf certificate";
+            if (SubjectNames.From(certificate.Extensions).Uris is not [var uri, ..]) return "connect: invalid leaf certificate";
             Uri = uri;
         }
-        catch (CertificateException fault)
+        catch (CertificateException ex)
         {
-            return fault.Message;
+            return ex.Message;
         }
 
         SerialNumber = CertificateText.SerialNumber(certificate);

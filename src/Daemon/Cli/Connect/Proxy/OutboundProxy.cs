@@ -31,10 +31,10 @@ internal sealed class OutboundProxy(ConsulClient client, MeshIdentity identity, 
                 await using var plain = new NetworkStream(socket);
                 await Splice.RunAsync(new(plain, socket), new(secure, target), cancellation);
             }
-            catch (Exception fault) when (fault is AuthenticationException or IOException or SocketException or OperationCanceledException)
+            catch (Exception ex) when (ex is AuthenticationException or IOException or SocketException or OperationCanceledException)
             {
                 if (!cancellation.IsCancellationRequested)
-                    ProxyLog.OutboundFailed(logger, upstream.ToString(), peer?.Failure ?? fault.GetBaseException().Message);
+                    ProxyLog.OutboundFailed(logger, upstream.ToString(), peer?.Failure ?? ex.GetBaseException().Message);
             }
         }
     }
@@ -46,16 +46,16 @@ internal sealed class OutboundProxy(ConsulClient client, MeshIdentity identity, 
         Reply reply = upstream.IsQuery
             ? await client.GetAsync($"/v1/query/{name}/execute", query.Add("connect", "true"), cancellation)
             : await client.GetAsync($"/v1/health/connect/{name}", query.Add("passing", "1").Add("stale"), cancellation);
-        if (!reply.TryRead(InstancesOf, out Instance[]? all, out string error)) throw new IOException(error);
+        if (!reply.TryRead(GetInstances, out Instance[]? all, out string error)) throw new IOException(error);
         return all.Length > 0 ? all[Random.Shared.Next(all.Length)] : throw new IOException("no healthy instances found");
     }
 
-    private Instance[] InstancesOf(JsonElement answer) =>
-        [.. (upstream.IsQuery ? answer.Items("Nodes") : answer.Items()).Select(Instance.Of)];
+    private Instance[] GetInstances(JsonElement response) =>
+        [.. (upstream.IsQuery ? response.Items("Nodes") : response.Items()).Select(Instance.Create)];
 
     private sealed record Instance(ProxyAddress Address, SpiffeService Id)
     {
-        public static Instance Of(JsonElement entry)
+        public static Instance Create(JsonElement entry)
         {
             JsonElement node = entry.Field("Node");
             JsonElement service = entry.Field("Service");

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>Accepts connections and passes each to a handler, until cancelled.</summary>
 internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(100);
 
     private Socket? _socket;
 
@@ -27,10 +27,10 @@ internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
             socket.Bind(endPoint);
             socket.Listen();
         }
-        catch (SocketException fault)
+        catch (SocketException ex)
         {
             socket.Dispose();
-            return $"listen tcp {endPoint}: bind: {GoErrors.SystemText(fault.NativeErrorCode)}";
+            return $"listen tcp {endPoint}: bind: {GoErrors.SystemText(ex.NativeErrorCode)}";
         }
 
         _socket = socket;
@@ -49,11 +49,11 @@ internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
                 client.NoDelay = true;
                 _ = serve(client, cancellation);
             }
-            catch (SocketException fault)
+            catch (SocketException ex)
             {
                 // Usually too many open files. Back off while other connections close.
-                ProxyLog.NotAccepted(logger, name, GoErrors.SystemText(fault.NativeErrorCode));
-                await Task.Delay(s_pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                ProxyLog.NotAccepted(logger, name, GoErrors.SystemText(ex.NativeErrorCode));
+                await Task.Delay(s_retryInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException)
             {

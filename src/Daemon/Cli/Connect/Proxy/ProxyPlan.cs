@@ -12,7 +12,7 @@ internal sealed record ProxyPlan(string Service, ProxyInbound? Inbound, IReadOnl
     private static readonly TimeSpan s_handshake = TimeSpan.FromSeconds(10);
 
     /// <summary>Parses a service registration returned by the agent. Returns null if the service is not a Connect proxy.</summary>
-    public static ProxyPlan? Of(JsonElement registration)
+    public static ProxyPlan? From(JsonElement registration)
     {
         if (registration.Text("Kind") != "connect-proxy") return null;
         JsonElement proxy = registration.Field("Proxy");
@@ -26,10 +26,10 @@ internal sealed record ProxyPlan(string Service, ProxyInbound? Inbound, IReadOnl
             HandshakeTimeout = Milliseconds(config, "handshake_timeout_ms", s_handshake),
         };
         return new ProxyPlan(
-            proxy.Text("DestinationServiceName"), port == 0 ? null : inbound, [.. proxy.Items("Upstreams").Select(UpstreamOf)]);
+            proxy.Text("DestinationServiceName"), port == 0 ? null : inbound, [.. proxy.Items("Upstreams").Select(GetUpstream)]);
     }
 
-    private static UpstreamPlan UpstreamOf(JsonElement upstream) => new(
+    private static UpstreamPlan GetUpstream(JsonElement upstream) => new(
         upstream.Text("DestinationName"),
         upstream.Text("DestinationType") == "prepared_query",
         upstream.Text("Datacenter"),

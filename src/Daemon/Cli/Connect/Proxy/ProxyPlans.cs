@@ -9,26 +9,26 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>The configuration sources for the built-in proxy.</summary>
 internal static class ProxyPlans
 {
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_backoffMax = TimeSpan.FromMinutes(1);
 
     /// <summary>Yields the static configuration from the command line flags.</summary>
-    public static async IAsyncEnumerable<ProxyPlan> OfFlags(ProxyPlan plan)
+    public static async IAsyncEnumerable<ProxyPlan> FromFlags(ProxyPlan plan)
     {
         await Task.CompletedTask;
         yield return plan;
     }
 
     /// <summary>Watches the proxy's service registration and yields a configuration on each change.</summary>
-    public static async IAsyncEnumerable<ProxyPlan> OfAgent(
+    public static async IAsyncEnumerable<ProxyPlan> FromAgent(
         ConsulClient client, string proxyId, ILogger logger, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_backoffMax);
         string hash = "";
         string path = $"/v1/agent/service/{QueryText.EscapePath(proxyId)}";
         while (true)
         {
             Reply reply = await client.GetAsync(path, new QueryText().AddIf(hash.Length > 0, "hash", hash), cancellation);
-            if (reply.TryRead(static answer => new Read(ProxyPlan.Of(answer)), out Read? read, out string error))
+            if (reply.TryRead(static response => new Read(ProxyPlan.From(response)), out Read? read, out string error))
             {
                 if (reply.ContentHash == hash) continue;
                 hash = reply.ContentHash;
@@ -48,7 +48,7 @@ internal static class ProxyPlans
     public static async Task<(string Id, string? Error)> FindSidecarAsync(ConsulClient client, string instance)
     {
         Reply reply = await client.GetAsync("/v1/agent/services");
-        if (!reply.TryRead(services => SidecarsOf(services, instance), out string[]? ids, out string error))
+        if (!reply.TryRead(services => GetSidecars(services, instance), out string[]? ids, out string error))
             return ("", $"Failed looking up sidecar proxy info for {instance}: {error}");
         return ids switch
         {
@@ -59,7 +59,7 @@ internal static class ProxyPlans
         };
     }
 
-    private static string[] SidecarsOf(JsonElement services, string instance) =>
+    private static string[] GetSidecars(JsonElement services, string instance) =>
     [
         .. services.Members().Select(static member => member.Value)
             .Where(service => service.Text("Kind") == "connect-proxy"

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 /// <summary>Keeps the proxy registered with the agent while it runs, and heartbeats its TTL check.</summary>
 internal sealed class ProxyRegistration(ConsulClient client, string service, string suffix, ProxyAddress address, ILogger logger)
 {
-    private const int HeartbeatsPerLook = 3;
+    private const int HeartbeatsPerPoll = 3;
     private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_ttl = TimeSpan.FromSeconds(30);
 
@@ -37,7 +37,7 @@ internal sealed class ProxyRegistration(ConsulClient client, string service, str
     {
         for (int beat = 0; !cancellation.IsCancellationRequested; beat++)
         {
-            if (beat % HeartbeatsPerLook == 0) await RegisterAsync();
+            if (beat % HeartbeatsPerPoll == 0) await RegisterAsync();
             else await BeatAsync();
             await Task.Delay(s_heartbeat, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -49,7 +49,7 @@ internal sealed class ProxyRegistration(ConsulClient client, string service, str
     /// <summary>Registers the service, in case the agent has lost the registration. This also resets the check to passing.</summary>
     private async Task RegisterAsync()
     {
-        byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, AgentServiceRegistration.Of(Definition)));
+        byte[] body = JsonBytes.Encode(writer => RecordJson.Write(writer, AgentServiceRegistration.From(Definition)));
         Reply reply = await client.PutAsync("/v1/agent/service/register", body: new ByteArrayContent(body));
         if (reply.Error is { } error) ProxyLog.RegistrationFailed(logger, "Failed to register Consul service", error);
         else ProxyLog.Registered(logger, _id);

@@ -21,7 +21,7 @@ internal static class Splice
             if (to.Stream is SslStream secure) await secure.ShutdownAsync();
             to.Socket.Shutdown(SocketShutdown.Send);
         }
-        catch (Exception fault) when (fault is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception ex) when (ex is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
         {
             await broken.CancelAsync();
         }

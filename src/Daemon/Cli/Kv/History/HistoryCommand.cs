@@ -9,12 +9,12 @@ internal abstract class HistoryCommand : KvCommand
 {
     protected const string RulesPath = "/v1/operator/kv-history";
 
-    public static string HistoryPathOf(string key) => "/v1/kv-history/" + QueryText.EscapePath(key);
+    public static string GetHistoryPath(string key) => "/v1/kv-history/" + QueryText.EscapePath(key);
 
     public static string Format(ulong number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Returns the message for a failed request, or null. The history endpoints never respond 404, but older agents do.</summary>
-    public static string? ErrorOf(Reply reply) =>
+    public static string? GetError(Reply reply) =>
         reply.Status == 404 ? "Error! The agent does not support KV history" : reply.Error is { } error ? $"Error! {error}" : null;
 
     protected sealed override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -45,10 +45,10 @@ internal abstract class HistoryCommand : KvCommand
     /// <summary>Requires an argument, so that a forgotten one does not select all keys.</summary>
     protected static string? RequirePrefix(string[] arguments) => arguments.Length > 0 ? null : "Error! Missing PREFIX argument";
 
-    protected static string RulePathOf(string prefix) => $"{RulesPath}/{QueryText.EscapePath(prefix)}";
+    protected static string GetRulePath(string prefix) => $"{RulesPath}/{QueryText.EscapePath(prefix)}";
 
     /// <exception cref="CommandException">The request failed.</exception>
-    protected static Reply Check(Reply reply) => ErrorOf(reply) is { } error ? throw new CommandException(error) : reply;
+    protected static Reply Check(Reply reply) => GetError(reply) is { } error ? throw new CommandException(error) : reply;
 
     /// <exception cref="CommandException">The request failed, or its response is malformed.</exception>
     protected static T Read<T>(Reply reply, Func<JsonElement, T> read)

@@ -81,15 +81,15 @@ internal sealed class HistoryRuleSetCommand : HistoryCommand
             WriteLimit("MaxBytes", _maxBytes.Value, writer.WriteNumberValue);
             writer.WriteEndObject();
 
-            void WriteLimit(string name, long given, Action<long> write)
+            void WriteLimit(string name, long specified, Action<long> write)
             {
-                if (given == 0 && existing.Length == 0) return;
+                if (specified == 0 && existing.Length == 0) return;
                 writer.WritePropertyName(name);
-                if (given == 0) existing[0].GetProperty(name).WriteTo(writer);
-                else write(given);
+                if (specified == 0) existing[0].GetProperty(name).WriteTo(writer);
+                else write(specified);
             }
         }));
-        Check(await client.PutAsync(RulePathOf(key), body: body));
+        Check(await client.PutAsync(GetRulePath(key), body: body));
         context.Out.WriteLine($"Success! Recording history for prefix {GoText.Quote(key)}");
     }
 }
@@ -112,7 +112,7 @@ internal sealed class HistoryRuleDeleteCommand : HistoryCommand
 
     protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
     {
-        Reply reply = Check(await client.DeleteAsync(RulePathOf(key), new QueryText()));
+        Reply reply = Check(await client.DeleteAsync(GetRulePath(key), new QueryText()));
         if (!reply.IsTrue) throw new CommandException($"Error! No history rule exists for prefix {GoText.Quote(key)}");
         context.Out.WriteLine($"Success! Deleted the history of prefix {GoText.Quote(key)}");
     }

@@ -52,7 +52,7 @@ internal sealed class KvDiffCommand : HistoryCommand
     private async Task<(Dictionary<string, KvPair> Pairs, ulong Index)> ReadAsync(ConsulClient client, string key, ulong index)
     {
         var query = new QueryText().Add("at", Format(index)).AddIf(Shared.Stale, "stale").AddIf(_recurse.Value, "recurse");
-        Reply reply = await client.GetAsync(HistoryPathOf(key), query);
+        Reply reply = await client.GetAsync(GetHistoryPath(key), query);
         // Keys that are not valid UTF-8 can have the same name in JSON.
         IEnumerable<KvPair> pairs = Read(reply, KvPair.ReadAll).DistinctBy(static pair => pair.Key);
         return (pairs.ToDictionary(static pair => pair.Key), reply.Index);

@@ -31,7 +31,7 @@ internal sealed class KvHistoryCommand : HistoryCommand
     protected override async Task ExecuteAsync(ConsulClient client, string key, CommandContext context)
     {
         var query = new QueryText().AddIf(Shared.Stale, "stale").AddIf(_recurse.Value, "recurse").AddIf(_recurse.Value, "keys");
-        Reply reply = await client.GetAsync(HistoryPathOf(key), query);
+        Reply reply = await client.GetAsync(GetHistoryPath(key), query);
         string[][] rows = Read<string[][]>(reply, _recurse.Value ? DescribeWrites : DescribeVersions);
         if (rows.Length == 0) AclHint.Write(context, reply, "key:read");
         string[] columns = _recurse.Value ? ["Change"] : ["TTL", "Value"];

@@ -16,13 +16,13 @@ internal static class ClaimMapping
         foreach ((string source, string target) in settings.Values)
         {
             if (Find(claims, source) is not { } claim) continue;
-            if (TextOf(claim) is { } text)
+            if (GetText(claim) is { } text)
             {
                 values[target] = text;
                 continue;
             }
 
-            error = $"error converting claim '{source}' to string from unknown type {TypeOf(claim)}";
+            error = $"error converting claim '{source}' to string from unknown type {GetType(claim)}";
             return null;
         }
 
@@ -30,7 +30,7 @@ internal static class ClaimMapping
         foreach ((string source, string target) in settings.Lists)
         {
             if (Find(claims, source) is not { } claim) continue;
-            if (TextsOf(claim, source, out error) is not { } list) return null;
+            if (GetTexts(claim, source, out error) is not { } list) return null;
             lists[target] = list;
         }
 
@@ -65,7 +65,7 @@ internal static class ClaimMapping
     private static string Unescape(string step) =>
         step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
 
-    private static List<string>? TextsOf(JsonElement claim, string source, out string error)
+    private static List<string>? GetTexts(JsonElement claim, string source, out string error)
     {
         error = "";
         if (claim.ValueKind == JsonValueKind.Object)
@@ -77,7 +77,7 @@ internal static class ClaimMapping
         var list = new List<string>();
         foreach (JsonElement item in claim.ValueKind == JsonValueKind.Array ? claim.EnumerateArray().AsEnumerable() : [claim])
         {
-            if (TextOf(item) is not { } text)
+            if (GetText(item) is not { } text)
             {
                 error = $"value {Show(item)} in {GoText.Quote(source)} list claim could not be parsed as string";
                 return null;
@@ -90,7 +90,7 @@ internal static class ClaimMapping
     }
 
     /// <summary>Converts a scalar claim to a string, truncating numbers to integers. Returns null for other values.</summary>
-    private static string? TextOf(JsonElement claim) => claim.ValueKind switch
+    private static string? GetText(JsonElement claim) => claim.ValueKind switch
     {
         JsonValueKind.String => claim.GetString(),
         JsonValueKind.True => "true",
@@ -99,7 +99,7 @@ internal static class ClaimMapping
         _ => null,
     };
 
-    private static string TypeOf(JsonElement claim) =>
+    private static string GetType(JsonElement claim) =>
         claim.ValueKind == JsonValueKind.Array ? "[]interface {}" : "map[string]interface {}";
 
     /// <summary>Formats a value the way Consul's error messages do: <c>map[a:1]</c>, <c>[a b]</c>.</summary>
@@ -110,6 +110,6 @@ internal static class ClaimMapping
         JsonValueKind.Array => $"[{string.Join(' ', value.EnumerateArray().Select(Show))}]",
         JsonValueKind.Null => "<nil>",
         JsonValueKind.Number => GoFloat.Format(value.GetDouble()),
-        _ => TextOf(value)!,
+        _ => GetText(value)!,
     };
 }

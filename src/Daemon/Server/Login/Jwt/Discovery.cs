@@ -8,14 +8,14 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 internal static class Discovery
 {
     /// <returns>The JWKS URL, or an error.</returns>
-    public static async ValueTask<RpcResult<string>> FindKeysAsync(string issuer, IdentityWeb web)
+    public static async ValueTask<RpcResult<string>> FindKeysAsync(string issuer, IdentityProviderClient provider)
     {
         string url = (issuer.EndsWith('/') ? issuer[..^1] : issuer) + "/.well-known/openid-configuration";
-        WebAnswer answer = await web.GetAsync(url);
-        if (answer.Error is { } unreachable) return RpcResult<string>.Fail(unreachable);
-        if (answer.Code != 200) return RpcResult<string>.Fail($"{answer.Status}: {answer.Text}");
+        IdentityProviderResponse response = await provider.GetAsync(url);
+        if (response.Error is { } unreachable) return RpcResult<string>.Fail(unreachable);
+        if (response.Code != 200) return RpcResult<string>.Fail($"{response.Status}: {response.Text}");
         string keys = "", named = "";
-        if (JsonInput.TryParse(answer.Body, out JsonElement root, out string error))
+        if (JsonInput.TryParse(response.Body, out JsonElement root, out string error))
         {
             var fields = new JsonFields(root, "oidc.providerJSON").Lenient();
             (named, keys) = (fields.String("issuer"), fields.String("jwks_uri"));

@@ -44,7 +44,7 @@ internal static class JsonWebKeys
                 _ => null,
             };
         }
-        catch (Exception fault) when (fault is CryptographicException or FormatException or ArgumentException)
+        catch (Exception ex) when (ex is CryptographicException or FormatException or ArgumentException)
         {
             // Skip a malformed key, so that the other keys remain usable.
             return null;

@@ -18,11 +18,11 @@ internal sealed record JwtSettings
 
     public string KeysUrl { get; private init; } = "";
 
-    public string KeysAuthorities { get; private init; } = "";
+    public string KeysCaPem { get; private init; } = "";
 
     public string DiscoveryUrl { get; private init; } = "";
 
-    public string DiscoveryAuthorities { get; private init; } = "";
+    public string DiscoveryCaPem { get; private init; } = "";
 
     /// <summary>The accepted signing algorithms. Empty means RS256 with discovery, and otherwise any that fits the key.</summary>
     public IReadOnlyList<string> Algorithms { get; private init; } = [];
@@ -53,9 +53,9 @@ internal sealed record JwtSettings
         {
             PublicKeys = settings.Texts("JWTValidationPubKeys"),
             KeysUrl = settings.Text("JWKSURL"),
-            KeysAuthorities = settings.Text("JWKSCACert"),
+            KeysCaPem = settings.Text("JWKSCACert"),
             DiscoveryUrl = settings.Text("OIDCDiscoveryURL"),
-            DiscoveryAuthorities = settings.Text("OIDCDiscoveryCACert"),
+            DiscoveryCaPem = settings.Text("OIDCDiscoveryCACert"),
             Algorithms = settings.Texts("JWTSupportedAlgs"),
             Issuer = settings.Text("BoundIssuer"),
             Audiences = settings.Texts("BoundAudiences"),

@@ -21,19 +21,20 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
     /// </summary>
     public static async ValueTask<RpcResult<ILoginValidator>> CreateAsync(JwtSettings settings, ProbeClient client, TimeProvider time)
     {
-        if (Check(settings) is { } fault) return Fail(fault);
+        if (Check(settings) is { } error) return Fail(error);
         RemoteKeys? remote = null;
         if (settings.KeysUrl.Length > 0)
         {
-            remote = new RemoteKeys(settings.KeysUrl, null, new IdentityWeb(client, AuthoritiesOf(settings.KeysAuthorities)), time);
+            remote = new RemoteKeys(
+                settings.KeysUrl, null, new IdentityProviderClient(client, LoadCaCertificates(settings.KeysCaPem)), time);
             if (await remote.TryAsync() is { } unreachable) return Fail($"error checking JWKSURL: {unreachable}");
         }
         else if (settings.DiscoveryUrl.Length > 0)
         {
-            var web = new IdentityWeb(client, AuthoritiesOf(settings.DiscoveryAuthorities));
-            RpcResult<string> found = await Discovery.FindKeysAsync(settings.DiscoveryUrl, web);
-            if (found.Error is { } unfound) return Fail($"error checking OIDCDiscoveryURL: {unfound}");
-            remote = new RemoteKeys(found.Value, settings.DiscoveryUrl, web, time);
+            var provider = new IdentityProviderClient(client, LoadCaCertificates(settings.DiscoveryCaPem));
+            RpcResult<string> found = await Discovery.FindKeysAsync(settings.DiscoveryUrl, provider);
+            if (found.Error is { } lookupError) return Fail($"error checking OIDCDiscoveryURL: {lookupError}");
+            remote = new RemoteKeys(found.Value, settings.DiscoveryUrl, provider, time);
         }
 
         return new JwtValidator(settings, [.. settings.PublicKeys.Select(static pem => PemKeys.Read(pem)!)], remote, time);
@@ -41,30 +42,30 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
 
     /// <summary>Validates the settings without contacting the provider. Returns an error message, or null if they are valid.</summary>
     public static string? Check(JwtSettings settings) => settings.CheckSources()
-        ?? CheckAuthorities("JWKS", settings.KeysUrl, settings.KeysAuthorities)
+        ?? CheckCaCertificates("JWKS", settings.KeysUrl, settings.KeysCaPem)
         ?? CheckKeys(settings.PublicKeys)
-        ?? CheckAuthorities("OIDCDiscovery", settings.DiscoveryUrl, settings.DiscoveryAuthorities)
+        ?? CheckCaCertificates("OIDCDiscovery", settings.DiscoveryUrl, settings.DiscoveryCaPem)
         ?? settings.CheckClaims();
 
     /// <inheritdoc/>
     public async ValueTask<RpcResult<LoginIdentity>> CheckAsync(string bearer)
     {
-        if (bearer.Length == 0) return Refuse("missing jwt");
+        if (bearer.Length == 0) return Reject("missing jwt");
         SignedToken? token = SignedToken.Parse(bearer, out string error);
         if (token is null)
         {
-            return Refuse(IsDiscovered ? $"error validating signature: oidc: malformed jwt: {error}"
+            return Reject(IsDiscovered ? $"error validating signature: oidc: malformed jwt: {error}"
                 : remote is null ? $"error parsing token: {error}" : $"error verifying token: oidc: malformed jwt: {error}");
         }
 
         TokenClaims? claims = TokenClaims.Read(token.Payload, out error);
-        string? fault = IsDiscovered
+        string? problem = IsDiscovered
             ? await CheckDiscoveredAsync(token, claims, error)
             : await CheckAsync(token, claims, error);
-        if (fault is not null) return Refuse(fault);
+        if (problem is not null) return Reject(problem);
         if (claims!.CheckAudience(settings.Audiences, isStrict: !IsDiscovered) is { } audience)
-            return Refuse("error validating claims: " + audience);
-        return ClaimMapping.Apply(settings, claims.All, out error) is { } identity ? identity : Refuse(error);
+            return Reject("error validating claims: " + audience);
+        return ClaimMapping.Apply(settings, claims.All, out error) is { } identity ? identity : Reject(error);
     }
 
     /// <summary>
@@ -91,9 +92,9 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
     /// </summary>
     private async ValueTask<string?> CheckDiscoveredAsync(SignedToken token, TokenClaims? claims, string unread)
     {
-        string? fault = claims is null ? "oidc: failed to unmarshal claims: " + unread : CheckIssued(token, claims);
-        if (fault is null && await remote!.CheckAsync(token) is { } unsigned) fault = "failed to verify signature: " + unsigned;
-        if (fault is not null) return "error validating signature: " + fault;
+        string? error = claims is null ? "oidc: failed to unmarshal claims: " + unread : CheckIssued(token, claims);
+        if (error is null && await remote!.CheckAsync(token) is { } unsigned) error = "failed to verify signature: " + unsigned;
+        if (error is not null) return "error validating signature: " + error;
         return settings.Issuer.Length == 0 || IsIssuedBy(claims!, settings.Issuer) ? null : TokenClaims.WrongIssuer;
     }
 
@@ -136,15 +137,15 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return null;
     }
 
-    private static string? CheckAuthorities(string source, string url, string pem)
+    private static string? CheckCaCertificates(string source, string url, string pem)
     {
         if (url.Length == 0 && pem.Length > 0) return $"'{source}CACert' should not be set unless '{source}URL' is set";
-        return AuthoritiesOf(pem) is { Count: 0 } ? $"error checking {source}CACert: could not parse CA PEM value successfully" : null;
+        return LoadCaCertificates(pem) is { Count: 0 } ? $"error checking {source}CACert: could not parse CA PEM value successfully" : null;
     }
 
-    private static X509Certificate2Collection? AuthoritiesOf(string pem) => pem.Length == 0 ? null : PemKeys.Certificates(pem);
+    private static X509Certificate2Collection? LoadCaCertificates(string pem) => pem.Length == 0 ? null : PemKeys.Certificates(pem);
 
     private static RpcResult<ILoginValidator> Fail(string error) => RpcResult<ILoginValidator>.Fail(error);
 
-    private static RpcResult<LoginIdentity> Refuse(string error) => RpcResult<LoginIdentity>.Fail(error);
+    private static RpcResult<LoginIdentity> Reject(string error) => RpcResult<LoginIdentity>.Fail(error);
 }

@@ -17,7 +17,7 @@ internal static class PemKeys
         byte[] data = Convert.FromBase64String(text[fields.Base64Data]);
         try
         {
-            return Read(text[fields.Label] == "CERTIFICATE" ? KeyOf(data) : PublicKey.CreateFromSubjectPublicKeyInfo(data, out _));
+            return Read(text[fields.Label] == "CERTIFICATE" ? GetKey(data) : PublicKey.CreateFromSubjectPublicKeyInfo(data, out _));
         }
         catch (CryptographicException)
         {
@@ -41,7 +41,7 @@ internal static class PemKeys
         return certificates;
     }
 
-    private static PublicKey KeyOf(byte[] certificate)
+    private static PublicKey GetKey(byte[] certificate)
     {
         using X509Certificate2 read = X509CertificateLoader.LoadCertificate(certificate);
         return PublicKey.CreateFromSubjectPublicKeyInfo(read.PublicKey.ExportSubjectPublicKeyInfo(), out _);

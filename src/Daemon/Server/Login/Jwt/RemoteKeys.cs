@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 /// its token. Concurrent logins share one request. Thread safe.
 /// </summary>
 /// <param name="issuer">The issuer whose discovery document names the URL; null for a configured URL.</param>
-internal sealed class RemoteKeys(string url, string? issuer, IdentityWeb web, TimeProvider time)
+internal sealed class RemoteKeys(string url, string? issuer, IdentityProviderClient provider, TimeProvider time)
 {
     /// <summary>The backoff after a failed fetch, or after a fetch triggered by an unverifiable token, which any client can send.</summary>
     public static readonly TimeSpan RefetchInterval = TimeSpan.FromSeconds(2);
@@ -82,9 +82,9 @@ internal sealed class RemoteKeys(string url, string? issuer, IdentityWeb web, Ti
     private async Task<RpcResult<KeySet>> DownloadAsync()
     {
         // The provider may have moved its keys. If discovery fails, the last known URL may still work.
-        if (issuer is not null && _keys is not null && await Discovery.FindKeysAsync(issuer, web) is { Error: null } found)
+        if (issuer is not null && _keys is not null && await Discovery.FindKeysAsync(issuer, provider) is { Error: null } found)
             _url = found.Value;
-        WebAnswer response = await web.GetAsync(_url);
+        IdentityProviderResponse response = await provider.GetAsync(_url);
         if (response.Error is { } unreachable) return RpcResult<KeySet>.Fail($"oidc: get keys failed {unreachable}");
         if (response.Code != 200) return RpcResult<KeySet>.Fail($"oidc: get keys failed: {response.Status} {response.Text}");
         if (JsonWebKeys.Read(response.Body, out string error) is not { } keys)

@@ -67,11 +67,11 @@ internal sealed record TokenClaims
         double skew = Leeway(settings.ClockSkewLeeway, 60);
         double second = (now - DateTimeOffset.UnixEpoch).TotalSeconds;
         if (settings.Issuer.Length > 0 && settings.Issuer != Issuer) return WrongIssuer;
-        string? fault = null;
-        if (second + skew < from) fault = "validation failed, token not valid yet (nbf)";
-        else if (second - skew > until) fault = "validation failed, token is expired (exp)";
-        else if (second + skew < IssuedAt) fault = "validation field, token issued in the future (iat)";
-        return fault is null ? null : $"error validating claims: {Library}{fault}";
+        string? error = null;
+        if (second + skew < from) error = "validation failed, token not valid yet (nbf)";
+        else if (second - skew > until) error = "validation failed, token is expired (exp)";
+        else if (second + skew < IssuedAt) error = "validation field, token issued in the future (iat)";
+        return error is null ? null : $"error validating claims: {Library}{error}";
     }
 
     private static long Leeway(TimeSpan configured, long usual) =>

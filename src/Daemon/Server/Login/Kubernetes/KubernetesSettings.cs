@@ -5,9 +5,9 @@ namespace Consul.Fast.Daemon.Server.Login.Kubernetes;
 
 /// <summary>The configuration of a <c>kubernetes</c> auth method, decoded but not validated.</summary>
 /// <param name="Host">The API server's host name, <c>host:port</c> or URL.</param>
-/// <param name="Authorities">The CA certificates, in PEM, used to verify the API server.</param>
+/// <param name="CaCertificates">The CA certificates, in PEM, used to verify the API server.</param>
 /// <param name="AccountToken">The service account JWT that this server uses to call the API server.</param>
-internal sealed record KubernetesSettings(string Host, string Authorities, string AccountToken)
+internal sealed record KubernetesSettings(string Host, string CaCertificates, string AccountToken)
 {
     public const string Namespace = "serviceaccount.namespace";
     public const string Name = "serviceaccount.name";
@@ -17,9 +17,9 @@ internal sealed record KubernetesSettings(string Host, string Authorities, strin
         "serviceaccount",
         static identity => identity,
         new RecordSelectable<LoginIdentity>()
-            .Text("namespace", static identity => Of(identity, Namespace))
-            .Text("name", static identity => Of(identity, Name))
-            .Text("uid", static identity => Of(identity, Uid))));
+            .Text("namespace", static identity => GetText(identity, Namespace))
+            .Text("name", static identity => GetText(identity, Name))
+            .Text("uid", static identity => GetText(identity, Uid))));
 
     /// <summary>The base URL of the API server.</summary>
     public string Url
@@ -40,6 +40,6 @@ internal sealed record KubernetesSettings(string Host, string Authorities, strin
         return error.Length == 0 ? read : null;
     }
 
-    private static string Of(LoginIdentity identity, string variable) =>
+    private static string GetText(LoginIdentity identity, string variable) =>
         identity.Variables.TryGetValue(variable, out string? value) ? value : "";
 }

@@ -22,45 +22,45 @@ internal sealed class KubernetesValidator : ILoginValidator
         """;
 
     private readonly KubernetesSettings _settings;
-    private readonly IdentityWeb _web;
+    private readonly IdentityProviderClient _provider;
 
-    private KubernetesValidator(KubernetesSettings settings, IdentityWeb web)
+    private KubernetesValidator(KubernetesSettings settings, IdentityProviderClient provider)
     {
         _settings = settings;
-        _web = web;
+        _provider = provider;
     }
 
     public static RpcResult<ILoginValidator> Create(KubernetesSettings settings, ProbeClient client)
     {
         if (settings.Host.Length == 0) return Fail("Config.Host is required");
-        if (settings.Authorities.Length == 0) return Fail("Config.CACert is required");
-        X509Certificate2Collection authorities = PemKeys.Certificates(settings.Authorities);
-        if (authorities.Count == 0)
+        if (settings.CaCertificates.Length == 0) return Fail("Config.CACert is required");
+        X509Certificate2Collection caCertificates = PemKeys.Certificates(settings.CaCertificates);
+        if (caCertificates.Count == 0)
             return Fail("error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates");
         if (settings.AccountToken.Length == 0) return Fail("Config.ServiceAccountJWT is required");
         return SignedToken.Parse(settings.AccountToken, out string error) is null
             ? Fail($"Config.ServiceAccountJWT is not a valid JWT: {error}")
-            : new KubernetesValidator(settings, new IdentityWeb(client, authorities));
+            : new KubernetesValidator(settings, new IdentityProviderClient(client, caCertificates));
     }
 
     /// <inheritdoc/>
     public async ValueTask<RpcResult<LoginIdentity>> CheckAsync(string bearer)
     {
-        if (SignedToken.Parse(bearer, out string malformed) is null) return Refuse($"failed to parse and validate JWT: {malformed}");
-        WebAnswer answer = await _web.PostAsync(
+        if (SignedToken.Parse(bearer, out string malformed) is null) return Reject($"failed to parse and validate JWT: {malformed}");
+        IdentityProviderResponse response = await _provider.PostAsync(
             _settings.Url + "/apis/authentication.k8s.io/v1/tokenreviews", _settings.AccountToken, Review(bearer));
-        if (!TryRead(answer, out JsonElement review, out string error)) return Refuse(error);
+        if (!TryRead(response, out JsonElement review, out string error)) return Reject(error);
         JsonElement status = Part(review, "status"), user = Part(status, "user");
-        if (Text(status, "error") is { Length: > 0 } fault) return Refuse($"lookup failed: {fault}");
-        if (Part(status, "authenticated").ValueKind != JsonValueKind.True) return Refuse("lookup failed: service account jwt not valid");
+        if (Text(status, "error") is { Length: > 0 } problem) return Reject($"lookup failed: {problem}");
+        if (Part(status, "authenticated").ValueKind != JsonValueKind.True) return Reject("lookup failed: service account jwt not valid");
         string[] names = Text(user, "username").Split(':');
-        if (names.Length != 4) return Refuse("lookup failed: unexpected username format");
+        if (names.Length != 4) return Reject("lookup failed: unexpected username format");
         if (names[0] != "system" || names[1] != "serviceaccount")
-            return Refuse("lookup failed: username returned is not a service account");
-        answer = await _web.GetAsync(
+            return Reject("lookup failed: username returned is not a service account");
+        response = await _provider.GetAsync(
             $"{_settings.Url}/api/v1/namespaces/{Uri.EscapeDataString(names[2])}/serviceaccounts/{Uri.EscapeDataString(names[3])}",
             _settings.AccountToken);
-        if (!TryRead(answer, out JsonElement account, out error)) return Refuse($"annotation lookup failed: {error}");
+        if (!TryRead(response, out JsonElement account, out error)) return Reject($"annotation lookup failed: {error}");
         JsonElement renamed = Part(Part(Part(account, "metadata"), "annotations"), NameAnnotation);
         return new LoginIdentity
         {
@@ -79,14 +79,14 @@ internal sealed class KubernetesValidator : ILoginValidator
     /// <summary>
     /// Parses a response as JSON. Returns false if the request failed, using the API server's error message if there is one.
     /// </summary>
-    private static bool TryRead(WebAnswer answer, out JsonElement root, out string error)
+    private static bool TryRead(IdentityProviderResponse response, out JsonElement root, out string error)
     {
         root = default;
-        error = answer.Error ?? "";
+        error = response.Error ?? "";
         if (error.Length > 0) return false;
-        bool isJson = JsonInput.TryParse(answer.Body, out root, out error);
-        if (answer.Code is < 200 or > 299)
-            error = isJson && Text(root, "message") is { Length: > 0 } message ? message : $"{answer.Status}: {answer.Text}";
+        bool isJson = JsonInput.TryParse(response.Body, out root, out error);
+        if (response.Code is < 200 or > 299)
+            error = isJson && Text(root, "message") is { Length: > 0 } message ? message : $"{response.Status}: {response.Text}";
         return error.Length == 0;
     }
 
@@ -98,5 +98,5 @@ internal sealed class KubernetesValidator : ILoginValidator
 
     private static RpcResult<ILoginValidator> Fail(string error) => RpcResult<ILoginValidator>.Fail(error);
 
-    private static RpcResult<LoginIdentity> Refuse(string error) => RpcResult<LoginIdentity>.Fail(error);
+    private static RpcResult<LoginIdentity> Reject(string error) => RpcResult<LoginIdentity>.Fail(error);
 }

@@ -51,7 +51,7 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
         bool hasChanged = Store(source, value, error);
         if (!hasChanged && !wasLoading) return;
         if (source.Observers is not null) _due.Add(source);
-        foreach (MeshNode reader in source.Readers) Mark(reader, hasChanged ? Freshness.Outdated : Freshness.Doubtful);
+        foreach (MeshNode reader in source.Readers) Mark(reader, hasChanged ? Freshness.Outdated : Freshness.MaybeStale);
     }
 
     /// <summary>Refreshes and publishes the observed nodes, and releases the nodes that are no longer read.</summary>
@@ -99,7 +99,7 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
         if (freshness > before) node.Freshness = freshness;
         if (before != Freshness.Current) return;
         if (node.Observers is not null) _due.Add(node);
-        foreach (MeshNode reader in node.Readers) Mark(reader, Freshness.Doubtful);
+        foreach (MeshNode reader in node.Readers) Mark(reader, Freshness.MaybeStale);
     }
 
     private void Refresh(MeshNode node)
@@ -107,7 +107,7 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
         if (node.Freshness == Freshness.Current) return;
         node.IsRefreshing = true;
         // Stop at the first changed input: the next computation may not read the later ones.
-        for (int i = 0; i < node.Reads.Length && node.Freshness == Freshness.Doubtful; i++) Refresh(node.Reads[i]);
+        for (int i = 0; i < node.Reads.Length && node.Freshness == Freshness.MaybeStale; i++) Refresh(node.Reads[i]);
         if (node.Freshness == Freshness.Outdated && Recompute(node))
         {
             foreach (MeshNode reader in node.Readers) reader.Freshness = Freshness.Outdated;

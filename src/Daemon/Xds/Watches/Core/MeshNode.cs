@@ -49,7 +49,7 @@ internal enum Freshness : byte
     Current,
 
     /// <summary>An indirect dependency has changed, which may or may not change a direct dependency.</summary>
-    Doubtful,
+    MaybeStale,
 
     /// <summary>A direct dependency has changed.</summary>
     Outdated,

@@ -1,0 +1,54 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Envoy.Validation;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Finds the config entries with ineffective settings or values that Envoy rejects, among those that the token can read.</summary>
+internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
+{
+    public async Task RunAsync()
+    {
+        if (!diagnosis.IsSelected(Areas.Settings)) return;
+        foreach (string kind in ConfigEntryKinds.All)
+        {
+            Reply reply = await client.GetAsync("/v1/config/" + kind, new QueryText().Add("stale"));
+            if (reply.TryRead(root => Diagnose(kind, root.Items()), out Finding[]? findings, out string error))
+            {
+                foreach (Finding finding in findings) diagnosis.Add(finding);
+            }
+            else if (reply.Status != (int)HttpStatusCode.NotFound && !ConfigEntryLevels.IsNewerKind(kind))
+            {
+                // Otherwise, the error only means that the agent or its servers are too old for this kind.
+                diagnosis.MarkUnknown([Areas.Settings], $"cannot list the {kind} config entries: {error}");
+                return;
+            }
+        }
+    }
+
+    private Finding[] Diagnose(string kind, IEnumerable<JsonElement> entries) => [.. entries.SelectMany(entry => Diagnose(kind, entry))];
+
+    private IEnumerable<Finding> Diagnose(string kind, JsonElement entry)
+    {
+        string name = kind == ConfigEntryKinds.Mesh ? kind : entry.Text("Name");
+        string remedy = remedies.FormatForDatacenter("config read", ShellText.Command($"-kind={kind} -name={name}"));
+        IConfigEntry? decoded = Decode(entry);
+        string? inactive = ConfigEntryLevels.IsNewerKind(kind) ? InactiveSettings.DescribeKind(kind, name)
+            : decoded is null ? null : InactiveSettings.Describe(decoded);
+        if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
+        if (EnvoyEntryRules.FindProblems(decoded).FirstOrDefault() is not { } problem) yield break;
+        string effect = kind == ConfigEntryKinds.ServiceIntentions ? "so the source is denied" : "so proxies omit or adjust it";
+        string message = $"{kind} {name} has a value that Envoy rejects, {effect}: {problem}";
+        yield return new Finding(Areas.Settings, Severity.Warning, message, remedy);
+    }
+
+    /// <summary>Returns null for an entry that cannot be decoded, which happens only if another Consul version stores it.</summary>
+    private static IConfigEntry? Decode(JsonElement entry) =>
+        EntryDecoder.TryParse(Encoding.UTF8.GetBytes(entry.GetRawText()), out IConfigEntry? decoded, out _) ? decoded : null;
+}

@@ -1,0 +1,127 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Checks that all servers are reachable voters that follow one leader, so that any one of them may be restarted.</summary>
+internal sealed class QuorumDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
+{
+    /// <summary>Matches autopilot's default for <c>max_trailing_logs</c>.</summary>
+    private const ulong TrailingEntries = 250;
+
+    private readonly string _showState = remedies.FormatForDatacenter("operator autopilot state");
+
+    public async Task RunAsync(SurveyedServer[] servers)
+    {
+        SurveyedServer[] voters = [.. servers.Where(static each => each.IsVoter)];
+        SurveyedServer[] electable = [.. servers.Where(static each => !each.IsReadReplica)];
+        int[] expectations = [.. electable.Where(static each => each.IsAlive).Select(static each => each.BootstrapExpect)];
+        if (voters.Length == 0)
+        {
+            string expected = expectations.DefaultIfEmpty().Max() is > 0 and int count ? $"{count}" : "bootstrap_expect";
+            diagnosis.AddCritical(
+                Areas.Quorum, $"the cluster is not bootstrapped yet: {expectations.Length} of {expected} servers have joined",
+                remedies.FormatForAgent("join", "SERVER_ADDRESS"));
+            return;
+        }
+
+        int reachable = voters.Count(static each => each.IsReachable), quorum = (voters.Length / 2) + 1;
+        if (reachable < quorum)
+        {
+            diagnosis.AddCritical(
+                Areas.Quorum,
+                $"quorum lost, writes are unavailable: {reachable} of {voters.Length} voters reachable, {quorum} required. "
+                + "Start the missing servers. Recover without them only if they are permanently lost",
+                remedies.FormatForDatacenter("operator raft recover"));
+        }
+        else if (!servers.Any(static each => each.Leader.Length > 0))
+        {
+            const string Message = "no leader, although a quorum of servers is reachable; check the server logs";
+            diagnosis.AddCritical(Areas.Quorum, Message, remedies.FormatForAgent("monitor", "-log-level=DEBUG"));
+        }
+        else if (reachable == voters.Length && diagnosis.IsSelected(Areas.Quorum))
+        {
+            await ConfirmVotersAsync(voters);
+        }
+
+        foreach (SurveyedServer server in servers) CheckMembership(server, failureTolerance: reachable - quorum);
+        CheckReplication([.. servers.Where(static each => each.Error.Length == 0)]);
+        string[] present = [.. electable.Where(static each => each.InRaft || each.IsAlive).Select(static each => each.Name)];
+        await new ServerCountDiagnosis(client, diagnosis, remedies).RunAsync(present, expectations, reachable - quorum);
+    }
+
+    /// <summary>
+    /// Compares the voters with the leader's Raft configuration. A server that was removed while it was down still lists itself as a
+    /// voter until it has caught up.
+    /// </summary>
+    private async Task ConfirmVotersAsync(SurveyedServer[] voters)
+    {
+        Reply reply = await client.GetAsync("/v1/operator/raft/configuration");
+        if (!reply.TryRead(ReadVoterIds, out string[]? confirmed, out string error))
+        {
+            diagnosis.MarkUnknown([Areas.Quorum], error, "operator:read");
+            return;
+        }
+
+        foreach (SurveyedServer server in voters.Where(each => !confirmed.Contains(each.Id)))
+            diagnosis.AddWarning(Areas.Quorum, $"{server.Name} is not a voter in the leader's Raft configuration", _showState);
+    }
+
+    private static string[] ReadVoterIds(JsonElement root) =>
+        [.. root.Items("Servers").Where(static each => each.Flag("Voter")).Select(static each => each.Text("ID"))];
+
+    /// <param name="failureTolerance">The number of further voters that may fail; negative if quorum is lost.</param>
+    private void CheckMembership(SurveyedServer server, int failureTolerance)
+    {
+        if (server is { InRaft: false, IsAlive: true })
+        {
+            diagnosis.AddWarning(
+                Areas.Quorum,
+                $"{server.Name} is in the gossip pool but is not a Raft peer yet; the leader retries {server.Address} every minute",
+                _showState);
+        }
+        else if (server is { InRaft: true, IsReachable: false, IsReadReplica: true, IsVoter: false })
+        {
+            diagnosis.AddWarning(Areas.Quorum, $"the read replica {server.Name} is unreachable ({server.Error})", _showState);
+        }
+        else if (server is { InRaft: true, IsReachable: false })
+        {
+            string risk = ServerCountDiagnosis.DescribeRisk(failureTolerance);
+            string advice = failureTolerance < 0 ? "Start it" : "Start it, or remove it if it is permanently lost";
+            string remedy = failureTolerance < 0
+                ? "" : remedies.FormatForDatacenter("operator raft remove-peer", ShellText.Command($"-id={server.Id}"));
+            diagnosis.AddCritical(Areas.Quorum, $"{server.Name} is unreachable ({server.Error}){risk}. {advice}", remedy);
+        }
+        else if (server is { IsReadReplica: true, IsVoter: true })
+        {
+            diagnosis.AddWarning(
+                Areas.Quorum,
+                $"the read replica {server.Name} is still a voter, but cannot become the leader; "
+                + "it is demoted once the other voters have a healthy quorum and satisfy min_quorum",
+                _showState);
+        }
+        else if (server is { InRaft: true, IsVoter: false, IsReadReplica: false })
+        {
+            diagnosis.AddWarning(
+                Areas.Quorum,
+                $"{server.Name} is a non-voter and adds no failure tolerance; it is promoted once healthy for server_stabilization_time",
+                _showState);
+        }
+    }
+
+    private void CheckReplication(SurveyedServer[] servers)
+    {
+        ulong newest = servers.Select(static each => each.LastIndex).DefaultIfEmpty().Max();
+        string[] leaders = [.. servers.Select(static each => each.Leader).Where(static leader => leader.Length > 0).Distinct()];
+        if (leaders.Length > 1)
+            diagnosis.AddWarning(Areas.Quorum, $"the servers follow different leaders: {string.Join(", ", leaders)}", _showState);
+        foreach (SurveyedServer server in servers)
+        {
+            if (leaders.Length > 0 && server.Leader.Length == 0)
+                diagnosis.AddWarning(Areas.Quorum, $"{server.Name} is not following the leader yet", _showState);
+            else if (newest - server.LastIndex > TrailingEntries)
+                diagnosis.AddWarning(Areas.Quorum, $"{server.Name} is {newest - server.LastIndex} log entries behind", _showState);
+        }
+    }
+}

@@ -1,0 +1,133 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Queries all servers, and checks for conditions that prevent writes now or will prevent them later.</summary>
+internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
+{
+    private const ulong Gigabyte = 1UL << 30;
+
+    /// <summary>Clock skew matters because each node checks token and certificate expiry against its own clock.</summary>
+    private static readonly TimeSpan s_clockTolerance = TimeSpan.FromSeconds(1);
+
+    /// <summary>The areas that only a server's own report covers.</summary>
+    private static readonly string[] s_reportAreas = [Areas.Backups, Areas.Certificates, Areas.Clocks, Areas.Disks];
+
+    public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Replication, Areas.Versions];
+
+    public async Task RunAsync()
+    {
+        if (!diagnosis.IsSelected(CheckedAreas)) return;
+        Reply reply = await client.GetAsync("/v1/operator/servers");
+        if (!reply.TryRead(
+            static root => root.Items().Select(static item => new SurveyedServer(item)).ToArray(), out SurveyedServer[]? servers,
+            out string error))
+        {
+            if (reply.Status == 404 || RpcErrors.IsUnknownMethod(error)) await CheckWithAutopilotAsync();
+            else diagnosis.MarkUnknown(CheckedAreas, error, "operator:read");
+            return;
+        }
+
+        ReportFenced(servers);
+        if (servers.Any(static each => each.InRaft && (each.IsAbandoned || each.FenceReason.Length > 0)))
+        {
+            // The quorum of an abandoned or stray cluster is meaningless, and must not be repaired.
+            diagnosis.MarkUnknown([.. s_reportAreas, Areas.Versions], "not checked while a Raft peer is fenced");
+            return;
+        }
+
+        servers = [.. servers.Where(static each => !each.IsAbandoned)];
+        SurveyedServer[] reporting = [.. servers.Where(static each => each.Error.Length == 0)];
+        foreach (SurveyedServer server in servers.Where(static each => each.IsReachable && each.Error.Length > 0))
+        {
+            if (!RpcErrors.IsUnknownMethod(server.Error)) diagnosis.MarkUnknown(CheckedAreas, $"{server.Name}: {server.Error}");
+        }
+
+        await new QuorumDiagnosis(client, diagnosis, remedies).RunAsync(servers);
+        if (servers.Any(static each => RpcErrors.IsUnknownMethod(each.Error))) await CheckWithAutopilotAsync(isCounted: true);
+        diagnosis.MarkChecked(Areas.Certificates, Areas.Clocks, Areas.Disks, Areas.Quorum, Areas.Versions);
+        foreach (SurveyedServer server in reporting) Check(server);
+        Compare(reporting);
+        StateLevelDiagnosis.Check(servers, diagnosis);
+        // Only a leader replicates, and the request would wait for one.
+        if (reporting.Any(static each => each.Leader == each.Address))
+            await new KvReplicationDiagnosis(client, diagnosis, remedies).RunAsync();
+    }
+
+    private Task CheckWithAutopilotAsync(bool isCounted = false)
+    {
+        diagnosis.MarkUnknown(s_reportAreas, "not reported by servers running Consul or an earlier Consul.Fast version");
+        return new AutopilotDiagnosis(client, diagnosis, remedies).RunAsync(isCounted);
+    }
+
+    private void ReportFenced(SurveyedServer[] servers)
+    {
+        const string Remedy = "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast";
+        foreach (SurveyedServer server in servers)
+        {
+            if (server.IsAbandoned)
+            {
+                diagnosis.AddCritical(
+                    Areas.Quorum,
+                    $"{server.Name} was abandoned by \"operator raft recover\", but is running with its old data. "
+                    + "If the recovered cluster is healthy, stop all such servers, and then start each without its Raft log",
+                    Remedy);
+            }
+            else if (server.FenceReason.Length > 0)
+            {
+                diagnosis.AddCritical(Areas.Quorum, server.FenceReason, Remedy);
+            }
+        }
+    }
+
+    private void Check(SurveyedServer server)
+    {
+        if (server.DiskBytes > 0 && (server.DiskFreeBytes < Gigabyte / 2 || server.DiskFreeBytes < server.DiskBytes / 20))
+        {
+            string free = (server.DiskFreeBytes / (double)Gigabyte).ToString("0.0", CultureInfo.InvariantCulture);
+            string message = $"{server.Name} has {free} GB free for its data directory; its writes will fail when the disk is full";
+            diagnosis.AddCritical(Areas.Disks, message, "df -h");
+        }
+
+        if (server.ClockAhead.Duration() > s_clockTolerance)
+        {
+            string side = server.ClockAhead > TimeSpan.Zero ? "ahead of" : "behind";
+            diagnosis.AddWarning(
+                Areas.Clocks, $"the clock of {server.Name} is {GoDuration.Format(server.ClockAhead.Duration())} {side} the queried server",
+                "timedatectl set-ntp true");
+        }
+
+        if (server.BackupError.Length > 0)
+        {
+            string message = $"scheduled snapshots are failing on {server.Name} ({server.BackupError}). Save manually until this is fixed";
+            diagnosis.AddCritical(Areas.Backups, message, remedies.FormatForDatacenter("snapshot save", "backup.snap"));
+        }
+
+        if (server.IsCaDown)
+        {
+            diagnosis.AddCritical(
+                Areas.Certificates,
+                $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Name}",
+                remedies.FormatForDatacenter("connect ca set-config", "-config-file=FILE"));
+        }
+
+        if (server.CertificateExpiry > 0)
+            CertificateExpiry.Check(server.Name, DateTimeOffset.FromUnixTimeSeconds(server.CertificateExpiry), diagnosis, remedies);
+    }
+
+    private void Compare(SurveyedServer[] servers)
+    {
+        string[] withoutTls = [.. servers.Where(static each => each.CertificateExpiry == 0).Select(static each => each.Name)];
+        if (withoutTls.Length > 0 && withoutTls.Length < servers.Length)
+        {
+            string message = $"some servers have no TLS certificate: {string.Join(", ", withoutTls)}. Set cert_file and key_file on them";
+            diagnosis.AddAdvisory(Areas.Certificates, message);
+        }
+
+        if (servers.DistinctBy(static each => each.Version).Count() < 2) return;
+        string versions = string.Join(", ", servers.Select(static each => $"{each.Name} {each.Version}"));
+        diagnosis.AddWarning(Areas.Versions, $"the servers run different versions: {versions}. Finish the upgrade");
+    }
+}

@@ -1,0 +1,33 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Reports the cluster's state level, and the servers that hold it back or are kept out by it.</summary>
+internal static class StateLevelDiagnosis
+{
+    public static void Check(SurveyedServer[] servers, Diagnosis diagnosis)
+    {
+        // Only a server with a state level reports the levels of the others.
+        SurveyedServer[] known = [.. servers.Where(static each => each.MaxStateLevel is not null)];
+        if (known.Length == 0) return;
+        int level = servers.Max(static each => each.StateLevel);
+        string supported = string.Join(", ", known.Select(static each => $"{each.Name} {each.MaxStateLevel}"));
+        string summary = $"the cluster has state level {level} (highest supported: {supported})";
+        string caps = string.Join(", ", known.Where(static each => each.StateLevelCap is not null)
+            .Select(static each => $"{each.StateLevelCap} on {each.Name}"));
+        if (caps.Length > 0) summary += $"; max_state_level is {caps}";
+        if (known.Any(each => each.IsAlive && each.MaxStateLevel < level))
+        {
+            diagnosis.AddWarning(Areas.Versions, $"{summary}. Servers below the cluster's level are kept out of Raft, "
+                + "and a voter among them counts as failed; upgrade or stop them");
+        }
+        else if (known.Any(static each => each.InRaft && each.MaxStateLevel < StateFeature.SupportedLevel))
+        {
+            diagnosis.AddAdvisory(Areas.Versions, $"{summary}. The level cannot rise above what all servers support");
+        }
+        else if (level > 0 || caps.Length > 0)
+        {
+            diagnosis.AddNote(Areas.Versions, summary);
+        }
+    }
+}

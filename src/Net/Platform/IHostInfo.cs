@@ -1,0 +1,90 @@
+namespace Consul.Fast.Net.Platform;
+
+/// <summary>
+/// What the operating system reports about the host and its processes. Any method may throw <see cref="IOException"/> or
+/// <see cref="UnauthorizedAccessException"/>.
+/// </summary>
+public interface IHostInfo
+{
+    SystemInfo ReadSystem();
+
+    /// <summary>Returns the seconds since the host booted.</summary>
+    long ReadUptime();
+
+    /// <summary>Returns the most stable UUID that the host has, in lowercase, or null.</summary>
+    string? ReadHostId();
+
+    /// <summary>Returns the known memory figures by their names in Linux's <c>meminfo</c>, in bytes.</summary>
+    IReadOnlyDictionary<string, long> ReadMemory();
+
+    /// <summary>Returns one entry per logical processor.</summary>
+    IReadOnlyList<ProcessorInfo> ReadProcessors();
+
+    /// <summary>Returns one entry per logical processor, or none if the times are unknown.</summary>
+    IReadOnlyList<CpuTimes> ReadCpuTimes();
+
+    /// <summary>Counts the inodes of the file system that contains a path. Both values are 0 if they are unknown.</summary>
+    (ulong Total, ulong Free) CountInodes(string path);
+
+    /// <summary>Returns the name of the network interface that has the default route, or null.</summary>
+    string? FindDefaultInterface();
+
+    /// <summary>Returns the CPU time and resident bytes of a process, or null if it does not exist.</summary>
+    (TimeSpan Cpu, long Memory)? MeasureProcess(long id);
+
+    /// <summary>Returns the name and the CPU time in nanoseconds of each thread of this process, by thread ID.</summary>
+    IReadOnlyDictionary<string, (string Name, long Time)> ReadThreads();
+
+    long CountThreads();
+
+    /// <summary>Returns the number of file descriptors or handles that this process has open.</summary>
+    long CountDescriptors();
+
+    /// <summary>Returns a soft limit of this process: -1 if it is unlimited, and null if it is unknown.</summary>
+    long? ReadLimit(ProcessLimit limit);
+}
+
+public enum ProcessLimit
+{
+    OpenFiles,
+    AddressSpace,
+}
+
+/// <summary>The operating system. Unknown values are empty.</summary>
+/// <param name="BootTime">Seconds since 1970.</param>
+/// <param name="Distribution">Such as <c>debian</c>; <paramref name="Family"/> and <paramref name="Version"/> refer to it.</param>
+/// <param name="IsGuest">Whether the host is known to be a virtual machine.</param>
+public sealed record SystemInfo(
+    string HostName, long BootTime, int Processes, string Distribution, string Family, string Version, string KernelVersion, bool IsGuest);
+
+/// <summary>A logical processor. Unknown values are empty or 0.</summary>
+public sealed record ProcessorInfo(long Number)
+{
+    public string Vendor { get; init; } = "";
+
+    public string Family { get; init; } = "";
+
+    public string Model { get; init; } = "";
+
+    public string ModelName { get; init; } = "";
+
+    public long Stepping { get; init; }
+
+    public string PhysicalId { get; init; } = "";
+
+    public string CoreId { get; init; } = "";
+
+    public double Megahertz { get; init; }
+
+    public long CacheKibibytes { get; init; }
+
+    public IReadOnlyList<string> Flags { get; init; } = [];
+
+    public string Microcode { get; init; } = "";
+}
+
+/// <summary>The clock ticks that one processor has spent in each state since the host booted.</summary>
+public readonly record struct CpuTimes(string Name, long User, long Kernel, long Idle, long IoWait, long Total)
+{
+    public long Busy => Total - Idle - IoWait;
+}

@@ -1,0 +1,298 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Server.Connect;
+
+/// <summary>Tests the CA of a primary datacenter on a real state store.</summary>
+public sealed class CaTests : IAsyncLifetime
+{
+    private TestServer _server = null!;
+    private CertificateAuthority _ca = null!;
+
+    public async Task InitializeAsync()
+    {
+        _server = await TestServer.StartAsync();
+        _ca = await StartAsync(_server);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _ca.StopAsync();
+        await _server.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task First_start_writes_what_Consul_writes()
+    {
+        Assert.Equal(
+            [CARequest.SetConfig, CARequest.SetProviderState, CARequest.IncrementSerial, CARequest.SetProviderState, CARequest.SetRoots],
+            Commands().Select(static request => request.Op));
+        Reply roots = await _server.GetAsync("/v1/connect/ca/roots");
+        CARoot root = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, root.Id, root.ModifyIndex), (roots.Status, roots.Json.GetProperty("ActiveRootID").GetString(), roots.Index));
+        Assert.Equal(
+            ["ID", "Name", "SerialNumber", "SigningKeyID", "ExternalTrustDomain", "NotBefore", "NotAfter", "RootCert", "IntermediateCerts", "Active", "PrivateKeyType", "PrivateKeyBits", "CreateIndex", "ModifyIndex"],
+            roots.Json.GetProperty("Roots")[0].EnumerateObject().Select(static field => field.Name));
+        Assert.Equal(
+            """{"Provider":"consul","Config":{"IntermediateCertTTL":"8760h","LeafCertTTL":"72h"},"State":null,"ForceWithoutCrossSigning":false,"CreateIndex":2,"ModifyIndex":2}""",
+            (await _server.GetAsync("/v1/connect/ca/configuration")).Body);
+    }
+
+    [Fact]
+    public async Task Test_state_becomes_the_provider_state_and_outlives_the_key()
+    {
+        foreach (string config in (string[])["""{"test_state":{"foo":"bar","number":1}}""", """{"LeafCertTTL":"48h"}""", """{"test_state":"no map"}"""])
+        {
+            Assert.Equal(200, (await ConfigureAsync($$"""{"Provider":"consul","Config":{{config}}}""")).Status);
+            Assert.Contains("\"State\":{\"foo\":\"bar\"}", (await _server.GetAsync("/v1/connect/ca/configuration")).Body, StringComparison.Ordinal);
+        }
+
+        var initial = new ConnectConfig { CaConfig = new FreeMap([new("test_state", new FreeMap([new("a", "b")]))]) };
+        Assert.Equal(KeyValuePair.Create("a", "b"), Assert.Single(InitialCaConfiguration.Create(initial).State!));
+    }
+
+    [Fact]
+    public async Task Next_leader_reuses_the_stored_ca_state()
+    {
+        await _ca.StopAsync();
+        int written = _server.Raft.Proposals;
+        CertificateAuthority next = await StartAsync(_server, serves: false);
+        Assert.Equal(written, _server.Raft.Proposals);
+        Assert.Equal(_server.Store.Current.ActiveCaRoot, (await next.ActiveAsync())!.Root);
+        await next.StopAsync();
+    }
+
+    [Fact]
+    public async Task Certificates_are_signed_and_have_an_index()
+    {
+        IssuedCert cert = await SignAsync("web");
+        ulong serial = _server.Store.Current.ActiveCaRoot!.SerialNumber + 1;
+        Assert.Equal(("web", _server.Raft.LastIndex, $"{serial:x2}"), (cert.Service, cert.ModifyIndex, cert.SerialNumber));
+        Assert.Equal($"spiffe://{TrustDomain}/ns/default/dc/dc1/svc/web", cert.ServiceUri);
+        Assert.True(Holds(cert, _server.Store.Current.ActiveCaRoot!));
+    }
+
+    [Theory]
+    [InlineData("other.consul", "dc1", "SPIFFE ID in CSR from a different trust domain: other.consul, we are ")]
+    [InlineData("", "dc2", "SPIFFE ID in CSR from a different datacenter: dc2, we are dc1")]
+    public async Task Foreign_spiffe_ids_are_rejected(string domain, string datacenter, string expected)
+    {
+        RpcResult<IssuedCert> signed = await SignAsync(new SpiffeService(domain.Length > 0 ? domain : TrustDomain, datacenter, "web"));
+        Assert.StartsWith(expected, signed.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Spiffe_id_in_another_namespace_is_rejected() => Assert.Contains(
+        "has the namespace team", (await SignAsync(new SpiffeService(TrustDomain, "team", "dc1", "web"))).Error, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Agents_need_not_know_the_trust_domain()
+    {
+        IssuedCert cert = (await SignAsync(new SpiffeAgent("unknown", "dc1", "n1"))).Value;
+        Assert.Equal(("n1", $"spiffe://{TrustDomain}/agent/client/dc/dc1/id/n1"), (cert.Agent, cert.AgentUri));
+    }
+
+    [Fact]
+    public async Task Rotation_keeps_old_and_new_certificates_valid()
+    {
+        CARoot old = _server.Store.Current.ActiveCaRoot!;
+        IssuedCert before = await SignAsync("web");
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"LeafCertTTL":"36h","PrivateKey":{{{NewKey()}}}}}"""));
+        CARoot active = _server.Store.Current.ActiveCaRoot!;
+        Assert.NotEqual(old.Id, active.Id);
+        Assert.Single(active.IntermediateCerts!);
+        Assert.Equal(2, _server.Store.Current.CaRoots(null).Value.Count);
+        IssuedCert after = await SignAsync("web");
+        Assert.True(Holds(before, old) && Holds(after, active) && Holds(after, old));
+        Assert.False(Holds(before, active));
+        // The old root's key is deleted, and the new root's key is exposed only in the CA configuration.
+        Assert.Single(Commands(), static request => request.Op == CARequest.DeleteProviderState);
+        Assert.DoesNotContain("PRIVATE", (await _server.GetAsync("/v1/connect/ca/roots")).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Forced_rotation_is_not_cross_signed()
+    {
+        CARoot old = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{NewKey()}}}},"force_without_cross_signing":true}"""));
+        Assert.Null(_server.Store.Current.ActiveCaRoot!.IntermediateCerts);
+        Assert.False(Holds(await SignAsync("web"), old));
+    }
+
+    [Fact]
+    public async Task Ttls_change_without_a_new_root()
+    {
+        CARoot root = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h"}}"""));
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h","PrivateKeyType":"ec","PrivateKeyBits":256}}"""));
+        Assert.Equal(root, _server.Store.Current.ActiveCaRoot);
+        IssuedCert cert = await SignAsync("web");
+        Assert.Equal(TimeSpan.FromHours(36), cert.ValidBefore.ToUtc() - cert.ValidAfter.ToUtc());
+    }
+
+    [Theory]
+    [InlineData("rsa", 2048)]
+    [InlineData("ec", 384)]
+    public async Task New_key_type_rotates_the_root(string type, int bits)
+    {
+        CARoot old = _server.Store.Current.ActiveCaRoot!;
+        string providerId = (await _ca.ActiveAsync())!.Provider.Id;
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKeyType":"{{{type}}}","PrivateKeyBits":{{{bits}}}}}"""));
+        CARoot active = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((type, bits), (active.PrivateKeyType, (int)active.PrivateKeyBits));
+        IssuedCert cert = await SignAsync("web");
+        Assert.True(Holds(cert, active) && Holds(cert, old));
+
+        // The new key is where Consul 1.10 looks for it, and nowhere else.
+        Assert.Equal(active.RootCert, _server.Store.Current.CaProviderState(providerId)!.RootCert);
+        Assert.Null(_server.Store.Current.CaProviderState((await _ca.ActiveAsync())!.Provider.Staged.Id));
+
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{}}"""));
+        Assert.Equal(3, _server.Store.Current.CaRoots(null).Value.Count);
+        Assert.True(Holds(await SignAsync("web"), active));
+    }
+
+    [Fact]
+    public async Task Key_type_does_not_replace_a_configured_key()
+    {
+        string key = NewKey();
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{key}}}}}"""));
+        CARoot root = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{key}}},"PrivateKeyBits":384}}"""));
+        Assert.Equal(root, _server.Store.Current.ActiveCaRoot);
+    }
+
+    [Theory]
+    [InlineData(1, 256)]
+    [InlineData(2, 256)]
+    [InlineData(3, 256)]
+    [InlineData(4, 256)]
+    [InlineData(5, 384)]
+    [InlineData(6, 384)]
+    public async Task Next_leader_can_sign_after_an_interrupted_key_type_change(int commits, int bits)
+    {
+        int last = _server.Raft.Proposals + commits;
+        void LoseLeadership()
+        {
+            if (_server.Raft.Proposals + 1 == last) _server.Raft.Role = RaftRole.Follower;
+            else _server.Raft.Meanwhile = LoseLeadership;
+        }
+
+        _server.Raft.Meanwhile = LoseLeadership;
+        var configuration = new CAConfiguration { Provider = "consul", Config = new FreeMap([new("PrivateKeyBits", 384L)]) };
+        await _ca.SetConfigurationAsync(new CARequest { Op = CARequest.SetConfig, Configuration = configuration });
+        Assert.Equal(last, _server.Raft.Proposals);
+
+        _server.Raft.Role = RaftRole.Leader;
+        await _ca.StopAsync();
+        Assert.Null(await _ca.StartAsync(CancellationToken.None));
+        CARoot active = _server.Store.Current.ActiveCaRoot!;
+        Assert.Equal(bits, (int)active.PrivateKeyBits);
+        Assert.True(Holds(await SignAsync("web"), active));
+    }
+
+    [Fact]
+    public async Task Key_stored_by_a_later_Consul_version_is_used()
+    {
+        string id = (await _ca.ActiveAsync())!.Provider.Id;
+        CAConsulProviderState moved = _server.Store.Current.CaProviderState(id)! with { Id = CertificateText.Hex(SHA256.HashData(",,ec,256,true"u8)) };
+        await _ca.StopAsync();
+        var context = new ConnectContext(_server, _server.Commands, Others: null!, new ConnectOptions { Initial = InitialCaConfiguration.Create(new ConnectConfig()) });
+        await context.ApplyAsync(new CARequest { Op = CARequest.SetProviderState, ProviderState = moved });
+        await context.ApplyAsync(new CARequest { Op = CARequest.DeleteProviderState, ProviderState = new CAConsulProviderState { Id = id } });
+        Assert.Null(await _ca.StartAsync(CancellationToken.None));
+        Assert.True(Holds(await SignAsync("web"), _server.Store.Current.ActiveCaRoot!));
+    }
+
+    [Fact]
+    public async Task Failed_cas_keeps_the_signing_keys()
+    {
+        Assert.Equal(
+            (500, "ModifyIndex did not match existing"),
+            await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h"},"ModifyIndex":1}"""));
+        Assert.Equal("web", (await SignAsync("web")).Service);
+    }
+
+    [Fact]
+    public async Task Csrs_over_the_rate_limit_are_rejected()
+    {
+        Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"CSRMaxPerSecond":0.5}}"""));
+        Assert.Equal("web", (await SignAsync("web")).Service);
+        Assert.Equal(ConnectCaMethods.RateLimited, (await SignAsync(new SpiffeService(TrustDomain, "dc1", "web"))).Error);
+    }
+
+    [Fact]
+    public async Task Roots_can_be_read_as_plain_pem()
+    {
+        Reply reply = await _server.GetAsync("/v1/connect/ca/roots?pem=true");
+        Assert.Equal(_server.Store.Current.ActiveCaRoot!.RootCert, reply.Body);
+        Assert.Equal("application/pem-certificate-chain", reply.ContentHeaders.ContentType!.ToString());
+        Assert.Null(reply.Header("X-Consul-Index"));
+    }
+
+    private string TrustDomain => new SpiffeSigning(_server.Store.Current.CaConfiguration(null)!.ClusterId).Host;
+
+    private static string NewKey()
+    {
+        using SigningKey key = SigningKey.Create();
+        return System.Text.Json.JsonSerializer.Serialize(key.Export());
+    }
+
+    internal static async Task<CertificateAuthority> StartAsync(TestServer server, bool serves = true)
+    {
+        var context = new ConnectContext(server, server.Commands, Others: null!, new ConnectOptions { Initial = InitialCaConfiguration.Create(new ConnectConfig()) });
+        var ca = new CertificateAuthority(context, NullLogger.Instance);
+        if (serves) new ConnectCaService(context, server.Queries, ca).AddTo(server.Local);
+        Assert.Null(await ca.StartAsync(CancellationToken.None));
+        return ca;
+    }
+
+    private async Task<(int Status, string Body)> ConfigureAsync(string body)
+    {
+        Reply reply = await _server.PutAsync("/v1/connect/ca/configuration", body);
+        return (reply.Status, reply.Body);
+    }
+
+    private async Task<IssuedCert> SignAsync(string service)
+    {
+        RpcResult<IssuedCert> signed = await SignAsync(new SpiffeService(TrustDomain, "dc1", service));
+        Assert.Null(signed.Error);
+        return signed.Value;
+    }
+
+    private async Task<RpcResult<IssuedCert>> SignAsync(SpiffeId id)
+    {
+        using SigningKey key = SigningKey.Create();
+        return await _server.Services.CallAsync(ConnectCaMethods.Sign, new CASignRequest { Csr = SigningRequest.Create(id, key) });
+    }
+
+    private IEnumerable<CARequest> Commands()
+    {
+        foreach (byte[] command in _server.Raft.Log.OrderBy(static entry => entry.Key).Select(static entry => entry.Value))
+        {
+            if (command[0] != (byte)CommandType.ConnectCa) continue;
+            var reader = new MsgPackReader(command.AsSpan(1));
+            yield return CARequestCodec.Read(ref reader);
+        }
+    }
+
+    private static bool Holds(IssuedCert cert, CARoot root)
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPem(cert.CertPem);
+        using var chain = new X509Chain { ChainPolicy = ChainPolicies.Create([CertificateText.Read(root.RootCert)]) };
+        chain.ChainPolicy.ExtraStore.AddRange(all);
+        return chain.Build(all[0]);
+    }
+}
