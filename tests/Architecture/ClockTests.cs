@@ -65,7 +65,7 @@ public sealed class ClockTests
         ["src/Daemon/Dns/Recursion/"] = RealPeer,
         ["src/Daemon/Outbound/"] = RealPeer,
         ["src/Daemon/Pools/SystemdNotifier.cs"] = RealPeer,
-        ["src/Daemon/Server/Login/IdentityProviderClient.cs"] = RealPeer,
+        ["src/Daemon/Login/IdentityProviderClient.cs"] = RealPeer,
         ["src/Daemon/Watch/HttpHandler.cs"] = RealPeer,
         ["src/Daemon/Http/Endpoints/MetricsProxyEndpoint.cs"] = RealPeer,
         ["src/Daemon/Http/Direct/"] = RealPeer,

@@ -12,7 +12,8 @@ public sealed class LayerTests
     private static readonly string[] s_layers =
     [
         "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools", "Grpc",
-        "Role", "Outbound", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Xds", "Dns", "Http", "Cli", "Watch",
+        "Role", "Outbound", "Login", "Compatibility", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent", "Xds",
+        "Dns", "Http", "Cli", "Watch",
         "Host",
     ];
 
@@ -26,6 +27,14 @@ public sealed class LayerTests
 
     [Fact]
     public void Layers_depend_only_on_lower_layers() => Offences.OnlyKnown(Repository.Sources.SelectMany(LaterLayers), s_exceptions);
+
+    /// <summary>The layers above <c>Server</c> also run on client agents, so they reach a server only through <c>Rpc</c>.</summary>
+    [Fact]
+    public void Only_the_host_uses_the_server() => Offences.None(
+        from file in Repository.Sources
+        where GetLayer(file) is not (null or "Server" or "Host")
+        where file.Tree.DescendantNodes().OfType<NameSyntax>().Any(static name => GetLayer(name) == "Server")
+        select $"{file.Path} uses Server; move what it needs into a lower layer");
 
     [Fact]
     public void An_upward_dependency_is_found()

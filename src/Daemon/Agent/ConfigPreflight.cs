@@ -1,8 +1,8 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Definitions;
-using Consul.Fast.Daemon.Server.Acl;
-using Consul.Fast.Daemon.Server.Connect;
-using Consul.Fast.Daemon.Server.Enrollment;
+using Consul.Fast.Daemon.Login;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -28,7 +28,7 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         }
 
         if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
-        if (InitialTokens.Check(config.Acl) is { } initial) errors.Add(initial);
+        if (InitialTokenRules.Check(config.Acl) is { } initial) errors.Add(initial);
         if (FindTlsError(config) is { } tls)
             warnings.Add($"Warning: the agent cannot start on this host with these TLS settings: {tls}");
         return new ConfigPreflight(errors, warnings);

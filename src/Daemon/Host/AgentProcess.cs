@@ -107,7 +107,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CreateCoordinateSender(services, callers);
         var server = _role as ServerNode;
-        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, OutageTracker.For(server, context.Time)) : null;
+        _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, ServerOutages.CreateTracker(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _caches, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Sampler);
         if (_audit is not null) Routes.Audit = new HttpAudit(_audit, callers);

@@ -1,11 +1,11 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
-using Consul.Fast.Daemon.Server.Acl;
-using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Daemon.Watch;
@@ -28,7 +28,7 @@ internal static class StartupChecks
         CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } problem) throw new ConfigException(problem);
-        if (InitialTokens.Check(config.Acl) is { } error) throw new ConfigException(error);
+        if (InitialTokenRules.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (!config.Server.Enabled) return;

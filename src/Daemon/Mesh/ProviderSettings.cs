@@ -7,6 +7,9 @@ namespace Consul.Fast.Daemon.Mesh;
 /// <summary>The configuration of the built-in CA provider, with Consul's defaults and limits.</summary>
 internal sealed record ProviderSettings
 {
+    /// <summary>The name of the built-in provider, the only one that is supported.</summary>
+    public const string BuiltInName = "consul";
+
     public const string IntermediateKey = "IntermediateCertTTL";
 
     private static readonly TimeSpan s_leafMin = TimeSpan.FromHours(1);

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -14,12 +15,6 @@ namespace Consul.Fast.Daemon.Server;
 /// <param name="period">The delay between the first pending update and the write.</param>
 internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan period, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
-    /// <summary>The maximum number of coordinates per command, which keeps log entries small.</summary>
-    public const int BatchSize = 128;
-
-    /// <summary>The maximum number of commands per period. Excess updates are dropped; agents soon send new ones.</summary>
-    public const int BatchesMax = 5;
-
     private readonly Lock _gate = new();
     private readonly BackgroundTask _task = new("coordinate batching", time, logger);
     private readonly Channel<bool> _reported = Channel.CreateBounded<bool>(1);
@@ -33,7 +28,8 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         lock (_gate)
         {
             if (_pending.Count == 0) _reported.Writer.TryWrite(true);
-            if (_pending.Count < BatchSize * BatchesMax || _pending.ContainsKey(key)) _pending[key] = coordinate;
+            if (_pending.Count < CoordinateLimits.BatchSize * CoordinateLimits.BatchesMax || _pending.ContainsKey(key))
+                _pending[key] = coordinate;
             else _discarded++;
         }
     }
@@ -53,7 +49,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         }
 
         if (discarded > 0) ServerLog.CoordinatesDiscarded(logger, discarded);
-        foreach (Coordinate[] batch in taken.Values.Chunk(BatchSize))
+        foreach (Coordinate[] batch in taken.Values.Chunk(CoordinateLimits.BatchSize))
         {
             ProposalResult result = await commands.ProposeAsync(new CoordinateBatch(batch));
             if (ProposalError.Describe(result) is not { } error) continue;

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Server.Acl;
@@ -67,7 +68,7 @@ public sealed class InitialTokenTests : IAsyncLifetime
     [InlineData($$"""agent = { a = "{{AclFixture.Master}}" }""", "agent[\"a\"]: another token has the same secret ID")]
     [InlineData("""agent = { a = "00000000-0000-0000-0000-000000000002" }""", "agent[\"a\"]: UUIDs with the prefix 00000000-0000-0000-0000-0000000000 are reserved")]
     public void Invalid_token_is_rejected(string hcl, string error) =>
-        Assert.Equal("acl.initial_tokens." + error, InitialTokens.Check(Load(hcl)));
+        Assert.Equal("acl.initial_tokens." + error, InitialTokenRules.Check(Load(hcl)));
 
     private static AclConfig Load(string hcl) =>
         ConfigSetup.Server($$"""acl { tokens { master = "{{AclFixture.Master}}" } initial_tokens { {{hcl}} } }""").Config.Acl;

@@ -50,7 +50,7 @@ public sealed partial class LimitsPageTests
     [InlineData("repeat count", "GoRegexParser.MaxRepeat")]
     [InlineData("filter evaluation,", "FilterBudget.TimeLimit")]
     [InlineData("wait of an expensive filter", "FilterRunner.MaxQueueTime")]
-    [InlineData("length of a new key", "KvsService.MaxKeyLength")]
+    [InlineData("length of a new key", "KvLimits.MaxKeyLength")]
     [InlineData("transaction operations", "TxnInput.MaxOperations")]
     [InlineData("longest session TTL", "SessionService.TtlMax")]
     [InlineData("lock delay", "SessionWriter.MaxLockDelay")]

@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
+using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;

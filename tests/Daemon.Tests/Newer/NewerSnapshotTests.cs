@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Tests.Cli;

@@ -129,7 +129,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         _server.Coordinates.Add(new Coordinate("x0", "", point with { Error = 0.5 }));
         await _server.Coordinates.FlushAsync();
         await _server.Coordinates.FlushAsync();
-        Assert.Equal(before + CoordinateBatcher.BatchesMax, _server.Raft.Status.LastLogIndex);
+        Assert.Equal(before + CoordinateLimits.BatchesMax, _server.Raft.Status.LastLogIndex);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -44,7 +45,7 @@ public sealed class StoredBeyondLimitsTests : IAsyncLifetime
     [Fact]
     public async Task Long_key_can_be_read_updated_and_deleted_but_not_created()
     {
-        string key = new('k', KvsService.MaxKeyLength + 1);
+        string key = new('k', KvLimits.MaxKeyLength + 1);
         var entry = new DirEntry { Key = Encoding.ASCII.GetBytes(key) };
         await _server.Commands.ProposeAsync(new KvsRequest { Op = KvsOp.Set, DirEnt = entry });
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Server.Acl;
 
 namespace Consul.Fast.Daemon.Cli.Init;
 
@@ -61,14 +61,15 @@ internal sealed class RunningCluster(ConsulClient client, ClusterMember[] member
             .OrderByDescending(static entry => entry.Value.Number()).Select(static entry => entry.Name).FirstOrDefault("");
     }
 
-    /// <summary>Creates the same tokens that <see cref="InitialTokens"/> creates for the initial hosts.</summary>
+    /// <summary>Creates the same tokens that the leader creates from <c>acl.initial_tokens</c> for the initial hosts.</summary>
     /// <exception cref="CommandException">A request failed.</exception>
     public async Task CreateTokensAsync(NewHost host, string datacenter)
     {
         await CreateTokenAsync(
-            host.AgentToken, InitialTokens.DescribeAgentToken(host.Name), "NodeIdentities",
+            host.AgentToken, InitialTokenRules.DescribeAgentToken(host.Name), "NodeIdentities",
             ("NodeName", host.Name), ("Datacenter", datacenter));
-        await CreateTokenAsync(host.DnsToken, InitialTokens.DescribeDnsToken(host.Name), "Policies", ("Name", InitialTokens.DnsPolicyName));
+        await CreateTokenAsync(
+            host.DnsToken, InitialTokenRules.DescribeDnsToken(host.Name), "Policies", ("Name", InitialTokenRules.DnsPolicyName));
     }
 
     /// <summary>Deletes the tokens that this instance created, and reports those that remain.</summary>

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Server.Restore;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Snapshots;
 using Consul.Fast.Storage.State.Downgrade;

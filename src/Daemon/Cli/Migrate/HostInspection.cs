@@ -4,8 +4,8 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Log;
@@ -106,10 +106,10 @@ internal sealed class HostInspection
     {
         const string Topic = "service mesh";
         if (config.Connect.Enabled || (_source?["connect"] as ConfigObject)?["enabled"] is not null) return;
-        if (config.Connect.CaProvider is not ("" or BuiltInProvider.Name))
+        if (config.Connect.CaProvider is not ("" or ProviderSettings.BuiltInName))
         {
             Add(Problem, Topic, $"the CA could not sign certificates: connect.ca_provider = {GoText.Quote(config.Connect.CaProvider)} is "
-                + $"not supported; first rotate the cluster to the provider \"{BuiltInProvider.Name}\"");
+                + $"not supported; first rotate the cluster to the provider \"{ProviderSettings.BuiltInName}\"");
         }
         else
         {

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Server.Restore;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;

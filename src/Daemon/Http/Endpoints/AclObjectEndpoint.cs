@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 

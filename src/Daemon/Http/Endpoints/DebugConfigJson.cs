@@ -4,8 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Daemon.Server;
-using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 
@@ -80,8 +79,8 @@ internal static class DebugConfigJson
         new("ConnectSidecarMaxPort", static c => c.Ports.SidecarMax),
         new("ConnectSidecarMinPort", static c => c.Ports.SidecarMin),
         new("ConnectTestCALeafRootChangeSpread", static _ => TimeSpan.Zero),
-        new("ConsulCoordinateUpdateBatchSize", static _ => CoordinateBatcher.BatchSize),
-        new("ConsulCoordinateUpdateMaxBatches", static _ => CoordinateBatcher.BatchesMax),
+        new("ConsulCoordinateUpdateBatchSize", static _ => CoordinateLimits.BatchSize),
+        new("ConsulCoordinateUpdateMaxBatches", static _ => CoordinateLimits.BatchesMax),
         new("ConsulCoordinateUpdatePeriod", static c => TimeSpan.FromMilliseconds(c.Node.DevMode ? 100 : 5000)),
         new("ConsulRaftElectionTimeout", static c => RaftSettings.From(c).Timings.Election),
         new("ConsulRaftHeartbeatTimeout", static c => RaftSettings.From(c).Timings.Heartbeat),

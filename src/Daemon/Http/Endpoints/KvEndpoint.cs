@@ -8,7 +8,6 @@ using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -222,7 +221,7 @@ internal sealed class KvEndpoint
         var write = new KvsRequest { Datacenter = datacenter, Op = op, DirEnt = entry, Token = request.Token };
         RpcResult<bool> result = await _services.WriteAsync(exchange, KvsMethods.Apply, write);
         if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
-        else if (KvsService.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);
+        else if (KvLimits.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);
         else exchange.Error(error);
     }
 

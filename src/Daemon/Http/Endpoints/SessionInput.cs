@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -25,7 +24,7 @@ internal static class SessionInput
         Node = node,
         NodeChecks = [SerfHealth],
         LockDelayNs = DefaultLockDelay,
-        Behavior = SessionService.BehaviorRelease,
+        Behavior = SessionBehaviors.Release,
     };
 
     public static bool TryRead(ReadOnlyMemory<byte> body, Session defaults, out Session session, out string error)

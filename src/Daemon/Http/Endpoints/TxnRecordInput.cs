@@ -1,6 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

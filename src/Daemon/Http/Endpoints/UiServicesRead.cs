@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
 

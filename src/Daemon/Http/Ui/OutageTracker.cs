@@ -1,8 +1,6 @@
-using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Server;
-using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 
@@ -18,16 +16,10 @@ internal sealed class OutageTracker(TimeProvider time, Func<ClusterState?> curre
     /// <summary>After a longer gap between samples, the start of every failure is unknown. An ordinary election is shorter.</summary>
     private static readonly TimeSpan s_longestGap = TimeSpan.FromSeconds(35);
 
-    private static readonly TimeSpan s_oldestState = TimeSpan.FromSeconds(5);
-
     private readonly Lock _gate = new();
     private Dictionary<Subject, Start> _starts = [];
     private long? _sampledAt;
     private ulong _sampledIndex;
-
-    /// <param name="server">Null on a client agent, which has no catalog and therefore reports no outages.</param>
-    public static OutageTracker For(ServerNode? server, TimeProvider time) =>
-        new(time, () => server is not null && IsUpToDate(server) ? server.Store.Current : null);
 
     public void Update()
     {
@@ -73,14 +65,6 @@ internal sealed class OutageTracker(TimeProvider time, Func<ClusterState?> curre
         }
 
         return new OutageReport(services, checks);
-    }
-
-    private static bool IsUpToDate(ServerNode server)
-    {
-        RaftStatus status = server.Consensus.Status;
-        return status.Role == RaftRole.Leader
-            ? server.ConsistentReadReady
-            : status.CompleteAt is { } complete && server.Time.GetElapsedTime(complete) < s_oldestState;
     }
 
     private static IEnumerable<Subject> FindFailures(ClusterState state)

@@ -63,8 +63,8 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
     {
         if (secret.Length == 0) return null;
         if (UuidText.CheckStrict(secret) is not null) return "Invalid Token: SecretID is not a valid UUID";
-        if (AclContext.IsReserved(secret))
-            return $"Invalid Token: UUIDs with the prefix \"{AclContext.ReservedPrefix}\" are reserved";
+        if (AclNames.IsReserved(secret))
+            return $"Invalid Token: UUIDs with the prefix \"{AclNames.ReservedPrefix}\" are reserved";
         return AclContext.IsTokenId(acl.State, secret) ? "Invalid Token: SecretID is already in use" : null;
     }
 

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.Metrics;
@@ -11,9 +12,6 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// <param name="Others">Forwards writes that turn out to belong to the primary datacenter.</param>
 internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, CommandProposer Commands, DatacenterCaller Others)
 {
-    /// <summary>IDs with this prefix are reserved for built-in objects.</summary>
-    public const string ReservedPrefix = "00000000-0000-0000-0000-0000000000";
-
     /// <summary>Generates random IDs.</summary>
     public Func<string> RandomId { get; init; } = static () => Guid.NewGuid().ToString();
 
@@ -39,11 +37,9 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
         while (true)
         {
             string id = RandomId();
-            if (!IsReserved(id) && isFree(State, id)) return id;
+            if (!AclNames.IsReserved(id) && isFree(State, id)) return id;
         }
     }
-
-    public static bool IsReserved(string id) => id.StartsWith(ReservedPrefix, StringComparison.Ordinal);
 
     /// <summary>Applies a command through Raft. Returns the error, or null on success.</summary>
     public async ValueTask<string?> ApplyAsync<T>(T request, WriteAttempt attempt = default)

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Login;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -12,8 +12,6 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// </summary>
 internal sealed class InitialTokens(AclContext acl, ILogger logger)
 {
-    public const string DnsPolicyName = "agent-dns";
-
     private const int BatchSize = 128;
 
     private const string DnsPolicyRules = """
@@ -26,46 +24,25 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
 
         """;
 
-    public static string DescribeAgentToken(string node) => $"Agent token of {node}";
-
-    public static string DescribeDnsToken(string node) => $"DNS token of {node}";
-
-    /// <summary>Validates the configured tokens. Returns an error message without any secret, or null if they are valid.</summary>
-    public static string? Check(AclConfig config)
-    {
-        var secrets = new HashSet<string>(StringComparer.OrdinalIgnoreCase) { config.Tokens.Master };
-        return CheckAll("agent", config.InitialAgentTokens) ?? CheckAll("dns", config.InitialDnsTokens);
-
-        string? CheckAll(string key, SortedMap<string> tokens)
-        {
-            foreach ((string node, string secret) in tokens)
-            {
-                string entry = $"acl.initial_tokens.{key}[{GoText.Quote(node)}]";
-                if (!AclNames.IsIdentityName(node)) return $"{entry}: a node name may contain only lowercase letters, digits, '-' and '_'";
-                if (UuidText.CheckStrict(secret) is not null) return $"{entry}: the secret ID is not a UUID";
-                if (AclContext.IsReserved(secret)) return $"{entry}: UUIDs with the prefix {AclContext.ReservedPrefix} are reserved";
-                if (!secrets.Add(secret)) return $"{entry}: another token has the same secret ID";
-            }
-
-            return null;
-        }
-    }
-
     /// <summary>Creates the missing tokens and their policy. Returns an error message, or null.</summary>
     public async ValueTask<string?> StoreAsync(AclConfig config)
     {
         if (acl.State.AclBootstrapIndex > 0) return null;
         List<AclToken> tokens = [];
         foreach ((string node, string secret) in config.InitialAgentTokens)
-            tokens.Add(CreateToken(secret, DescribeAgentToken(node)) with { NodeIdentities = [new(node, acl.Server.Datacenter)] });
+        {
+            AclToken agentToken = CreateToken(secret, InitialTokenRules.DescribeAgentToken(node));
+            tokens.Add(agentToken with { NodeIdentities = [new(node, acl.Server.Datacenter)] });
+        }
+
         if (config.InitialDnsTokens.Count > 0)
         {
-            AclPolicy? stored = acl.State.AclPolicyByName(DnsPolicyName, null).Value;
+            AclPolicy? stored = acl.State.AclPolicyByName(InitialTokenRules.DnsPolicyName, null).Value;
             AclPolicy policy = stored ?? CreateDnsPolicy();
             if (stored is null && await acl.ApplyAsync(new AclPolicySetRequest([policy])) is { } error)
                 return error;
             foreach ((string node, string secret) in config.InitialDnsTokens)
-                tokens.Add(CreateToken(secret, DescribeDnsToken(node)) with { Policies = [new AclLink(policy.Id)] });
+                tokens.Add(CreateToken(secret, InitialTokenRules.DescribeDnsToken(node)) with { Policies = [new AclLink(policy.Id)] });
         }
 
         tokens.RemoveAll(token => AclContext.IsTokenId(acl.State, token.SecretId));
@@ -86,7 +63,7 @@ internal sealed class InitialTokens(AclContext acl, ILogger logger)
         var policy = new AclPolicy
         {
             Id = acl.NewId(static (state, id) => state.AclPolicy(id, null).Value is null),
-            Name = DnsPolicyName,
+            Name = InitialTokenRules.DnsPolicyName,
             Description = "Lets agents respond to DNS queries for all nodes and services",
             Rules = DnsPolicyRules,
         };

@@ -58,8 +58,8 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
         if (id.Length == 0) return null;
         if (UuidText.CheckStrict(id) is not null) return $"Invalid Token: {name} is not a valid UUID";
         if (AclContext.IsTokenId(state, id)) return $"Invalid Token: {name} is already in use";
-        return AclContext.IsReserved(id)
-            ? $"Invalid Token: UUIDs with the prefix {GoText.Quote(AclContext.ReservedPrefix)} are reserved" : null;
+        return AclNames.IsReserved(id)
+            ? $"Invalid Token: UUIDs with the prefix {GoText.Quote(AclNames.ReservedPrefix)} are reserved" : null;
     }
 
     private string? CheckExpiry(GoTime end)

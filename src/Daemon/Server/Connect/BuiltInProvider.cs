@@ -19,8 +19,6 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// </remarks>
 internal sealed class BuiltInProvider
 {
-    public const string Name = "consul";
-
     private const string NotInitialized = "provider not initialized";
 
     private readonly ConnectContext _context;
@@ -54,8 +52,8 @@ internal sealed class BuiltInProvider
     /// <summary>Returns an error message if the provider is not supported, otherwise null.</summary>
     public static string? ValidateName(string provider) => provider switch
     {
-        Name => null,
-        "vault" or "aws-pca" => $"the CA provider \"{provider}\" is not available yet, only \"{Name}\" is",
+        ProviderSettings.BuiltInName => null,
+        "vault" or "aws-pca" => $"the CA provider \"{provider}\" is not available yet, only \"{ProviderSettings.BuiltInName}\" is",
         _ => $"unknown CA provider \"{provider}\"",
     };
 
@@ -149,7 +147,7 @@ internal sealed class BuiltInProvider
     public (string Key, string Request) CreateIntermediateCsr()
     {
         using var key = SigningKey.Create(Settings.KeyType, Settings.KeyBits);
-        string name = CommonNames.ForCa(Name, CommonNames.NewUnique(), _clusterId, isPrimary: false);
+        string name = CommonNames.ForCa(ProviderSettings.BuiltInName, CommonNames.NewUnique(), _clusterId, isPrimary: false);
         return (key.Export(), SigningRequest.CreateForCa(name, new SpiffeSigning(_clusterId), key));
     }
 
@@ -185,7 +183,7 @@ internal sealed class BuiltInProvider
 
     private string GenerateRoot(string key, ulong serial)
     {
-        string name = CommonNames.ForCa(Name, CommonNames.NewUnique(), _clusterId, isPrimary: true);
+        string name = CommonNames.ForCa(ProviderSettings.BuiltInName, CommonNames.NewUnique(), _clusterId, isPrimary: true);
         try
         {
             return MeshCa.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now, Settings.RootLifetime);

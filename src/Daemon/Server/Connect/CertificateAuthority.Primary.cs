@@ -98,7 +98,7 @@ internal sealed partial class CertificateAuthority
     private async ValueTask ForgetAsync(string providerId)
     {
         var request = new CARequest { Op = CARequest.DeleteProviderState, ProviderState = new CAConsulProviderState { Id = providerId } };
-        if ((await context.ApplyAsync(request)).Error is { } error) ConnectLog.NotCleanedUp(logger, BuiltInProvider.Name, error);
+        if ((await context.ApplyAsync(request)).Error is { } error) ConnectLog.NotCleanedUp(logger, ProviderSettings.BuiltInName, error);
     }
 
     /// <summary>

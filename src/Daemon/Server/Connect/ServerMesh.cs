@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;

@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;

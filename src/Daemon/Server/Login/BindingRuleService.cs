@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

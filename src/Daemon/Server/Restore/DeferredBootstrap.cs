@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.GoCompat;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;

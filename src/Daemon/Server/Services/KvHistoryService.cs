@@ -114,8 +114,8 @@ internal sealed class KvHistoryService(IServerContext server, BlockingQuery quer
     {
         { Op: KvHistoryRequest.DeleteRule } => null,
         { Op: not KvHistoryRequest.SetRule } or { Rule: null } => $"unknown operation {GoText.Quote(request.Op)}",
-        _ when request.Key.Length > KvsService.MaxKeyLength || !Utf8.IsValid(request.Key) =>
-            $"the prefix must be valid UTF-8 of at most {KvsService.MaxKeyLength} bytes",
+        _ when request.Key.Length > KvLimits.MaxKeyLength || !Utf8.IsValid(request.Key) =>
+            $"the prefix must be valid UTF-8 of at most {KvLimits.MaxKeyLength} bytes",
         { Rule.MaxVersions: < 1 or > VersionsMax } => $"MaxVersions must be between 1 and {VersionsMax}",
         { Rule.MaxAgeNs: < GoDuration.Second } => "MaxAge must be at least 1s",
         { Rule.MaxBytes: < 1 or > BytesMax } => $"MaxBytes must be between 1 and {BytesMax}",

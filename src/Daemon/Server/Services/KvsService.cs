@@ -17,16 +17,9 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 {
     public const string KeyMissing = "Must provide key";
 
-    /// <summary>The maximum key length in bytes. Applies only to new keys, so that keys stored by Consul remain usable.</summary>
-    public const int MaxKeyLength = 16 * 1024;
-
-    public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
-
     private const string ApplyPrefix = "raft apply failed: ";
 
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "kvs.apply");
-
-    public static bool IsKeyTooLong(string error) => error.EndsWith(KeyTooLong, StringComparison.Ordinal);
 
     public void AddTo(MethodTable table) => table
         .Serve(KvsMethods.Apply, ApplyAsync)
@@ -93,8 +86,9 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     /// <returns>The error, or null.</returns>
     internal static string? Check(StateStore store, string op, DirEntry entry)
     {
-        if (entry.Key.Length > MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock && store.Current.KvGet(entry.Key, null) is null)
-            return KeyTooLong;
+        if (entry.Key.Length > KvLimits.MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock
+            && store.Current.KvGet(entry.Key, null) is null)
+            return KvLimits.KeyTooLong;
         if (entry.Expiry is { } expiry && KvTtl.Check(op, expiry) is { } invalid) return invalid;
         // Only a tree deletion may have an empty key, which selects the whole tree.
         return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;

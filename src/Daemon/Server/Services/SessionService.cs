@@ -19,9 +19,6 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal sealed class SessionService(
     IServerContext server, BlockingQuery queries, CommandProposer commands, ISessionTimers timers)
 {
-    public const string BehaviorRelease = "release";
-    public const string BehaviorDelete = "delete";
-
     private const string ApplyPrefix = "apply failed: ";
     private const string LookupPrefix = "failed session lookup: index error: ";
 
@@ -127,7 +124,8 @@ internal sealed class SessionService(
 
         if (request.Op != SessionRequest.Create) return null;
         if (session.Node.Length == 0) return "Must provide Node";
-        if (session.Behavior is not ("" or BehaviorRelease or BehaviorDelete)) return $"Invalid Behavior setting '{session.Behavior}'";
+        if (session.Behavior is not ("" or SessionBehaviors.Release or SessionBehaviors.Delete))
+            return $"Invalid Behavior setting '{session.Behavior}'";
         return CheckTtl(session.Ttl);
     }
 
@@ -146,6 +144,6 @@ internal sealed class SessionService(
         ClusterState state = server.Store.Current;
         string id = Guid.NewGuid().ToString();
         while (state.Session(id, null).Value is not null) id = Guid.NewGuid().ToString();
-        return session with { Id = id, Behavior = session.Behavior.Length == 0 ? BehaviorRelease : session.Behavior };
+        return session with { Id = id, Behavior = session.Behavior.Length == 0 ? SessionBehaviors.Release : session.Behavior };
     }
 }

@@ -1,8 +1,8 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Leader;
-using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;

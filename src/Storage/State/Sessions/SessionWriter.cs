@@ -7,9 +7,6 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Creates and invalidates sessions, including the effects on their locks and prepared queries.</summary>
 internal static class SessionWriter
 {
-    public const string Release = "release";
-    public const string Delete = "delete";
-
     /// <summary>Longer lock-delays are capped at this value when they are applied.</summary>
     public static readonly TimeSpan MaxLockDelay = TimeSpan.FromSeconds(60);
 
@@ -24,8 +21,9 @@ internal static class SessionWriter
     public static string? Create(StateEdit edit, ulong index, Session session)
     {
         if (session.Id.Length == 0) return "Missing session ID";
-        if (session.Behavior.Length == 0) session = session with { Behavior = Release };
-        else if (session.Behavior is not (Release or Delete)) return $"Invalid session behavior: {session.Behavior}";
+        if (session.Behavior.Length == 0) session = session with { Behavior = SessionBehaviors.Release };
+        else if (session.Behavior is not (SessionBehaviors.Release or SessionBehaviors.Delete))
+            return $"Invalid session behavior: {session.Behavior}";
         if (!NodeWriter.Exists(edit, session.Node)) return CatalogErrors.MissingNode;
         foreach (string id in CheckIds(session))
         {
@@ -61,7 +59,7 @@ internal static class SessionWriter
         if (delay > MaxLockDelay) delay = MaxLockDelay;
         foreach (byte[] key in KeysHeldBy(edit, session.Id))
         {
-            if (session.Behavior == Delete) KvWriter.Delete(edit, index, key);
+            if (session.Behavior == SessionBehaviors.Delete) KvWriter.Delete(edit, index, key);
             else KvWriter.Release(edit, index, edit.Kv.Get(key)!);
             if (delay > TimeSpan.Zero) edit.LockDelays.Add((key, delay));
         }

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Server.Login;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;

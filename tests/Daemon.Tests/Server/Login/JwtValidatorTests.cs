@@ -4,10 +4,9 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Login;
+using Consul.Fast.Daemon.Login.Jwt;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Server.Enrollment;
-using Consul.Fast.Daemon.Server.Login;
-using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;

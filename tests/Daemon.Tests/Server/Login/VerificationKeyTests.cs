@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Consul.Fast.Daemon.Server.Login.Jwt;
+using Consul.Fast.Daemon.Login.Jwt;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 

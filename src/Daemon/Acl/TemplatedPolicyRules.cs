@@ -1,7 +1,7 @@
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Acl;
+namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>Validates and normalizes templated policies.</summary>
 internal static class TemplatedPolicyRules

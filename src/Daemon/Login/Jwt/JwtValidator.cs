@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.GoCompat;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>
 /// The validator for <c>jwt</c> auth methods. The provider's signing keys are configured statically, fetched from a JWKS URL, or found

@@ -1,10 +1,10 @@
+using Consul.Fast.Daemon.Login.Jwt;
+using Consul.Fast.Daemon.Login.Kubernetes;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Daemon.Server.Login.Jwt;
-using Consul.Fast.Daemon.Server.Login.Kubernetes;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>
 /// Creates validators for the supported auth method types. A method's validator, including its keys, is cached until the method changes.

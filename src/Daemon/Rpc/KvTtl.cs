@@ -2,7 +2,7 @@ using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Services;
+namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>Validates and completes the TTL of a KV write.</summary>
 internal static class KvTtl

@@ -1,8 +1,11 @@
-namespace Consul.Fast.Daemon.Server.Acl;
+namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>Validates the names of ACL objects.</summary>
+/// <summary>Validates the names and IDs of ACL objects.</summary>
 internal static class AclNames
 {
+    /// <summary>IDs with this prefix are reserved for built-in objects.</summary>
+    public const string ReservedPrefix = "00000000-0000-0000-0000-0000000000";
+
     private const int PolicyNameMax = 128;
     private const int RoleNameMax = 256;
     private const int IdentityNameMax = 256;
@@ -21,6 +24,8 @@ internal static class AclNames
     public static bool IsIdentityName(string name) =>
         name.Length is > 0 and <= IdentityNameMax && IsLowerOrDigit(name[0]) && IsLowerOrDigit(name[^1])
         && name.All(static c => IsLowerOrDigit(c) || c is '-' or '_');
+
+    public static bool IsReserved(string id) => id.StartsWith(ReservedPrefix, StringComparison.Ordinal);
 
     private static bool IsName(string name, int most) =>
         name.Length > 0 && name.Length <= most && name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>Parses public keys from PEM, given either directly or in certificates.</summary>
 internal static class PemKeys

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Org.BouncyCastle.Math.EC.Rfc8032;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>
 /// A public key that verifies token signatures. It accepts only the algorithms of its own key type, so that a token cannot cause a public

@@ -1,13 +1,12 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Login.Jwt;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Server.Login;
-using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Enrollment;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>
 /// Validates an intro token for a node. The identity provider is not contacted until the first client request, so a server can start while

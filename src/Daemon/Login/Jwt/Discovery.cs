@@ -2,7 +2,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>Finds an issuer's signing keys through OIDC discovery.</summary>
 internal static class Discovery

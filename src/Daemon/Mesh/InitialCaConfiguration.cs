@@ -1,10 +1,9 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Connect;
+namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>Builds a cluster's initial CA configuration from the agent configuration of its first leader.</summary>
 internal static class InitialCaConfiguration
@@ -35,7 +34,7 @@ internal static class InitialCaConfiguration
         return new CAConfiguration
         {
             ClusterId = config.Enabled && configured.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
-            Provider = config.CaProvider.Length > 0 ? config.CaProvider : BuiltInProvider.Name,
+            Provider = config.CaProvider.Length > 0 ? config.CaProvider : ProviderSettings.BuiltInName,
             Config = new FreeMap(ProviderSettings.Defaults.Concat(settings)),
             State = ProviderSettings.ReadTestState(config.CaConfig),
         };

@@ -1,9 +1,9 @@
 using System.Text;
-using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>
 /// Interpolates a binding rule's <c>BindName</c> template. Variables such as <c>${value.name}</c> are replaced by their lower-cased values.

@@ -1,13 +1,12 @@
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Login;
 using Consul.Fast.Daemon.Mesh;
-using Consul.Fast.Daemon.Server.Connect;
-using Consul.Fast.Daemon.Server.Login;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Restore;
+namespace Consul.Fast.Daemon.Compatibility;
 
 /// <summary>
 /// Finds the content of a Consul snapshot that is restored unchanged but stops working. It observes the records while the snapshot is read,
@@ -71,10 +70,10 @@ internal sealed class SnapshotCompatibility
     private static string? CheckCa(CAConfiguration ca)
     {
         const string Effect = "the CA could not sign certificates, so the mesh would fail as they expire";
-        if (ca.Provider != BuiltInProvider.Name)
+        if (ca.Provider != ProviderSettings.BuiltInName)
         {
             return $"{Effect}: its provider {GoText.Quote(ca.Provider)} is not supported; first rotate the Consul cluster to the provider "
-                + $"\"{BuiltInProvider.Name}\" with \"consul connect ca set-config\", then save a new snapshot";
+                + $"\"{ProviderSettings.BuiltInName}\" with \"consul connect ca set-config\", then save a new snapshot";
         }
 
         return ProviderSettings.Read(ca.Config).Error is { } invalid

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login.Kubernetes;
+namespace Consul.Fast.Daemon.Login.Kubernetes;
 
 /// <summary>The configuration of a <c>kubernetes</c> auth method, decoded but not validated.</summary>
 /// <param name="Host">The API server's host name, <c>host:port</c> or URL.</param>

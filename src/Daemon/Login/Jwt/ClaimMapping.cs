@@ -3,7 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>Extracts the claims that binding rules can use from a token.</summary>
 internal static class ClaimMapping

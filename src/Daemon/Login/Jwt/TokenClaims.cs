@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>The claims of a JWT. Times are in Unix seconds, and 0 if absent.</summary>
 internal sealed record TokenClaims

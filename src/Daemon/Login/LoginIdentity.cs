@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>The verified identity of a login, as seen by binding rules. Immutable.</summary>
 internal sealed record LoginIdentity

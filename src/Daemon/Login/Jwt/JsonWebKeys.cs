@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>
 /// Parses a JSON Web Key Set. Keys of unknown types are skipped, as the standard requires. Symmetric keys, which must never be published,

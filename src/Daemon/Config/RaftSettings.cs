@@ -1,7 +1,6 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Config;
 
-namespace Consul.Fast.Daemon.Server;
+namespace Consul.Fast.Daemon.Config;
 
 /// <summary>Derives the Raft options from the agent configuration.</summary>
 internal static class RaftSettings

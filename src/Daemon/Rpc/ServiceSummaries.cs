@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Summaries;
+namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>Aggregates instances into per-service summaries.</summary>
 internal static class ServiceSummaries

@@ -2,7 +2,7 @@ using System.Globalization;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>
 /// Decodes an auth method's free-form configuration. Keys are case-insensitive, and lossless conversions are applied: numbers to strings,

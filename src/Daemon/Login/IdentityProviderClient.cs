@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Outbound;
 
-namespace Consul.Fast.Daemon.Server.Login;
+namespace Consul.Fast.Daemon.Login;
 
 /// <summary>An HTTP client for identity providers. Every request has a timeout and a limit on the response size. Thread safe.</summary>
 /// <param name="caCertificates">The CAs trusted for the provider's certificate, or null to use the system roots.</param>

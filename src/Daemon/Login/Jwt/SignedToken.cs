@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>A parsed JSON Web Token in compact serialization. Its contents are untrusted until the signature is verified.</summary>
 internal sealed class SignedToken

@@ -1,4 +1,4 @@
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>
 /// The signing keys that a provider publishes under a URL. A login refetches them when they have expired or when none of them verifies

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login.Jwt;
+namespace Consul.Fast.Daemon.Login.Jwt;
 
 /// <summary>The configuration of a <c>jwt</c> auth method, decoded but not validated.</summary>
 internal sealed record JwtSettings

@@ -2,11 +2,11 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Login.Jwt;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Server.Login.Kubernetes;
+namespace Consul.Fast.Daemon.Login.Kubernetes;
 
 /// <summary>The validator for <c>kubernetes</c> auth methods, which identifies a token through the TokenReview API. Thread safe.</summary>
 internal sealed class KubernetesValidator : ILoginValidator
