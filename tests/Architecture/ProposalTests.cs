@@ -6,7 +6,7 @@ namespace Consul.Fast.Architecture.Tests;
 public sealed partial class ProposalTests
 {
     /// <summary><c>UnchangedWrites</c> receives only commands that the proposer has checked.</summary>
-    private static readonly string[] s_allowed = ["src/Daemon/Server/CommandProposer.cs", "src/Daemon/Server/UnchangedWrites.cs"];
+    private static readonly string[] s_allowed = ["src/Daemon/Server/Writes/CommandProposer.cs", "src/Daemon/Server/Writes/UnchangedWrites.cs"];
 
     [Fact]
     public void Only_the_proposer_submits_commands_to_raft() => Assert.Equal(
