@@ -4,9 +4,10 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>Enforces limits on file length, method length and line width.</summary>
+/// <summary>Enforces limits on folder size, file length, method length and line width.</summary>
 public sealed class SizeTests
 {
+    private const int FolderFilesMax = 32;
     private const int FileLinesMax = 600;
     private const int MethodLinesMax = 70;
     private const int ColumnsMax = 140;
@@ -16,6 +17,13 @@ public sealed class SizeTests
 
     /// <summary>Methods (<c>path::Method</c>) that are exempt from the length limit. Every entry needs a stated reason.</summary>
     private static readonly HashSet<string> s_longMethods = [];
+
+    [Fact]
+    public void Folders_are_small() => Offences.None(
+        from file in Repository.Sources
+        group file by Path.GetDirectoryName(file.Path) into folder
+        where folder.Count() > FolderFilesMax
+        select $"{folder.Key}: {folder.Count()} source files, at most {FolderFilesMax}; move some into a subfolder");
 
     [Fact]
     public void Files_are_short() => Offences.OnlyKnown(
