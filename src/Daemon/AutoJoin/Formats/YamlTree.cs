@@ -1,127 +1,74 @@
-using System.Text;
-using System.Text.RegularExpressions;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
 
 namespace Consul.Fast.Daemon.AutoJoin.Formats;
 
 /// <summary>
-/// Reads the block-style YAML of kubeconfig files. The lines of a multi-line scalar are joined with spaces, and a flow sequence is read as
-/// a scalar; no supported setting depends on either. Errors name only the line number, because the file holds credentials.
+/// Reads the block-style YAML of kubeconfig files. It uses only YamlDotNet's event parser, because the deserializer needs reflection.
+/// Errors name only the line number, because the file holds credentials.
 /// </summary>
-internal sealed partial class YamlTree
+internal static class YamlTree
 {
     private const int DepthMax = 32;
-
-    private readonly List<Line> _lines = [];
-    private int _next;
-
-    private YamlTree(string text)
-    {
-        int number = 0;
-        foreach (string line in text.Split('\n'))
-        {
-            number++;
-            string content = line.Trim();
-            if (content is "" or ['#', ..] || line.TrimEnd() is "---" or "...") continue;
-            _lines.Add(new Line(number, line.AsSpan().IndexOfAnyExcept(' '), content));
-        }
-    }
-
-    private Line? Current => _next < _lines.Count ? _lines[_next] : null;
+    private const string Unsupported = "flow mappings, anchors and tags are not supported";
 
     /// <exception cref="DiscoveryException">The text is invalid, or uses other features of YAML.</exception>
     public static DataNode Parse(string text)
     {
-        var parser = new YamlTree(text);
+        var parser = new Parser(new StringReader(text));
         var root = new DataNode("");
-        if (parser.Current is not null) parser.ReadBlock(root, depth: 0);
-        return parser.Current is { } rest ? throw Invalid(rest, "unexpected indentation") : root;
-    }
-
-    private void ReadBlock(DataNode node, int depth)
-    {
-        Line first = Current!;
-        if (depth > DepthMax) throw Invalid(first, "nested too deeply");
-        while (Current is { } line && line.Indent == first.Indent && line.IsItem == first.IsItem)
+        try
         {
-            if (line.IsItem) ReadItem(node.Add(""), line, depth);
-            else ReadMember(node, line, depth);
+            parser.Consume<StreamStart>();
+            while (parser.TryConsume<DocumentStart>(out _))
+            {
+                Read(parser, root, depth: 0);
+                parser.Consume<DocumentEnd>();
+            }
+
+            return root;
+        }
+        catch (YamlException ex)
+        {
+            throw Invalid(ex.Start, Describe(ex.Message));
+        }
+        catch (InvalidOperationException)
+        {
+            // The parser throws this for some unclosed flow sequences.
+            throw Invalid(parser.Current?.End ?? Mark.Empty, "syntax error");
         }
     }
 
-    private void ReadItem(DataNode item, Line line, int depth)
+    private static void Read(Parser parser, DataNode node, int depth)
     {
-        string content = line.Text[1..].TrimStart();
-        var inner = new Line(line.Number, line.Indent + line.Text.Length - content.Length, content);
-        if (!inner.IsItem && !Member().IsMatch(content))
+        ParsingEvent start = parser.Consume<ParsingEvent>();
+        if (depth > DepthMax) throw Invalid(start.Start, "nested too deeply");
+        if (start is not NodeEvent { Anchor.IsEmpty: true, Tag.IsEmpty: true }) throw Invalid(start.Start, Unsupported);
+        switch (start)
         {
-            ReadValue(item, line, content, depth);
-            return;
+            case Scalar scalar:
+                node.Text = scalar switch
+                {
+                    { Style: ScalarStyle.Plain, Value: "null" or "~" } => "",
+                    { Style: ScalarStyle.Literal or ScalarStyle.Folded } => scalar.Value.Trim(),
+                    _ => scalar.Value,
+                };
+                break;
+            case MappingStart mapping:
+                if (mapping.Style == MappingStyle.Flow && !parser.Accept<MappingEnd>(out _)) throw Invalid(start.Start, Unsupported);
+                while (!parser.TryConsume<MappingEnd>(out _)) Read(parser, node.Add(parser.Consume<Scalar>().Value), depth + 1);
+                break;
+            default:
+                while (!parser.TryConsume<SequenceEnd>(out _)) Read(parser, node.Add(""), depth + 1);
+                break;
         }
-
-        // A collection that starts on the line of its dash is indented to its first character.
-        _lines[_next] = inner;
-        ReadBlock(item, depth + 1);
     }
 
-    private void ReadMember(DataNode mapping, Line line, int depth)
-    {
-        Match member = Member().Match(line.Text);
-        if (!member.Success) throw Invalid(line, "expected \"key: value\"");
-        ReadValue(mapping.Add(ReadScalar(line, member.Groups[1].Value.TrimEnd())), line, line.Text[member.Length..], depth);
-    }
+    /// <summary>Replaces the parser's message, which might quote the file.</summary>
+    private static string Describe(string message) =>
+        message.Contains("quoted scalar, found unexpected", StringComparison.Ordinal) ? "unbalanced quotes"
+        : message.Contains("expected ':'", StringComparison.Ordinal) ? "expected \"key: value\""
+        : message.Contains("mapping", StringComparison.Ordinal) ? "unexpected indentation" : "syntax error";
 
-    /// <param name="text">The rest of the line, after the key or the dash.</param>
-    private void ReadValue(DataNode node, Line line, string text, int depth)
-    {
-        _next++;
-        // A sequence may have the same indentation as its key.
-        if (text is "" or ['#', ..] && Current is { } next && (next.IsItem || Member().IsMatch(next.Text))
-            && (next.Indent > line.Indent || (next.Indent == line.Indent && next.IsItem && !line.IsItem)))
-        {
-            ReadBlock(node, depth + 1);
-            return;
-        }
-
-        bool isLiteral = text is ['|' or '>', ..];
-        var scalar = new StringBuilder(isLiteral || text is ['#', ..] ? "" : text);
-        for (; Current is { } more && more.Indent > line.Indent; _next++)
-        {
-            if (text is not ['|' or '>' or '"' or '\'', ..] && Member().IsMatch(more.Text)) throw Invalid(more, "unexpected indentation");
-            scalar.Append(' ').Append(more.Text);
-        }
-
-        node.Text = isLiteral ? scalar.ToString().Trim() : ReadScalar(line, scalar.ToString().Trim());
-    }
-
-    private static string ReadScalar(Line line, string text)
-    {
-        if (text is ['"' or '\'', ..])
-        {
-            Match quoted = Quoted().Match(text);
-            if (!quoted.Success) throw Invalid(line, "unbalanced quotes");
-            string value = quoted.Groups[1].Value;
-            if (text[0] == '\'') return value[1..^1].Replace("''", "'", StringComparison.Ordinal);
-            // Escapes that JSON lacks are left as written.
-            return JsonTree.Parse(Encoding.UTF8.GetBytes($"{{\"\":{value}}}"))?.First.Text ?? value[1..^1];
-        }
-
-        if (text.IndexOf(" #", StringComparison.Ordinal) is >= 0 and int comment) text = text[..comment].TrimEnd();
-        if (text is "null" or "~" or "{}" or "[]") return "";
-        return text is ['{' or '&' or '*' or '!', ..] ? throw Invalid(line, "flow mappings, anchors and tags are not supported") : text;
-    }
-
-    private static DiscoveryException Invalid(Line line, string problem) => new($"invalid YAML in line {line.Number}: {problem}");
-
-    /// <summary>A quoted or plain key, and the colon after it.</summary>
-    [GeneratedRegex("""^("[^"]*"|'[^']*'|[^\s"'\[{#][^#]*?):(?:\s+|$)""")]
-    private static partial Regex Member();
-
-    /// <summary>A quoted scalar, optionally followed by a comment.</summary>
-    [GeneratedRegex("""^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*')(?:\s+#.*)?$""")]
-    private static partial Regex Quoted();
-
-    private sealed record Line(int Number, int Indent, string Text)
-    {
-        public bool IsItem => Text is "-" or ['-', ' ', ..];
-    }
+    private static DiscoveryException Invalid(Mark position, string problem) => new($"invalid YAML in line {position.Line}: {problem}");
 }
