@@ -11,7 +11,7 @@ internal sealed record RpcContext(
     {
         var gate = new LeaderGate(server);
         var commands = new CommandProposer(
-            server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server));
+            server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server), gate);
         var others = new DatacenterCaller(
             server.Network.Datacenters, server.Network.Pool, server.Config.Server.RpcHoldTimeout, IsLocalToken, server.Time,
             server.CreateLogger("agent.server.rpc"));
