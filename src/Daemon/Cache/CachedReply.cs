@@ -117,7 +117,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
             bool wasDropped = IsEnded;
             continues = reply.Error is null
                 ? _cache.Core.Succeeded(this, notModified ? null : new CachedResult(reply), reply.Meta.Index, bytes, _cache.Now, chance)
-                : _cache.Core.Failed(this, isRejected || isRemoved, _cache.Now, chance);
+                : CacheCore.Failed(this, isRejected || isRemoved, _cache.Now, chance);
             end = reply.Error is null ? new FetchEnd(Reply, IsLost: false) : new FetchEnd(reply, wasDropped);
             _loop.Delay(CacheCore.TimeToFetch(this, _cache.Now));
             ended = _ended;

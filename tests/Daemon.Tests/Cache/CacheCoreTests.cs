@@ -58,7 +58,7 @@ public sealed class CacheCoreTests
         for (int i = 0; i < 12; i++)
         {
             Begin(entry);
-            Assert.True(_core.Failed(entry, evicts: false, _now, chance: 0));
+            Assert.True(CacheCore.Failed(entry, evicts: false, _now, chance: 0));
             pauses.Add(CacheCore.TimeToFetch(entry, _now).TotalSeconds);
         }
 
@@ -69,7 +69,7 @@ public sealed class CacheCoreTests
         Begin(entry);
         _core.Succeeded(entry, "b", 2, 10, _now, 0);
         Begin(entry);
-        _core.Failed(entry, evicts: false, _now, 0);
+        CacheCore.Failed(entry, evicts: false, _now, 0);
         Assert.Equal(TimeSpan.Zero, CacheCore.TimeToFetch(entry, _now));
     }
 
@@ -94,7 +94,7 @@ public sealed class CacheCoreTests
         _now += TimeSpan.FromMinutes(9);
         Begin(entry);
         Assert.Equal(TimeSpan.Zero, entry.Age(_now));
-        _core.Failed(entry, evicts: false, _now, 0);
+        CacheCore.Failed(entry, evicts: false, _now, 0);
         _now += TimeSpan.FromSeconds(10);
         Assert.Equal(TimeSpan.FromSeconds(10), entry.Age(_now));
         Begin(entry);
@@ -102,7 +102,7 @@ public sealed class CacheCoreTests
         Assert.Equal(TimeSpan.FromSeconds(40), entry.Age(_now));
         _now += TimeSpan.FromSeconds(1);
         Assert.Equal(TimeSpan.Zero, entry.Age(_now));
-        _core.Failed(entry, evicts: false, _now, 0);
+        CacheCore.Failed(entry, evicts: false, _now, 0);
         Assert.NotEqual(TimeSpan.Zero, entry.Age(_now));
         Begin(entry);
         _core.Succeeded(entry, "a", 1, 10, _now, 0);
@@ -114,7 +114,7 @@ public sealed class CacheCoreTests
     {
         Entry entry = Fetched(s_refreshed, index: 1);
         Begin(entry);
-        Assert.False(_core.Failed(entry, evicts: true, _now, 0));
+        Assert.False(CacheCore.Failed(entry, evicts: true, _now, 0));
         Assert.True(entry.IsEnded);
         Assert.Equal(1, entry.Stops);
         Assert.Equal((0, 0L), (_core.Count, _core.Bytes));
@@ -211,7 +211,7 @@ public sealed class CacheCoreTests
                 }
 
                 continues = random.Next(4) == 0
-                    ? core.Failed(entry, random.Next(4) == 0, now, random.NextDouble())
+                    ? CacheCore.Failed(entry, random.Next(4) == 0, now, random.NextDouble())
                     : core.Succeeded(entry, "value", (ulong)random.Next(5), random.Next(60), now, random.NextDouble());
                 if (continues) return;
                 Assert.True(entry.IsEnded || entry.Phase == FetchPhase.Idle, $"seed {seed}: nobody fetches and nobody will");

@@ -106,7 +106,7 @@ internal sealed class CacheCore(CacheLimits limits) : SharedQueries<CacheKey, Ca
     /// <param name="evicts">True if the cached result is invalid, because ACLs denied the fetch or the object was deleted.</param>
     /// <param name="chance">A random value between 0 and 1.</param>
     /// <returns>Whether to fetch again.</returns>
-    public bool Failed(CacheEntry entry, bool evicts, TimeSpan now, double chance)
+    public static bool Failed(CacheEntry entry, bool evicts, TimeSpan now, double chance)
     {
         entry.LostAt ??= now;
         entry.Failures++;

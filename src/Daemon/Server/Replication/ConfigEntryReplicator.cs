@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging;
 
