@@ -327,7 +327,8 @@ public sealed class DatagramEndpointTests
         for (int i = 0; i < Packets; i++)
         {
             ValueTask<int> receive = receiver.ReceiveAsync(input);
-            inRow = receive.IsCompleted ? inRow + 1 : 0;
+            // A receive that has yielded may already be completed too, but it does not hold its result directly.
+            inRow = receive == new ValueTask<int>(1) ? inRow + 1 : 0;
             longest = Math.Max(longest, inRow);
             Assert.Equal(1, await receive.AsTask().WaitAsync(DatagramFixture.Deadline));
             Assert.Equal((byte)i, input.Payload(0)[0]);

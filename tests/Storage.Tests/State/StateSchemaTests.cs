@@ -41,7 +41,7 @@ public sealed class StateSchemaTests
         // Gives each table its own map, so that a map identifies its table.
         StateTables tables = StateTables.Empty with { };
         PropertyInfo[] properties =
-            [.. typeof(StateTables).GetProperties().ExceptBy(["Rare", "Autopilot"], static property => property.Name)];
+            [.. typeof(StateTables).GetProperties().ExceptBy([nameof(StateTables.Generic), nameof(StateTables.Autopilot)], static property => property.Name)];
         foreach (PropertyInfo property in properties) property.SetValue(tables, Activator.CreateInstance(property.PropertyType, null, 0));
         SavedTables saved = SavedTables.Collect(tables);
 

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
 /// <summary>Mutation tests: checks that the simulator detects each bug injected into the Raft core.</summary>
-[StartsFirst]
+[Trait("Suite", "Long")]
 public class MutationTests(ITestOutputHelper output)
 {
     private const ulong SeedsMax = 3000;
