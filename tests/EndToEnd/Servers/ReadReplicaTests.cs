@@ -21,7 +21,9 @@ public sealed class ReadReplicaTests
         await Until.True(async () => await GaugeAsync(voter, "autopilot.healthy_read_replicas") == 1, "a healthy replica");
 
         // Only a follower reports a last contact, and only the replica has the subscription.
-        await Until.True(async () => await LastContactAsync(client, "stale") != "0", "a stale read from the replica");
+        await Until.True(
+            async () => await client.Api.Get($"/v1/kv/k?{Token}&stale") is { Status: 200 } read && read.Headers["X-Consul-LastContact"] != "0",
+            "a stale read from the replica, which may not have applied the write yet");
         Assert.Equal("0", await LastContactAsync(client, ""));
         (await client.Api.Get($"/v1/health/service/consul?stale&index=1&wait=1m&{Token}")).Expect(200);
         await Until.True(async () => await GaugeAsync(replica, "grpc.server.streams") == 1, "a subscription on the replica");
