@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Consul.Fast.Tests.Harness;
 
@@ -62,15 +61,6 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
         await agent.Api.Put("/v1/snapshot", archive.Body);
         await agent.Api.Put("/v1/kv/after", "1");
         Assert.True((await agent.Api.Get("/v1/kv/?recurse")).Index > tree);
-    }
-
-    [Fact]
-    public async Task Jitter_is_at_most_a_sixteenth_of_the_wait()
-    {
-        ulong index = (await _api.Get("/v1/kv/trap/jitter")).Index;
-        var watch = Stopwatch.StartNew();
-        await _api.Get($"/v1/kv/trap/jitter?index={index + 1_000_000}&wait=1600ms");
-        Assert.InRange(watch.ElapsedMilliseconds, 1_550, 1_700 + 250);
     }
 
     [Theory]

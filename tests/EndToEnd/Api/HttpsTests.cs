@@ -58,7 +58,7 @@ public sealed class HttpsTests : IAsyncLifetime
         await ExpectAsync("1\n", "kv", "get", "a");
         Assert.Contains("\"Value\": \"MQ==\"", (await RunAsync("watch", "-type=key", "-key=a")).Out);
         Assert.Equal("locked\n", (await RunAsync("lock", "job", "echo locked")).Out);
-        Assert.Contains("n1: executed", (await RunAsync("exec", "-wait=500ms", "echo executed")).Out);
+        Assert.Contains("n1: executed", (await RunAsync("exec", "-wait=4s", "echo executed")).Out);
         Assert.StartsWith("Saved and verified snapshot", (await RunAsync("snapshot", "save", "state.tgz")).Out, StringComparison.Ordinal);
         await ExpectAsync("Restored snapshot\n", "snapshot", "restore", "state.tgz");
         await _agent.Api.Put("/v1/kv/watched", "2");

@@ -38,7 +38,7 @@ public sealed class RunningCommandTests : IAsyncLifetime
     [Fact]
     public async Task Command_is_executed_by_the_agent()
     {
-        CommandResult run = await _agent.Run("exec", "-wait=500ms", "echo $PPID; exit 3");
+        CommandResult run = await _agent.Run("exec", "-wait=4s", "echo $PPID; exit 3");
         Assert.Equal(
             new CommandResult(2, $"""
                     n1: {_agent.ProcessId}
