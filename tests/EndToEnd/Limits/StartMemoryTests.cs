@@ -29,7 +29,8 @@ public sealed class StartMemoryTests
 
         // Restart from the log alone, then from a snapshot with the same log still on disk.
         await RestartAsync(agent);
-        (await agent.Api.Get("/v1/snapshot")).Expect(200);
+        Exception? failure = await Record.ExceptionAsync(async () => (await agent.Api.Get("/v1/snapshot")).Expect(200));
+        Assert.True(failure is null, $"{failure}\n{agent.Output.Text}");
         await RestartAsync(agent);
     }
 
