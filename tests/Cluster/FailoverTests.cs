@@ -8,19 +8,19 @@ public sealed class FailoverTests
     /// <summary>The number of seeds, which repeat the test on a loaded machine.</summary>
     private const string SeedsVariable = "CONSUL_FAST_FAILOVER_SEEDS";
 
-    private static readonly string[] s_errors = ["kill", "pause", "partition"];
+    private static readonly string[] s_faults = ["kill", "pause", "partition"];
 
     public static TheoryData<int, string> Cases()
     {
-        int count = int.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{s_errors.Length}", CultureInfo.InvariantCulture);
+        int count = int.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{s_faults.Length}", CultureInfo.InvariantCulture);
         TheoryData<int, string> cases = [];
-        for (int seed = 0; seed < count; seed++) cases.Add(seed, s_errors[seed % s_errors.Length]);
+        for (int seed = 0; seed < count; seed++) cases.Add(seed, s_faults[seed % s_faults.Length]);
         return cases;
     }
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public Task Write_through_a_client_survives_the_loss_of_the_leader(int seed, string error) => VirtualCluster.RunAsync(seed, async cluster =>
+    public Task Write_through_a_client_survives_the_loss_of_the_leader(int seed, string fault) => VirtualCluster.RunAsync(seed, async cluster =>
     {
         cluster.Network.MaxDelay = TimeSpan.FromMilliseconds(10);
         ClusterAgent[] servers = await cluster.StartServersAsync(3, "-hcl=performance { raft_multiplier = 1 }");
@@ -30,8 +30,8 @@ public sealed class FailoverTests
         await cluster.Delay(TimeSpan.FromSeconds(5));
         ClusterAgent leader = await cluster.FindLeaderAsync(servers[0]);
 
-        if (error == "kill") await leader.KillAsync();
-        else if (error == "pause") leader.Pause();
+        if (fault == "kill") await leader.KillAsync();
+        else if (fault == "pause") leader.Pause();
         else cluster.Network.Partition(leader);
 
         Assert.Equal("true", (await client.Api.Put("/v1/kv/during?cas=0", "2")).Expect(200).Text.Trim());

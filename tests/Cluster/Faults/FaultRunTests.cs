@@ -35,9 +35,9 @@ public sealed class FaultRunTests(ITestOutputHelper output)
         {
             await deployment.StartAsync();
             int number = 0;
-            foreach (Fault[] errors in FaultSchedule.Draw(random))
+            foreach (Fault[] faults in FaultSchedule.Draw(random))
             {
-                using var round = new Round(deployment, history, number++, errors, random.Next());
+                using var round = new Round(deployment, history, number++, faults, random.Next());
                 await round.RunAsync();
             }
         }

@@ -34,9 +34,9 @@ internal static class FaultSchedule
         return rounds;
     }
 
-    private static List<Fault> Shuffle(Random random, params Fault[] errors)
+    private static List<Fault> Shuffle(Random random, params Fault[] faults)
     {
-        random.Shuffle(errors);
-        return [.. errors];
+        random.Shuffle(faults);
+        return [.. faults];
     }
 }

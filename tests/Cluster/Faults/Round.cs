@@ -19,9 +19,9 @@ internal sealed class Round : IDisposable
     private readonly TaskCompletionSource _faultsStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _areClientsStopping;
 
-    public Round(Deployment deployment, RunHistory history, int number, Fault[] errors, int seed)
+    public Round(Deployment deployment, RunHistory history, int number, Fault[] faults, int seed)
     {
-        (Deployment, History, Name, _faults, _seeds) = (deployment, history, $"round-{number}", errors, new Random(seed));
+        (Deployment, History, Name, _faults, _seeds) = (deployment, history, $"round-{number}", faults, new Random(seed));
         Api = new ApiClient(Cluster.Time, history, Ended);
         InitialLevel = deployment.Level;
         Leader = deployment.Voters[0];
