@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Cluster.Tests;
 
 /// <summary>One end of an in-memory TCP connection. Its buffers are unbounded, so a write never waits. Thread safe.</summary>
-internal sealed class MemorySocket : Stream, ITcpSocket
+internal sealed class MemorySocket : SequentialStream, ITcpSocket
 {
     private readonly MemoryHost _host;
     private readonly Link _outgoing;
@@ -35,12 +36,6 @@ internal sealed class MemorySocket : Stream, ITcpSocket
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     private Lock Gate => _host.Network.Gate;
 
@@ -78,18 +73,6 @@ internal sealed class MemorySocket : Stream, ITcpSocket
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Flush()
-    {
-    }
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     public void Shutdown(SocketShutdown how)
     {
