@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -11,12 +12,21 @@ namespace Consul.Fast.Daemon.Tests.Catalog;
 public sealed class CatalogEndpointTests : IAsyncLifetime
 {
     private readonly StubCatalog _catalog = new();
+    private AgentCache _cache = null!;
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() =>
-        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Create(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
+    public async Task InitializeAsync()
+    {
+        _cache = Caches.Create(_catalog.Calls);
+        var endpoint = new CatalogEndpoint(_catalog.Calls, _cache, new ResponseCacheBudget());
+        _server = await HttpTestServer.StartAsync(endpoint.Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
+    }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _cache.Dispose();
+    }
 
     [Theory]
     [InlineData("/v1/catalog/nodes", "[]")]

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -10,12 +11,20 @@ namespace Consul.Fast.Daemon.Tests.Catalog;
 public sealed class HealthEndpointTests : IAsyncLifetime
 {
     private readonly StubHealth _health = new();
+    private AgentCache _cache = null!;
     private HttpTestServer _server = null!;
 
-    public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(
-        new HealthEndpoint(_health.Calls, Caches.Create(_health.Calls), views: null, new ResponseCacheBudget()).Map);
+    public async Task InitializeAsync()
+    {
+        _cache = Caches.Create(_health.Calls);
+        _server = await HttpTestServer.StartAsync(new HealthEndpoint(_health.Calls, _cache, views: null, new ResponseCacheBudget()).Map);
+    }
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async Task DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _cache.Dispose();
+    }
 
     [Theory]
     [InlineData("/v1/health/node/none")]
