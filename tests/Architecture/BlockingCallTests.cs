@@ -102,6 +102,7 @@ public sealed class BlockingCallTests
     };
 
     [Fact]
+    [Trait("Suite", "Long")]
     public void Nothing_blocks_a_shared_thread()
     {
         IEnumerable<BlockingCall> found = In([.. Repository.Sources.Where(static file => file.Project.Length > 0)]);

@@ -91,6 +91,7 @@ public sealed class ClockTests
     private static readonly string[] s_timedMethods = ["Delay", "WaitAsync", "CancelAfter"];
 
     [Fact]
+    [Trait("Suite", "Long")]
     public void Agents_use_the_injected_clock() => Offences.OnlyKnown(
         from use in FindSystemClocks([.. Repository.Sources.Where(static file => file.Project.Length > 0)])
         select (s_allowed.Keys.FirstOrDefault(location => use.StartsWith(location, StringComparison.Ordinal)) ?? use, use),

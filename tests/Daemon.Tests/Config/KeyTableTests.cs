@@ -178,6 +178,7 @@ public sealed class KeyTableTests
 
     /// <summary>Covers both directions: the key is added, and the key is removed.</summary>
     [Theory]
+    [Trait("Suite", "Long")]
     [MemberData(nameof(Paths))]
     public void Reload_applies_a_key_only_if_it_is_reloadable(string path)
     {

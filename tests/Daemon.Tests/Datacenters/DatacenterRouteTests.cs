@@ -155,6 +155,7 @@ public sealed class DatacenterRouteTests
     /// and callers must never be routed to dead servers for long.
     /// </summary>
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

@@ -56,6 +56,7 @@ public sealed class BodyLimitTests : IAsyncLifetime
 
     /// <summary>By default, Kestrel gives a client that is still sending five seconds and then closes the connection.</summary>
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Client_that_sends_the_whole_body_before_reading_gets_the_response(bool chunked)

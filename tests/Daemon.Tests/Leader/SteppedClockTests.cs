@@ -11,6 +11,7 @@ public sealed class SteppedClockTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
     [Theory]
+    [Trait("Suite", "Long")]
     // Larger than the last contact threshold for a healthy server.
     [InlineData(20)]
     [InlineData(3600)]

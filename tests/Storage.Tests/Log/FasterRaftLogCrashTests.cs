@@ -21,6 +21,7 @@ public sealed class FasterRaftLogCrashTests : IDisposable
     private string Image => _directory.Sub("image");
 
     [Fact]
+    [Trait("Suite", "Long")]
     public void Growth_over_several_files()
     {
         using (var log = OpenWatched())
@@ -36,6 +37,7 @@ public sealed class FasterRaftLogCrashTests : IDisposable
     }
 
     [Fact]
+    [Trait("Suite", "Long")]
     public void Head_truncation_and_reset()
     {
         using (var log = OpenWatched())
