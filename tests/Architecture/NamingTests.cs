@@ -36,7 +36,7 @@ public sealed partial class NamingTests
         // The answer section of a DNS message.
         ["answer"] = new("Dns"),
         // Injected faults.
-        ["fault"] = new("^tests/(Chaos|Cluster)/"),
+        ["fault"] = new("^tests/(Chaos|Cluster|Simulation)/"),
     };
 
     /// <summary>Identifiers that may contain a nonstandard word.</summary>
@@ -57,6 +57,7 @@ public sealed partial class NamingTests
     [InlineData("src/Net/X.cs", "void M() { try { } catch (Exception fault) { } }", 1)]
     [InlineData("src/Net/X.cs", "int _keptBytes; bool TryAnswer(int rights) => true;", 3)]
     [InlineData("src/Net/X.cs", "int _default, _task; void ReadInPlace() { } void LookUp() => Other.Answer(\"fault\");", 0)]
+    [InlineData("tests/Net.Tests/X.cs", "void Refused_connection_is_retried() { } void Entry_is_kept() { }", 1)]
     [InlineData("src/Daemon/Dns/X.cs", "int Answers { get; } int Faults { get; }", 1)]
     public void Nonstandard_words_are_found(string path, string members, int expected) =>
         Assert.Equal(expected, FindNonstandard(SourceFile.Create(path, $"class C {{ {members} }}")).Count());
@@ -70,14 +71,12 @@ public sealed partial class NamingTests
         where s_standardIn.GetValueOrDefault(entry.Forms[0])?.IsMatch(file.Path) != true
         select (token.Text, file.At(token.Parent!, $"{token.Text}: instead of \"{word.Value}\", use {entry.Advice}"));
 
-    /// <summary>Skips references, which may name a library's members, and test names, which are sentences.</summary>
-    private static bool IsDeclaredName(SyntaxToken token) => token.IsKind(SyntaxKind.IdentifierToken)
-        && token.Parent is not SimpleNameSyntax
-        && !(token.Parent is MethodDeclarationSyntax && token.Text.Contains('_', StringComparison.Ordinal));
+    /// <summary>Skips references, which may name a library's members.</summary>
+    private static bool IsDeclaredName(SyntaxToken token) => token.IsKind(SyntaxKind.IdentifierToken) && token.Parent is not SimpleNameSyntax;
 
     [GeneratedRegex("[A-Z]?[a-z]+")]
     private static partial Regex Word();
 
-    [GeneratedRegex("[iI]nPlace|[lL]ook(Up|Ahead|For)|[cC]onnectionRefused|[sS]yncFault")]
+    [GeneratedRegex("in_?place|look(up|ahead|for)|connection_?refused|refused_(connection|dial)|syncfault", RegexOptions.IgnoreCase)]
     private static partial Regex StandardPhrase();
 }

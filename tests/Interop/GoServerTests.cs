@@ -120,7 +120,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Unknown_methods_are_told_apart_from_unknown_services()
+    public async Task Unknown_methods_are_distinguished_from_unknown_services()
     {
         using GoServer server = await StartAsync();
         Assert.Equal("rpc error making call: rpc: can't find method KVS.List", (await _services.CallAsync(KvsMethods.List, Get("k"))).Error);

@@ -19,7 +19,7 @@ public sealed class StateLevelTests
     [PeerTheory(ConsulAgent.Name)]
     [InlineData(1, 5)]
     [InlineData(5, 1)]
-    public async Task Consul_server_holds_the_level_back_and_is_kept_out_after_the_raise(int consulMultiplier, int ourMultiplier)
+    public async Task Consul_server_holds_the_level_back_and_is_rejected_after_the_raise(int consulMultiplier, int ourMultiplier)
     {
         using MixedServer old = MixedServer.Launch("old", ours: false, join: null, consulMultiplier);
         using MixedServer first = MixedServer.Launch("first", ours: true, old.LanAddress, ourMultiplier);

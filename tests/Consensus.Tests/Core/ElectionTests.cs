@@ -129,7 +129,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void One_vote_per_term_given_again_to_the_same_candidate_only()
+    public void One_vote_per_term_granted_again_to_the_same_candidate_only()
     {
         CoreFixture fixture = new(CoreFixture.Holding(Three, 1));
         Assert.True(fixture.RequestVote(new VoteRequest(5, "b:8300", 1, 1)).Granted);

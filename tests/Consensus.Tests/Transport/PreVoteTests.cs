@@ -27,7 +27,7 @@ public sealed class PreVoteTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Peer_without_pre_votes_grants_and_is_not_asked_again()
+    public async Task Peer_without_pre_votes_grants_and_is_not_queried_again()
     {
         for (int i = 1; i <= 3; i++) Assert.Equal(new PreVoteResponse(0, Granted: true), await QueryAsync(i));
         Assert.Equal(1, _requestCount);

@@ -92,7 +92,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Snapshot_that_is_gone_or_damaged_fails()
+    public async Task Snapshot_that_is_missing_or_damaged_fails()
     {
         InstallSnapshotRequest request = await StoreAsync();
         Send(request with { LastLogIndex = 99 });

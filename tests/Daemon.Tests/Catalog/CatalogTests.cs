@@ -65,7 +65,7 @@ public sealed class CatalogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sidecar_in_a_registration_is_kept_with_all_its_fields()
+    public async Task Sidecar_in_a_registration_is_retained_with_all_its_fields()
     {
         await RegisterAsync(
             """{"Node":"e1","Address":"10.0.0.1","Service":{"Service":"web","Port":5000000000,"Connect":{"SidecarService":{"Name":"s","Tags":["t"],"Check":{"TTL":"5s"}}}}}""");

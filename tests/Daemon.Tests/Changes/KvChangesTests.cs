@@ -132,7 +132,7 @@ public sealed class KvChangesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leader_answers_an_index_that_it_never_issued_with_a_resync()
+    public async Task Leader_replies_to_an_index_that_it_never_issued_with_a_resync()
     {
         RpcResult<KvChangeSet> result = await CallAsync(Request("a/", ulong.MaxValue));
         Assert.Equal(("resync", 1UL), (Format(result), result.Value.Index));

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Checks;
 public sealed class TailBufferTests
 {
     [Fact]
-    public void Tail_of_any_sequence_of_writes_is_kept() =>
+    public void Tail_of_any_sequence_of_writes_is_retained() =>
         Gen.Select(Gen.Int[1, 40], Gen.String[Gen.Char['a', 'z'], 0, 60].Array[0, 8]).Holds((capacity, writes) =>
         {
             var buffer = new TailBuffer(capacity);

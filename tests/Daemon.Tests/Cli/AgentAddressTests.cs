@@ -16,7 +16,7 @@ public sealed class AgentAddressTests
     [InlineData("h?x", "http://h%3Fx", "dial tcp: lookup h?x: no such host")]
     [InlineData("%zz", "http://%25zz", "dial tcp: lookup %zz: no such host")]
     [InlineData("127.0.0.1:1", "http://127.0.0.1:1", "dial tcp 127.0.0.1:1: connect: connection refused")]
-    public async Task Unreachable_address_is_shown_in_the_error_as_given(string address, string shown, string reason)
+    public async Task Unreachable_address_is_shown_in_the_error_as_specified(string address, string shown, string reason)
     {
         CliRun run = await CliRun.Create(["kv", "get", "x"], new() { ["CONSUL_HTTP_ADDR"] = address });
         Assert.Equal(new CliRun(1, "", $"Error querying Consul agent: Get \"{shown}/v1/kv/x\": {reason}{CliRun.AddressHint}\n"), run);

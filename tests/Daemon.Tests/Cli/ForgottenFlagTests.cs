@@ -20,7 +20,7 @@ public sealed class ForgottenFlagTests
     }
 
     [Fact]
-    public async Task Data_may_look_like_a_flag()
+    public async Task Data_may_resemble_a_flag()
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         Assert.Equal(0, (await agent.Run("kv", "put", "k", "-cas")).Exit);

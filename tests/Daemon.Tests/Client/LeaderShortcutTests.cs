@@ -125,7 +125,7 @@ public sealed class LeaderShortcutTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Read_that_the_leader_does_not_answer_is_hedged_and_ends_the_shortcut()
+    public async Task Read_without_a_reply_from_the_leader_is_hedged_and_ends_the_shortcut()
     {
         await ReachAsync("leader");
         var never = new TaskCompletionSource<RpcResult<DirEntry?>>();

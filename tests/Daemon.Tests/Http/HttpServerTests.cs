@@ -351,7 +351,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Pipelined_requests_are_answered_in_order()
+    public async Task Pipelined_requests_are_served_in_order()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static r => r.Add("/v1/kv/", "GET", CreateHandler(static e => e.Text(200, e.Argument))));
         var requests = new StringBuilder();

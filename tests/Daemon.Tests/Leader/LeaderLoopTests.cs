@@ -147,7 +147,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Servers_are_added_when_alive_and_removed_when_gone_but_never_the_leader()
+    public async Task Servers_are_added_when_alive_and_removed_when_they_leave_but_never_the_leader()
     {
         _raft.Lead(true);
         await Until.True(() => _membership.Calls.Count == 2);

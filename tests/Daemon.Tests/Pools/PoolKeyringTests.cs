@@ -138,7 +138,7 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public void Directory_in_place_of_the_file_is_rejected()
+    public void Directory_instead_of_the_file_is_rejected()
     {
         Directory.CreateDirectory(LanFile);
         Assert.Equal($"Failed to configure keyring: read {LanFile}: is a directory", Assert.Throws<ConfigException>(() => Load()).Message);

@@ -132,7 +132,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Host_name_resolves_to_both_families_although_the_first_recursor_refuses()
+    public async Task Host_name_resolves_to_both_families_although_the_first_recursor_rejects_the_query()
     {
         using var knowing = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         Task responding = RespondAsync(knowing);

@@ -56,7 +56,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Http_1_0_is_answered() => Assert.Contains(" 200 ", await Raw("GET /v1/status/leader HTTP/1.0\r\n\r\n"));
+    public async Task Http_1_0_is_served() => Assert.Contains(" 200 ", await Raw("GET /v1/status/leader HTTP/1.0\r\n\r\n"));
 
     [Theory]
     [InlineData("Host: a\r\nConnection: close\r\n\r\n", "")]
@@ -69,7 +69,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Pipelined_requests_are_answered_in_order()
+    public async Task Pipelined_requests_are_served_in_order()
     {
         string response = await Raw("GET /v1/kv/none-1 HTTP/1.1\r\nHost: x\r\n\r\nGET /v1/status/leader HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 404 ", response);

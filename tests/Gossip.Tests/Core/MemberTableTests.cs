@@ -36,7 +36,7 @@ public sealed class MemberTableTests
     }
 
     [Fact]
-    public void New_node_is_put_at_a_random_place_of_the_list()
+    public void New_node_is_put_at_a_random_position_in_the_list()
     {
         MemberTable table = new();
         SeededRandom random = new(1);

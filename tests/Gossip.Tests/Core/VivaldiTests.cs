@@ -38,7 +38,7 @@ public sealed class VivaldiTests
     }
 
     [Fact]
-    public void Two_nodes_at_one_place_are_pushed_apart()
+    public void Two_nodes_at_the_same_position_are_pushed_apart()
     {
         VivaldiClient client = new(new SeededRandom(1));
         PeerCoordinate peer = default;

@@ -7,7 +7,7 @@ namespace Consul.Fast.Gossip.Tests.Wire;
 public sealed class TagTests
 {
     [Fact]
-    public void Tags_are_encoded_in_the_order_given()
+    public void Tags_are_encoded_in_the_specified_order()
     {
         Assert.True(TagCodec.TryEncode([new("role", "web"), new("zone", "eu")], out byte[] meta));
         Assert.Equal("ff82a4726f6c65a3776562a47a6f6e65a26575", Convert.ToHexStringLower(meta));

@@ -61,7 +61,7 @@ public sealed class PeerAddressTests
     }
 
     [Fact]
-    public void Conversion_of_a_known_address_and_look_ups_allocate_nothing()
+    public void Conversion_of_a_known_address_and_lookups_allocate_nothing()
     {
         PeerAddress address = PeerAddress.From(IPAddress.Parse("10.9.8.7"), 8301);
         IPEndPoint endPoint = address.ToIPEndPoint();

@@ -54,7 +54,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Entries_that_were_not_synced_are_gone_after_reopening()
+    public void Entries_that_were_not_synced_are_absent_after_reopening()
     {
         using (var log = Open(_directory.Path))
         {
@@ -171,7 +171,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Durable_entry_is_not_kept_in_memory()
+    public void Durable_entry_is_not_retained_in_memory()
     {
         using FasterRaftLog log = Open(_directory.Path);
         WeakReference appended = Append(log);

@@ -43,7 +43,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Newest_come_first_and_two_are_kept()
+    public async Task Newest_come_first_and_two_are_retained()
     {
         var store = Store();
         await SaveAsync(store, 10, 1);

@@ -111,7 +111,7 @@ public sealed class SpareSnapshotTests : IDisposable
     [InlineData(Large, GradualDeleter.Reserve + Large, true)]
     [InlineData(Large, GradualDeleter.Reserve + Large - 1, false)]
     [InlineData(Large - 1, long.MaxValue, false)]
-    public void A_spare_is_kept_only_if_large_and_the_disk_has_space(int size, long free, bool isRetained)
+    public void A_spare_is_retained_only_if_large_and_the_disk_has_space(int size, long free, bool isRetained)
     {
         string retired = Directory.CreateDirectory(_directory.Sub("retired")).FullName;
         File.WriteAllBytes(Path.Combine(retired, FileSnapshotStore.StateFile), new byte[size]);

@@ -160,7 +160,7 @@ public sealed class DowngradeTests : IDisposable
     }
 
     [Fact]
-    public void Entries_of_newer_kinds_are_kept_only_at_level_1()
+    public void Entries_of_newer_kinds_are_retained_only_at_level_1()
     {
         byte[] route = Entry("tcp-route", """ "Services":[{"Name":"web"}] """);
         Assert.Equal(["skipped config entry tcp-route/db: needs state level 1"], Restore(route));
@@ -183,7 +183,7 @@ public sealed class DowngradeTests : IDisposable
     }
 
     [Fact]
-    public void Templated_policies_and_their_binding_rules_are_kept_only_at_level_1()
+    public void Templated_policies_and_their_binding_rules_are_retained_only_at_level_1()
     {
         byte[][] records =
         [
@@ -224,7 +224,7 @@ public sealed class DowngradeTests : IDisposable
     }
 
     [Fact]
-    public void Virtual_ips_are_kept_only_for_local_services_at_level_1()
+    public void Virtual_ips_are_retained_only_for_local_services_at_level_1()
     {
         byte[][] records =
         [

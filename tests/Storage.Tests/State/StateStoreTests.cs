@@ -46,7 +46,7 @@ public sealed class StateStoreTests : IDisposable
     public void Unknown_command_with_the_ignore_flag_is_skipped(byte type) => Assert.Null(_fixture.ApplyRaw([type, 0xc1]));
 
     [Fact]
-    public void Coordinates_are_kept_for_known_nodes_only()
+    public void Coordinates_are_retained_for_known_nodes_only()
     {
         _fixture.Register("n1");
         var point = new CoordinatePoint([1, 2], 1.5, 0, 0);

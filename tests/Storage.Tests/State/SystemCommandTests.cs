@@ -74,7 +74,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Legacy_intentions_are_kept_until_deleted()
+    public void Legacy_intentions_are_retained_until_deleted()
     {
         _fixture.Store.Restore(new MemoryStream(StateWithIntentions(One, Two)));
         byte[] retained = _fixture.Snapshot();

@@ -146,7 +146,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public void Remedies_use_the_given_connection_settings_and_never_the_token()
+    public void Remedies_use_the_specified_connection_settings_and_never_the_token()
     {
         var settings = new ClientSettings
         {
@@ -199,7 +199,7 @@ public sealed class DoctorCommandTests
     [InlineData("", "\"RetryJoinLAN\":[\"provider=vsphere\"]", "provider vsphere is not supported")]
     [InlineData("", "\"RetryJoinLAN\":[\"provider=aws tag_key=k\"]", "cloud auto-join has found no server")]
     [InlineData("", "", "Set retry_join")]
-    public async Task Client_without_servers_is_told_the_cause(string stats, string config, string cause)
+    public async Task Client_without_servers_reports_the_cause(string stats, string config, string cause)
     {
         using StubAgent agent = new StubAgent { Otherwise = (500, "No known Consul servers") }.Respond("GET /v1/agent/self", Self(config, stats));
         CliRun run = await agent.Run("doctor", "-only=cluster");
@@ -284,7 +284,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public async Task Wait_retries_until_the_problem_is_gone()
+    public async Task Wait_retries_until_the_problem_is_resolved()
     {
         using StubAgent agent = CreateAgent(Server("s1", 2)).Respond("GET /v1/agent/members", "[]");
         Task<CliRun> waiting = agent.Run("doctor", "-wait", "-only=cluster", "-format=json");

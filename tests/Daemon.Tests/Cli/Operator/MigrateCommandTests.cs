@@ -88,7 +88,7 @@ public sealed class MigrateCommandTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Server_of_a_newer_Consul_is_told_to_move_by_snapshot(bool hasMetadata)
+    public async Task Server_of_a_newer_Consul_is_advised_to_move_by_snapshot(bool hasMetadata)
     {
         Write("old/serf/local.snapshot", "alive: s2 10.0.0.2:8301\n");
         if (hasMetadata) Write("old/server_metadata.json", """{"last_seen_unix":1}""");

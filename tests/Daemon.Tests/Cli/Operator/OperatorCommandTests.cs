@@ -38,7 +38,7 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    public async Task Set_config_changes_only_the_given_settings()
+    public async Task Set_config_changes_only_the_specified_settings()
     {
         using StubAgent agent = new StubAgent()
             .Respond("GET /v1/operator/autopilot/configuration", Configuration)

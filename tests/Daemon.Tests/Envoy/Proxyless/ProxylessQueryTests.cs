@@ -124,7 +124,7 @@ public sealed class ProxylessQueryTests : IDisposable
     }
 
     [Fact]
-    public void A_denied_service_looks_like_an_unknown_service()
+    public void A_denied_service_is_indistinguishable_from_an_unknown_service()
     {
         (ResourceType Type, string Name)[] names =
             [(ResourceType.Route, "web"), (ResourceType.Cluster, Web), (ResourceType.Endpoints, Web)];

@@ -32,7 +32,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Given_fields_override_defaults_and_unknown_fields_are_ignored()
+    public async Task Specified_fields_override_defaults_and_unknown_fields_are_ignored()
     {
         string id = await _server.CreateSessionAsync(
             """{"id":"x","name":"lock","lockdelay":"0.001s","BEHAVIOR":"delete","ttl":"10s","NodeChecks":[],"Bogus":{"a":1}}""");

@@ -27,7 +27,7 @@ public sealed class FailoverTargetTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Targets_are_returned_as_given_and_queried_in_order()
+    public async Task Targets_are_returned_as_specified_and_queried_in_order()
     {
         const string Targets = """[{"Peer":"","Datacenter":"${name.suffix}"},{"Peer":"","Datacenter":"dc2"}]""";
         Assert.Equal(200, (await CreateAsync($$"""{"SkipLocalDatacenter":false,"Targets":{{Targets}}}""")).Status);
