@@ -14,6 +14,7 @@ public sealed class GossipSimulationTests
     private const int SeedsPerShape = 24;
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(3)]
     [InlineData(8)]
     [InlineData(20)]
