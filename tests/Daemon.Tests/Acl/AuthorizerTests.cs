@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
+[Collection(nameof(Allocations))]
 public sealed class AuthorizerTests
 {
     private const string Nested =

@@ -15,6 +15,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Acl;
 
 /// <summary>Checks that ACLs are enforced on every RPC, route and cached response, and measures the overhead.</summary>
+[Collection(nameof(Allocations))]
 public sealed class GuardTests(ITestOutputHelper output)
 {
     /// <summary>Routes that need no token, as in Consul.</summary>

@@ -15,6 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Http;
 
 /// <summary>Checks that a single-key read allocates nothing between the parsed request and the filled response buffer.</summary>
+[Collection(nameof(Allocations))]
 public sealed class KvReadAllocationTests
 {
     private const int Requests = 10_000;

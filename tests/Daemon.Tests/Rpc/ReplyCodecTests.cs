@@ -7,6 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
+[Collection(nameof(Allocations))]
 public sealed class ReplyCodecTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
+[Collection(nameof(Allocations))]
 public sealed class RequestCodecTests
 {
     private static readonly byte[] Get = Bytes(KeyRequestCodec.Write, new KeyRequest

@@ -15,15 +15,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-[CollectionDefinition(nameof(RpcAllocationTests), DisableParallelization = true)]
-public sealed class SerialRpcAllocationTests;
-
 /// <summary>
 /// Checks that a small RPC allocates nothing on the server, from request frame to reply frame, or on the caller, from call to result. Each
 /// side runs separately and inline on the test thread, so that the thread's allocation counter covers all of the work. The server is the
 /// real one, with its state store, services and metrics.
 /// </summary>
-[Collection(nameof(RpcAllocationTests))]
+[Collection(nameof(Allocations))]
 public sealed class RpcAllocationTests
 {
     private const int Calls = 1000;

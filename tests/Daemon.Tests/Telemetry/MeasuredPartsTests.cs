@@ -18,6 +18,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
 /// <summary>Components emit metrics under the names and labels that operators' dashboards use.</summary>
+[Collection(nameof(Allocations))]
 public sealed class MeasuredPartsTests
 {
     [Fact]

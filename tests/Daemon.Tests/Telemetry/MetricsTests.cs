@@ -8,6 +8,7 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
+[Collection(nameof(Allocations))]
 public sealed class MetricsTests
 {
     private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 11, 23, 2, 53, 31, TimeSpan.Zero));

@@ -17,6 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 
 /// <summary>Tests how the configuration, the client and the servers affect DNS responses.</summary>
+[Collection(nameof(Allocations))]
 public sealed class ResponseRuleTests
 {
     private const int Many = 12;

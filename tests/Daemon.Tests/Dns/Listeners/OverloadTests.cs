@@ -6,6 +6,7 @@ using Consul.Fast.Net.Datagrams;
 namespace Consul.Fast.Daemon.Tests.Dns.Listeners;
 
 /// <summary>Checks that the oldest queries are dropped under overload.</summary>
+[Collection(nameof(Allocations))]
 public sealed class OverloadTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 
+[Collection(nameof(Allocations))]
 public sealed class ReplyWriterTests
 {
     private static readonly byte[] s_question = DnsMessage.Query("Web.service.CONSUL", "SRV");
