@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 internal static class Replies
 {
     /// <summary>Response options with no effective size limit, and with compression and the TC flag enabled.</summary>
-    public static readonly ResponseOptions Ample = new(65_000, int.MaxValue, IsRecursive: false, IsCompressed: true, MarksTruncated: true, Now());
+    public static ResponseOptions Ample => new(65_000, int.MaxValue, IsRecursive: false, IsCompressed: true, MarksTruncated: true, Now());
 
     public static uint Now() => (uint)DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
