@@ -9,6 +9,7 @@ public sealed class InterruptTests
 
     /// <summary>The cases run concurrently because each one waits for several seconds.</summary>
     [Fact]
+    [Trait("Suite", "Long")]
     public Task Interrupted_command_exits_when_the_agent_hangs() => Task.WhenAll(
         GivesUpAsync("Error writing the first key: Put", "bench"),
         GivesUpAsync("Failed to create session: Put", "exec", "true"),

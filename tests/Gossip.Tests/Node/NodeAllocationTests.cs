@@ -27,6 +27,7 @@ public sealed class NodeAllocationTests
     private const long NoiseMax = PacketsMin / 10;
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(false)]
     [InlineData(true)]
     public Task Packets_between_sockets_cost_no_allocation(bool encrypted) => OwnProcess.RunAsync(encrypted, static async encrypted =>

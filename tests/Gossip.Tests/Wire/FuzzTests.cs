@@ -49,6 +49,7 @@ public sealed class FuzzTests
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [MemberData(nameof(Seeds))]
     public void Mutated_messages_are_survived(int seed)
     {

@@ -21,6 +21,7 @@ public sealed class DatagramAllocationTests
     public static TheoryData<DatagramMode> Modes => DatagramFixture.Modes;
 
     [Theory]
+    [Trait("Suite", "Long")]
     [MemberData(nameof(Modes))]
     public Task Sending_and_receiving_without_waits_allocate_nothing(DatagramMode mode) => OwnProcess.RunAsync(mode, static mode =>
     {
@@ -47,6 +48,7 @@ public sealed class DatagramAllocationTests
     });
 
     [Theory]
+    [Trait("Suite", "Long")]
     [MemberData(nameof(Modes))]
     public Task Receiving_with_waits_allocates_nothing(DatagramMode mode) => OwnProcess.RunAsync(mode, static async mode =>
     {

@@ -37,6 +37,7 @@ public sealed class RpcAllocationTests
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(1, "Status.Ping")]
     [InlineData(64, "Status.Ping")]
     [InlineData(64, "Test.PooledPing")]

@@ -11,6 +11,7 @@ namespace Consul.Fast.Net.Tests.Yamux;
 public sealed class TrafficTests
 {
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(true, 0)]
     [InlineData(false, 0)]
     [InlineData(false, 1)]

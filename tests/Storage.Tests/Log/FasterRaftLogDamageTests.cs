@@ -31,6 +31,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(20)]
     [InlineData(1900)]
     public void Last_batch_truncated_at_any_byte_is_discarded_and_the_log_recovers(int lastSize)
@@ -45,6 +46,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     }
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(20)]
     [InlineData(1900)]
     public void Last_batch_with_any_byte_changed_is_discarded_and_the_log_recovers(int lastSize)

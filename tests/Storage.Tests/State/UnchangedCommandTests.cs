@@ -25,6 +25,7 @@ public sealed class UnchangedCommandTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Theory]
+    [Trait("Suite", "Long")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
