@@ -91,6 +91,15 @@ public sealed record RaftStatus(
     /// happened since startup. Not updated while this server is the leader.
     /// </summary>
     public long? CompleteAt { get; init; }
+
+    /// <summary>The term of the entry at <see cref="AppliedIndex"/>.</summary>
+    public ulong AppliedTerm { get; init; }
+
+    /// <summary>
+    /// Returns whether the state includes the log of a term's leader up to an index. The index alone proves nothing, because this server
+    /// may have restored a snapshot that this leader never received.
+    /// </summary>
+    public bool HasApplied(ulong term, ulong index) => AppliedTerm > term || (AppliedTerm == term && AppliedIndex >= index);
 }
 
 /// <summary>Error messages that other components and users match on.</summary>

@@ -20,4 +20,25 @@ public sealed class NewLeaderTests
 
         (await server.Api.Get($"/v1/acl/token/{Accessor}?consistent")).Expect(403);
     });
+
+    [Fact]
+    public Task Restarted_server_does_not_reject_a_token_that_its_log_may_lack() => VirtualCluster.RunAsync(seed: 1, async cluster =>
+    {
+        const string Secret = "33333333-3333-3333-3333-333333333333", Unknown = "44444444-4444-4444-4444-444444444444";
+        string acl = $$"""-hcl=acl { enabled = true tokens { initial_management = "{{Management}}" default = "{{Management}}" } }""";
+        ClusterAgent[] servers = await cluster.StartServersAsync(3, acl, "-hcl=performance { raft_multiplier = 1 }");
+        ClusterAgent leader = await cluster.AgreeOnLeaderAsync(3), behind = cluster.FindFollower(leader);
+        await behind.KillAsync();
+        (await leader.Api.Put("/v1/acl/token", $$"""{"SecretID":"{{Secret}}"}""")).Expect(200);
+        foreach (ClusterAgent server in servers) await server.KillAsync();
+
+        await behind.StartAsync();
+        await cluster.UntilAsync(async () => (await behind.Api.Get("/v1/agent/self")).Status == 200, "the management token to work");
+        AgentResponse early = await behind.Api.Get($"/v1/agent/self?token={Secret}");
+        Assert.Equal((500, "No cluster leader"), (early.Status, early.Text));
+
+        await leader.StartAsync();
+        await cluster.UntilAsync(async () => (await behind.Api.Get($"/v1/agent/self?token={Unknown}")).Status == 403, "a rejection");
+        (await behind.Api.Get($"/v1/agent/self?token={Secret}")).Expect(200);
+    });
 }

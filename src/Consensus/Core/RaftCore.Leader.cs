@@ -15,6 +15,12 @@ internal enum ChangeOutcome
 /// <summary>Leader logic: appending, committing and membership changes.</summary>
 internal sealed partial class RaftCore
 {
+    /// <summary>
+    /// How long a new commit index waits for the next entries before it is sent alone. A follower applies an entry, and wakes its blocking
+    /// queries, only after it has received that index.
+    /// </summary>
+    private static readonly TimeSpan CommitNoticeDelay = TimeSpan.FromMilliseconds(2);
+
     /// <summary>The other servers, in configuration order; empty unless this server is the leader.</summary>
     private readonly List<Peer> _peers = [];
     private ulong _termStart;
@@ -139,7 +145,9 @@ internal sealed partial class RaftCore
     private void AdvanceCommit(TimeSpan now)
     {
         ulong index = Math.Min(QuorumPosition(_log.DurableIndex, static peer => peer.MatchIndex), _log.DurableIndex);
-        if (index > CommitIndex && index >= _termStart) CommitUpTo(now, index);
+        if (index <= CommitIndex || index < _termStart) return;
+        CommitUpTo(now, index);
+        foreach (Peer peer in _peers) peer.IdleAt = Earlier(peer.IdleAt, now + CommitNoticeDelay);
     }
 
     /// <summary>Returns the highest value that a quorum of voters has reached.</summary>

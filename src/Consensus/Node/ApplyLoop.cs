@@ -45,7 +45,7 @@ internal sealed class ApplyLoop(
         _machineIndex = index;
         _machineTerm = term;
         _configuration = configuration;
-        statusPublisher.PublishApplied(index);
+        statusPublisher.PublishApplied(index, term);
     }
 
     /// <summary>Queues entries to apply. Called by the Raft loop.</summary>
@@ -79,7 +79,7 @@ internal sealed class ApplyLoop(
     /// Captures the current state with everything needed to roll back to it. Must be called within <see cref="RunAsync"/>.
     /// </summary>
     public EarlierState Remember() =>
-        new(machine.Capture(), _machineIndex, _machineTerm, _configuration, statusPublisher.Status.AppliedIndex);
+        new(machine.Capture(), _machineIndex, _machineTerm, _configuration, statusPublisher.Status);
 
     /// <summary>Replaces the state. On failure the old state is preserved. Must be called within <see cref="RunAsync"/>.</summary>
     public void Restore(Stream state, SnapshotPosition position)
@@ -93,7 +93,7 @@ internal sealed class ApplyLoop(
     {
         machine.Revert(earlier.State);
         SetPosition(earlier.MachineIndex, earlier.MachineTerm, earlier.Configuration);
-        statusPublisher.PublishApplied(earlier.AppliedIndex);
+        statusPublisher.PublishApplied(earlier.Status.AppliedIndex, earlier.Status.AppliedTerm);
     }
 
     protected override void Process(LoopItem item)
@@ -143,11 +143,12 @@ internal sealed class ApplyLoop(
         ulong machineIndex = _machineIndex;
         ulong machineTerm = _machineTerm;
         ulong previous = statusPublisher.Status.AppliedIndex;
+        ulong lastTerm = 0;
         for (int i = start; i < end; i++)
         {
             LogEntry entry = _applying[i].Entry ?? Read(i, end);
             Invariant.Check(entry.Index == previous + 1, $"raft entry {entry.Index} applied after entry {previous}");
-            previous = entry.Index;
+            (previous, lastTerm) = (entry.Index, entry.Term);
             bytes += entry.Data.Length;
             if (bytes >= MaxBatchBytes) end = i + 1;
             if (entry.Type == EntryType.Command) _commands[commands++] = entry;
@@ -162,7 +163,7 @@ internal sealed class ApplyLoop(
         if (commands > 0) Apply(commands);
         _machineIndex = machineIndex;
         _machineTerm = machineTerm;
-        statusPublisher.PublishApplied(_applying[end - 1].Index);
+        statusPublisher.PublishApplied(_applying[end - 1].Index, lastTerm);
         FinishBatch(start, end);
         Array.Clear(_read, 0, _readCount);
         _readCount = 0;
@@ -260,6 +261,6 @@ internal sealed record MachineCapture(IStateCapture? State, ulong Index, ulong T
 
 /// <summary>State captured for a rollback.</summary>
 /// <param name="MachineIndex">Index of the last command, barrier or configuration in the state.</param>
-/// <param name="AppliedIndex">Index of the last applied entry of any type.</param>
+/// <param name="Status">Has the position of the last applied entry of any type.</param>
 internal sealed record EarlierState(
-    IStateCapture State, ulong MachineIndex, ulong MachineTerm, ConfigurationPoint Configuration, ulong AppliedIndex);
+    IStateCapture State, ulong MachineIndex, ulong MachineTerm, ConfigurationPoint Configuration, RaftStatus Status);

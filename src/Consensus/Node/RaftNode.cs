@@ -98,6 +98,16 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     /// <inheritdoc/>
     public event Action<bool>? LeadershipChanged;
 
+    /// <summary>
+    /// Raised on the thread pool after the known leader or this server's role has changed, and after the state has first caught up with a
+    /// leader. Handlers read <see cref="Status"/>, and must not throw.
+    /// </summary>
+    public event Action? LeaderChanged
+    {
+        add => _statusPublisher.LeaderChanged += value;
+        remove => _statusPublisher.LeaderChanged -= value;
+    }
+
     /// <inheritdoc/>
     public RaftStatus Status => _statusPublisher.Status;
 
@@ -117,6 +127,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
             if (_snapshotter is not null) _snapshotter.Policy = value;
         }
     }
+
+    /// <summary>Completes when the applied index in <see cref="Status"/> is next updated.</summary>
+    public Task NextApplyAsync() => _statusPublisher.NextApplyAsync();
 
     /// <summary>Recovers the state from the stores and starts Raft. A sole voter becomes the leader shortly afterwards.</summary>
     /// <param name="bootstrap">The initial configuration. Ignored if the server already has state.</param>

@@ -11,6 +11,7 @@ internal sealed class StatusPublisher
     private RaftStatus _status = new(RaftRole.Follower, 0, "", "", 0, 0, 0, 0, 0, 0, null);
     private ConfigurationPoint _configuration = ConfigurationPoint.None;
     private CommitWitness? _witness;
+    private TaskCompletionSource? _nextApply;
 
     /// <summary>
     /// The witness that the applied index has to reach next. Retained while newer witnesses arrive, because applying may lag.
@@ -20,6 +21,9 @@ internal sealed class StatusPublisher
     /// <param name="started">The timestamp at which the core's clock was zero.</param>
     /// <param name="frequency">Timestamp ticks per second.</param>
     public StatusPublisher(long started, long frequency) => (_started, _frequency) = (started, frequency);
+
+    /// <inheritdoc cref="RaftNode.LeaderChanged"/>
+    public event Action? LeaderChanged;
 
     public RaftStatus Status => Volatile.Read(ref _status);
 
@@ -59,15 +63,37 @@ internal sealed class StatusPublisher
                 contact)
             {
                 CompleteAt = CompleteAt(_status.AppliedIndex),
+                AppliedTerm = _status.AppliedTerm,
             };
-            Volatile.Write(ref _status, next);
+            Replace(next);
         }
     }
 
     /// <summary>Called by the apply loop.</summary>
-    public void PublishApplied(ulong index)
+    public void PublishApplied(ulong index, ulong term)
     {
-        lock (_lock) Volatile.Write(ref _status, _status with { AppliedIndex = index, CompleteAt = CompleteAt(index) });
+        lock (_lock)
+        {
+            Replace(_status with { AppliedIndex = index, AppliedTerm = term, CompleteAt = CompleteAt(index) });
+            _nextApply?.SetResult();
+            _nextApply = null;
+        }
+    }
+
+    /// <inheritdoc cref="RaftNode.NextApplyAsync"/>
+    public Task NextApplyAsync()
+    {
+        lock (_lock) return (_nextApply ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    }
+
+    /// <summary>Requires the lock.</summary>
+    private void Replace(RaftStatus next)
+    {
+        RaftStatus previous = _status;
+        Volatile.Write(ref _status, next);
+        bool hasCaughtUp = previous.CompleteAt is null && next.CompleteAt is not null;
+        if ((hasCaughtUp || previous.LeaderAddress != next.LeaderAddress || previous.Role != next.Role) && LeaderChanged is { } handler)
+            ThreadPool.UnsafeQueueUserWorkItem(static handler => handler(), handler, preferLocal: false);
     }
 
     /// <summary>

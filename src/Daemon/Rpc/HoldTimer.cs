@@ -30,7 +30,7 @@ internal struct HoldTimer(TimeSpan hold, TimeProvider time, TimeSpan extension =
 
     public readonly bool IsOver => Left <= TimeSpan.Zero;
 
-    private readonly TimeSpan Left => hold + extension + _blocked - time.GetElapsedTime(_start);
+    public readonly TimeSpan Left => hold + extension + _blocked - time.GetElapsedTime(_start);
 
     /// <summary>
     /// Prepares the retry of an interrupted RPC. A blocking query's wait does not count against the hold timeout, unless the query is

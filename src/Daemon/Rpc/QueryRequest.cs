@@ -106,6 +106,9 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public ServerAffinity? Affinity { get; set; }
 
+    /// <summary>Set only while a follower serves this blocking query from its own state.</summary>
+    internal IReadConfirmation? Confirmation { get; set; }
+
     /// <summary>Returns whether a result of this age exceeds <see cref="MaxStale"/>.</summary>
     public bool IsTooStale(TimeSpan age) => LimitsStaleness() && age > MaxStale;
 
@@ -175,6 +178,7 @@ public abstract class QueryRequest : IDatacenterRequest
         HasExpensiveFilter = false;
         WasQueued = false;
         Affinity = null;
+        Confirmation = null;
     }
 
     private protected static int HashBytes(ReadOnlySpan<byte> bytes)

@@ -93,7 +93,15 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
                 limit = IndexRollback.LimitWait(limit, request.MinQueryIndex, index, state.LastRestoreIndex(watches));
             TimeSpan left = limit - server.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero) return Result(outcome);
-            WakeReason reason = await server.Store.Watches.WaitAsync(watches, state.Version, left, request.Cancellation);
+            CancellationToken interruption = request.Confirmation?.Interruption ?? request.Cancellation;
+            WakeReason reason = await server.Store.Watches.WaitAsync(watches, state.Version, left, interruption);
+            if (request.Confirmation is { } follower)
+            {
+                if (!await follower.ConfirmAsync()) return RpcResult<T>.Fail(RpcErrors.NotReady);
+                // The follower may have applied a change only now, so a query that has timed out is evaluated once more.
+                if (reason == WakeReason.TimedOut) (reason, limit) = (WakeReason.Changed, TimeSpan.Zero);
+            }
+
             // A snapshot restore replaced the state. Once it has settled, return the new result regardless of its index.
             if (reason == WakeReason.Abandoned)
             {

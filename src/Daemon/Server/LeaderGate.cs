@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server;
 
@@ -7,6 +8,12 @@ namespace Consul.Fast.Daemon.Server;
 internal sealed class LeaderGate(IServerContext server)
 {
     private volatile bool _wasComplete;
+
+    /// <summary>
+    /// Wakes the RPCs that wait for a leader. Must be raised after every change to the leader, to this server's readiness or fence, and to
+    /// the servers in the gossip pool.
+    /// </summary>
+    public ChangeSignal Changes { get; } = new(server.Store.Watches.Timers);
 
     public bool IsLeader => server.Consensus.Status.Role == RaftRole.Leader;
 
@@ -59,10 +66,10 @@ internal sealed class LeaderGate(IServerContext server)
     {
         if (server.FenceReason is { } fenced) return fenced;
         var held = new HoldTimer(server.Config.Server.RpcHoldTimeout, server.Time);
-        while (!CanServeStale)
+        for (ulong seen = Changes.Version; !CanServeStale; seen = Changes.Version)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NoLeader;
-            await held.BackOffAsync(cancellation);
+            await Changes.WaitAsync(seen, held.Left, cancellation);
         }
 
         return null;
@@ -83,10 +90,10 @@ internal sealed class LeaderGate(IServerContext server)
     private async ValueTask<string?> AwaitCurrentAsync(CancellationToken cancellation)
     {
         var held = new HoldTimer(server.Config.Server.RpcHoldTimeout, server.Time);
-        while (!IsCurrent)
+        for (ulong seen = Changes.Version; !IsCurrent; seen = Changes.Version)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NotReady;
-            await held.BackOffAsync(cancellation);
+            await Changes.WaitAsync(seen, held.Left, cancellation);
         }
 
         return null;

@@ -10,6 +10,10 @@ internal sealed record RpcContext(
     public static RpcContext Create(ServerContext server)
     {
         var gate = new LeaderGate(server);
+        server.Raft.Node.LeaderChanged += gate.Changes.Raise;
+        server.Raft.Fence.Raised += gate.Changes.Raise;
+        server.Readiness.Changed += gate.Changes.Raise;
+        server.Network.Servers.Changed += gate.Changes.Raise;
         var commands = new CommandProposer(
             server.Consensus, new UnchangedWrites(server, gate), server.Levels, new CommandEnvelopes(server), gate);
         var others = new DatacenterCaller(

@@ -16,6 +16,9 @@ internal sealed class ServerLookup(string datacenter)
     private readonly SortedDictionary<string, Entry> _byName = new(StringComparer.Ordinal);
     private volatile Snapshot _known = Snapshot.Empty;
 
+    /// <summary>Raised after the index has changed. Handlers must not block.</summary>
+    public event Action? Changed;
+
     /// <summary>All servers, including this one, sorted by name.</summary>
     public IReadOnlyList<ServerTags> All => _known.All;
 
@@ -46,6 +49,8 @@ internal sealed class ServerLookup(string datacenter)
             foreach (Member member in pool.Members) Put(member);
             _known = Snapshot.Create(_byName.Values);
         }
+
+        Changed?.Invoke();
     }
 
     /// <summary>Applies a LAN member event. Does not block.</summary>
@@ -56,8 +61,11 @@ internal sealed class ServerLookup(string datacenter)
             bool changed = memberEvent.Kind is MemberEventKind.Leave or MemberEventKind.Reap
                 ? _byName.Remove(memberEvent.Member.Name)
                 : Put(memberEvent.Member);
-            if (changed) _known = Snapshot.Create(_byName.Values);
+            if (!changed) return;
+            _known = Snapshot.Create(_byName.Values);
         }
+
+        Changed?.Invoke();
     }
 
     /// <summary>Adds, updates or removes a member's entry. Returns false if nothing changed.</summary>

@@ -7,11 +7,18 @@ internal sealed class ServerReadiness
     private volatile bool _isRestoring;
     private volatile bool _isLeaving;
 
+    /// <summary>Raised after a flag was written.</summary>
+    public event Action? Changed;
+
     /// <summary>Whether this server has established leadership. Written by the leader loop.</summary>
     public bool IsEstablished
     {
         get => _isEstablished;
-        set => _isEstablished = value;
+        set
+        {
+            _isEstablished = value;
+            Changed?.Invoke();
+        }
     }
 
     /// <summary>
@@ -21,13 +28,21 @@ internal sealed class ServerReadiness
     public bool IsRestoring
     {
         get => _isRestoring;
-        set => _isRestoring = value;
+        set
+        {
+            _isRestoring = value;
+            Changed?.Invoke();
+        }
     }
 
     /// <summary>Whether this server has started to leave the cluster. Written by the server node.</summary>
     public bool IsLeaving
     {
         get => _isLeaving;
-        set => _isLeaving = value;
+        set
+        {
+            _isLeaving = value;
+            Changed?.Invoke();
+        }
     }
 }

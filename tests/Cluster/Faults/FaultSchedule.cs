@@ -9,7 +9,8 @@ internal static class FaultSchedule
     public static Workload[] CreateWorkloads(Round round) =>
     [
         new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
-        new ReplicationWorkload(round), round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
+        new BlockingQueryWorkload(round), new ReplicationWorkload(round),
+        round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
     ];
 
     /// <summary>Returns the faults of each round.</summary>

@@ -53,6 +53,8 @@ internal sealed class Round : IDisposable
 
     public CancellationToken Ended => _ended.Token;
 
+    public bool Injects<TFault>() where TFault : Fault => _faults.OfType<TFault>().Any();
+
     public async Task RunAsync()
     {
         History.AddStep($"{Name} at state level {InitialLevel}");

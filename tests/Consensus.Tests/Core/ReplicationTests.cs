@@ -64,6 +64,19 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void A_new_commit_index_is_sent_without_waiting_for_the_idle_interval()
+    {
+        CoreFixture fixture = CoreFixture.Leader();
+        fixture.Accept("b");
+        fixture.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        fixture.Accept("b");
+        fixture.CompleteWrites();
+        Assert.Empty(Requests(fixture, "b"));
+        fixture.Step((core, now) => core.Flush(now + TimeSpan.FromMilliseconds(2)));
+        Assert.Equal(3ul, Assert.Single(Requests(fixture, "b")).LeaderCommit);
+    }
+
+    [Fact]
     public void An_applied_entry_stays_in_memory_until_the_last_peer_has_it()
     {
         CoreFixture fixture = CoreFixture.Leader();

@@ -86,7 +86,7 @@ public class CompletenessTests
     private void Apply(ulong index)
     {
         _statusPublisher.Publish(_fixture.Core);
-        _statusPublisher.PublishApplied(index);
+        _statusPublisher.PublishApplied(index, term: 1);
     }
 
     private RaftStatus Published()

@@ -146,6 +146,7 @@ public sealed class MethodDeclarationTests
         Status.Peers Datacenter rate:Exempt
         Status.Ping Anywhere rate:Exempt
         Status.RaftStats Anywhere rate:Exempt
+        Status.ReadIndex Leader rate:Exempt
         Txn.Apply Leader rate:Write write audited queues
         Txn.Read Read rate:Read queues
         """;

@@ -20,13 +20,16 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
 
     public event Action<bool>? LeadershipChanged;
 
+    /// <summary>Raised after the test has changed the status.</summary>
+    public event Action? Changed;
+
     public RaftRole Role
     {
         get => _role;
         set
         {
             _role = value;
-            _status = null;
+            OnChanged();
             LeadershipChanged?.Invoke(value == RaftRole.Leader);
         }
     }
@@ -38,7 +41,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         set
         {
             _knownLeader = value;
-            _status = null;
+            OnChanged();
         }
     }
 
@@ -55,7 +58,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         set
         {
             _lastContact = value;
-            _status = null;
+            OnChanged();
         }
     }
 
@@ -72,7 +75,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         set
         {
             field = value;
-            _status = null;
+            OnChanged();
         }
     }
 
@@ -110,6 +113,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         _lastIndex, _lastIndex, _lastIndex, 1, 0, 0, LastContact)
     {
         CompleteAt = IsBehind ? null : LastContact,
+        AppliedTerm = 1,
     };
 
     public (ClusterConfiguration Configuration, ulong Index) Configuration =>
@@ -173,5 +177,11 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
             AfterRestore?.Invoke();
             return default;
         }
+    }
+
+    private void OnChanged()
+    {
+        _status = null;
+        Changed?.Invoke();
     }
 }

@@ -73,6 +73,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Levels = new StateLevelGate(Raft, Store, id => FindLevelTags(id), () => SecondaryMembers, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft, levels: Levels, envelopes: new CommandEnvelopes(this));
         Gate = new LeaderGate(this);
+        Raft.Changed += Gate.Changes.Raise;
         Queries = new BlockingQuery(this, Gate);
         Coordinates = new CoordinateBatcher(Commands, TimeSpan.FromHours(1), Time, NullLogger.Instance);
         _keyrings = new KeyringService(Lan, wan: null, Datacenter);
@@ -86,7 +87,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new FederationService(this, Queries, Commands).AddTo(Local);
         var dialer = new RpcDialer(new TcpDialer());
         _pool = new RpcPool(dialer, new RpcPoolSettings { Datacenter = Datacenter }, _timers, NullLogger.Instance);
-        var route = new LeaderRoute(this, Gate, _servers.GetValueOrDefault, NullLogger.Instance);
+        LeaderRoute route = Route = new LeaderRoute(this, Gate, _servers.GetValueOrDefault, NullLogger.Instance);
         var leader = new LeaderCaller(route, _pool, options.RpcHoldTimeout, Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, Datacenter);
         OtherDatacenters = new DatacenterCaller(Datacenters, _pool, options.RpcHoldTimeout, LocalTokens.Contains, Time, NullLogger.Instance);
@@ -175,6 +176,10 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public LeaderGate Gate { get; }
 
+    public LeaderRoute Route { get; }
+
+    public RpcPool Pool => _pool;
+
     public BlockingQuery Queries { get; }
 
     public FakeAutopilot Autopilot { get; } = new();
@@ -197,9 +202,25 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public string NodeName { get; }
 
-    public bool ConsistentReadReady { get; set; } = true;
+    public bool ConsistentReadReady
+    {
+        get;
+        set
+        {
+            field = value;
+            Gate.Changes.Raise();
+        }
+    } = true;
 
-    public bool IsLeaving { get; set; }
+    public bool IsLeaving
+    {
+        get;
+        set
+        {
+            field = value;
+            Gate.Changes.Raise();
+        }
+    }
 
     /// <summary>The IDs of the sessions whose TTL timer was reset, in order.</summary>
     public List<string> Reset { get; } = [];
@@ -240,7 +261,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     /// <summary>Adds a server to the pool that accepts RPCs at the given address.</summary>
     /// <returns>The address in the format that Raft uses.</returns>
-    public string Know(string name, IPEndPoint address)
+    public string Know(string name, IPEndPoint address, bool isConsulFast = false)
     {
         string text = ServerLookup.AddressText(address);
         _servers[text] = new ServerTags
@@ -253,7 +274,9 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
             Address = address,
             Version = 2,
             Build = "1.10.12",
+            Level = isConsulFast ? StateFeature.SupportedLevel : 0,
         };
+        Gate.Changes.Raise();
         return text;
     }
 
@@ -261,7 +284,11 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     public void Forget(string address) => _servers.Remove(address);
 
     /// <summary>Simulates the start of a shutdown by cancelling the RPCs that are waiting for a leader.</summary>
-    public Task StopHoldingAsync() => _stopping.CancelAsync();
+    public async Task StopHoldingAsync()
+    {
+        await _stopping.CancelAsync();
+        Gate.Changes.Raise();
+    }
 
     public ServerIdentity? FindServer(string raftId) => raftId == FakeConsensus.ServerId ? new ServerIdentity("n1", "3") : null;
 
@@ -304,7 +331,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
+        await StopHoldingAsync();
         await _http.DisposeAsync();
         Changes.Dispose();
         _cache.Dispose();

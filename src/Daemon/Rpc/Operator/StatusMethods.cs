@@ -39,4 +39,13 @@ internal static class StatusMethods
         Access = new("none") { IsOpen = true },
         RateClass = RequestClass.Exempt,
     };
+
+    /// <summary>Returns the leader's commit index, when the leader would serve a default read. Consul does not have this method.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, ReadIndex> ReadIndex = new(
+        "Status.ReadIndex", MethodRoute.Leader, RpcScheduling.Inline,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(ReadIndexCodec.Write, ReadIndexCodec.Read))
+    {
+        Access = new("none") { IsOpen = true },
+        RateClass = RequestClass.Exempt,
+    };
 }

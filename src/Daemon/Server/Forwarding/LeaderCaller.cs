@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// </summary>
 /// <param name="pool">Connections to the other servers.</param>
 /// <param name="hold">How long an RPC may wait for a leader and be retried.</param>
-/// <param name="stopping">Cancelled when the server stops, which immediately fails the RPCs waiting for a leader.</param>
+/// <param name="stopping">Cancelled when the server stops. The next change of the route then fails the RPCs waiting for a leader.</param>
 internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hold, TimeProvider time, CancellationToken stopping)
 {
     public LeaderRoute Route => route;
@@ -30,6 +30,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         HoldTimer held = retry.StartHold(hold);
         for (; ; request = retry.Renew(request))
         {
+            ulong seen = route.Changes.Version;
             // Like a read, a retry must see all earlier entries: its service validates it against them.
             RouteStep step = route.Next(isRead || request is IIdentifiedWrite { WriteId.MayBeRetry: true });
             string? error = step.Error;
@@ -50,7 +51,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             }
 
-            if (step.IsFinal || held.IsOver || !await BackOffAsync(held, cancellation)) return retry.Fail<TReply>(error!);
+            if (!await WaitAsync(step, seen, held, cancellation)) return retry.Fail<TReply>(error!);
         }
     }
 
@@ -62,9 +63,9 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
     {
         var held = new HoldTimer(hold, time);
         RouteStep step;
-        while ((step = route.Next(isRead: false)).Error is { } error)
+        for (ulong seen = route.Changes.Version; (step = route.Next(isRead: false)).Error is { } error; seen = route.Changes.Version)
         {
-            if (step.IsFinal || held.IsOver || !await BackOffAsync(held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
+            if (!await WaitAsync(step, seen, held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
         }
 
         if (step.Leader is not { } leader) return await handler(request);
@@ -73,11 +74,24 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
     }
 
-    /// <summary>Backs off before a retry. Returns false if the RPC was cancelled or the server is stopping.</summary>
-    private async ValueTask<bool> BackOffAsync(HoldTimer held, CancellationToken cancellation)
+    /// <summary>
+    /// Waits before the next attempt, until the route changes. An RPC that failed on its route is also retried after a backoff, because the
+    /// same route may work again. Returns false if the RPC must fail instead.
+    /// </summary>
+    /// <param name="seen">The version of the route from before <paramref name="step"/> was chosen.</param>
+    private async ValueTask<bool> WaitAsync(RouteStep step, ulong seen, HoldTimer held, CancellationToken cancellation)
     {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
-        await held.BackOffAsync(ending.Token);
-        return !ending.IsCancellationRequested;
+        if (step.IsFinal || held.IsOver || stopping.IsCancellationRequested) return false;
+        if (step.Error is not null)
+        {
+            await route.Changes.WaitAsync(seen, held.Left, cancellation);
+        }
+        else
+        {
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, route.Changes.GetToken(seen));
+            await held.BackOffAsync(ending.Token);
+        }
+
+        return !cancellation.IsCancellationRequested && !stopping.IsCancellationRequested;
     }
 }

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Watches;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -22,6 +23,12 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     public LeaderWrites Writes { get; } = new(server);
 
     public TimerWheel Timers => server.Store.Watches.Timers;
+
+    /// <summary>Raised when <see cref="Next"/> may return another step.</summary>
+    public ChangeSignal Changes => gate.Changes;
+
+    /// <summary>Whether the leader is known to run Consul, and therefore has none of this project's RPC methods.</summary>
+    public bool IsLeaderConsul => findServer(server.Consensus.Status.LeaderAddress) is { IsConsulFast: false };
 
     /// <inheritdoc cref="Config.Runtime.ServerConfig.LimitQueryTime"/>
     public TimeSpan LimitQueryTime(TimeSpan requested) => server.Config.Server.LimitQueryTime(requested);

@@ -13,4 +13,12 @@ internal static partial class ForwardingLog
     [LoggerMessage(5441, LogLevel.Error,
         "RPC failed to server in DC: server={Server} datacenter={Datacenter} method={Method} error={Error}")]
     public static partial void DatacenterCallFailed(ILogger logger, IPEndPoint server, string datacenter, string method, string error);
+
+    [LoggerMessage(5442, LogLevel.Warning,
+        "forwarding blocking queries until this server has caught up with the leader: applied_index={Applied} leader_index={Leader}")]
+    public static partial void FollowerLags(ILogger logger, ulong applied, ulong leader);
+
+    [LoggerMessage(5443, LogLevel.Information,
+        "forwarding blocking queries, because the leader has other ACL settings: local={Local} leader={Leader}")]
+    public static partial void AclSettingsDiffer(ILogger logger, string local, string leader);
 }

@@ -9,20 +9,23 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="acl">Determines which datacenter stores an ACL object.</param>
 /// <param name="limiter">Rate limits this agent's own RPCs. Null when routing RPCs from other agents.</param>
 /// <param name="requests">Rate limits all RPCs that this server receives.</param>
+/// <param name="follower">Serves blocking queries while this server is not the leader. Null to forward them.</param>
 internal sealed class RoutedMethods(
-    MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
-    : IMethodBinder
+    MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests,
+    FollowerQueries? follower = null) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
         new Routed<TRequest, TReply>(
-            method, leader.Route.Writes.Wrap(method, local.Bind(method)), leader, others, acl, limiter, requests).CallAsync;
+            method, leader.Route.Writes.Wrap(method, local.Bind(method)), leader, others, acl, limiter, requests,
+            FollowerQueries.Supports(method) ? follower : null).CallAsync;
 
     /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
     private sealed class Routed<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> handler, LeaderCaller leader,
-        DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests)
+        DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter, RequestLimiter requests, FollowerQueries? follower)
     {
         private SharedBlockingQueries<TRequest, TReply>? _shared;
+        private Func<TRequest, ValueTask<RpcResult<TReply>>>? _forwardShared;
 
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {
@@ -46,6 +49,12 @@ internal sealed class RoutedMethods(
             if (!isOwn && WriteRetry.LeaveDatacenter(ref request) is { } unknown) return Fail(unknown);
             if (method.IsWrite && leader.Route.CheckForwarding(request, method.WriteRequest, datacenter) is { } dropped)
                 return Fail(dropped);
+            return isOwn && follower is not null && follower.Accepts(method.AsRead(request)!)
+                ? follower.ServeAsync(request, handler, _forwardShared ??= ForwardShared) : ForwardShared(request);
+        }
+
+        private ValueTask<RpcResult<TReply>> ForwardShared(TRequest request)
+        {
             // This agent's own callers may cancel their queries and modify the results, so they share nothing.
             if (limiter is not null) return Forward(request);
             return (_shared ??= new(method, Forward, leader.Route.LimitQueryTime, leader.Route.Timers)).ForwardAsync(request);

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Audit;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
@@ -12,6 +13,8 @@ internal sealed class ServerRoutes : IAsyncDisposable
     private readonly RpcLimiter _limiter;
     private readonly LeaderRoute _route;
     private readonly RpcTimings _timings;
+    private readonly ReadIndexLoop _rounds;
+    private readonly Task _roundsTask;
 
     /// <param name="servers">Looks up the leader by address.</param>
     /// <param name="others">Forwards RPCs to other datacenters.</param>
@@ -21,7 +24,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
     /// <param name="dialer">Opens connections for snapshot transfers.</param>
     public ServerRoutes(
         AgentConfig config,
-        IServerContext server,
+        ServerContext server,
         LeaderGate gate,
         ServerLookup servers,
         DatacenterCaller others,
@@ -40,11 +43,15 @@ internal sealed class ServerRoutes : IAsyncDisposable
         _timings = new RpcTimings(server);
         RequestLimiter requests = Requests = new RequestLimiter(() => gate.IsLeader, server.Metrics, server.Time);
         requests.Reload(config.Limits.Requests);
+        var readIndex = new ReadIndexCaller(server, route, pool, server.Raft.Node.NextApplyAsync, logger);
+        _rounds = new ReadIndexLoop(readIndex, route, server.Config.Server.RpcHoldTimeout, server.Time);
+        _roundsTask = BackgroundTask.SuperviseAsync("read index", _rounds.RunAsync, server.Time, logger, _stopping.Token);
+        var follower = new FollowerQueries(_rounds, gate, server.Time);
         Own = AuditedServices.Wrap(Services(_limiter), audit, server.Tokens);
         Others = AuditedServices.Wrap(Services(limiter: null), audit, server.Tokens);
 
         RpcServices Services(RpcLimiter? limiter) =>
-            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests)),
+            new(_timings.Wrap(new RoutedMethods(local, leader, others, server.Acl, limiter, requests, follower)),
                 new RoutedSnapshots(route, archives, snapshots, remoteArchives, limiter));
     }
 
@@ -69,10 +76,13 @@ internal sealed class ServerRoutes : IAsyncDisposable
         Requests.Reload(config.Limits.Requests);
     }
 
-    /// <summary>Fails the RPCs that are waiting for a leader.</summary>
+    /// <summary>Fails the RPCs that are waiting for a leader, and the blocking queries that this server serves as a follower.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
+        _route.Changes.Raise();
+        await _roundsTask;
+        _rounds.Stop();
         _stopping.Dispose();
     }
 }

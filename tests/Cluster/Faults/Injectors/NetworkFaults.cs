@@ -45,7 +45,10 @@ internal sealed class DegradeNetwork : Fault
     }
 }
 
-/// <summary>Cuts off the read replica. Streams at client agents must leave it, and its own streams must report their staleness.</summary>
+/// <summary>
+/// Cuts off the read replica. Streams at client agents must leave it, its own streams must report their staleness, and its blocking
+/// queries in the default mode must fail.
+/// </summary>
 internal sealed class IsolateReplica : Fault
 {
     /// <summary>The documented 3 s of lag, 2 s between checks and 5 s for streams to follow, and a margin.</summary>
@@ -64,6 +67,8 @@ internal sealed class IsolateReplica : Fault
         [
             .. round.Deployment.Clients.Select(client => ExpectAsync(client, "left the replica", e => e.Values.Contains("written"))),
             ExpectAsync(replica, "reported that it is stale", e => e.Type == "stale"),
+            ExpectFailureAsync(wait: "3s"),
+            ExpectFailureAsync(wait: "5m"),
             CutOffAsync(),
         ]);
         round.Cluster.Network.Heal();
@@ -73,6 +78,13 @@ internal sealed class IsolateReplica : Fault
             await round.DelayAsync(1);
             round.Cluster.Network.Partition([replica]);
             await round.RetryAsync(ApiRequest.Put($"kv/{key}", "written"));
+        }
+
+        async Task ExpectFailureAsync(string wait)
+        {
+            ApiRequest query = ApiRequest.Get($"kv/{key}?index={uint.MaxValue}&wait={wait}") with { Timeout = TimeSpan.FromSeconds(20) };
+            ApiResponse response = await round.Api.SendAsync(replica, query);
+            Assert.True(response.Status == 500, $"a blocking query with wait={wait} at the cut-off replica returned {response}");
         }
 
         async Task ExpectAsync(ClusterAgent agent, string what, Func<FeedEvent, bool> isExpected)

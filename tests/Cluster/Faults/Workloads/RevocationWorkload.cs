@@ -75,7 +75,7 @@ internal sealed class RevocationWorkload(Round round) : Workload
     /// <summary>Reads the key, and then waits for its next change.</summary>
     private async Task QueryAsync(Random random)
     {
-        string query = $"{_key}?{random.Pick(["stale", "consistent"])}";
+        string query = $"{_key}?{random.Pick(["", "stale", "consistent"])}";
         for (int i = 0; i < 2; i++)
         {
             ApiResponse response = await round.SendAsync(random, ApiRequest.Get(query) with { Token = _token });

@@ -9,7 +9,8 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// <summary>
 /// Resolves tokens on a server that has restarted and not yet applied its log. Until a leader reports what is committed, its state
 /// is only its last snapshot, which lacks newer tokens and still has deleted ones. The requests that such a server serves, such as
-/// <c>operator raft recover</c> and the agent endpoints, are authorized against the whole log instead. Thread safe.
+/// <c>operator raft recover</c> and the agent endpoints, are authorized against the whole log instead. That log may lack the newest tokens,
+/// so a token that the server never had is not reported as unknown until the server has caught up with a leader. Thread safe.
 /// </summary>
 /// <param name="inner">The resolver for a server that has caught up.</param>
 /// <param name="createScratch">Creates an empty store, and a resolver that reads it.</param>
@@ -25,10 +26,13 @@ internal sealed class StartupTokenResolver(
     private Task<Replayed?>? _replay;
     private volatile bool _hasCaughtUp;
 
+    /// <summary>Whether the log may lack tokens that were committed before the restart.</summary>
+    private volatile bool _mayLackTokens = log.LastIndex > 0;
+
     public bool IsEnabled => true;
 
     public ValueTask<ResolvedToken> ResolveAsync(string secret) =>
-        HasCaughtUp() || PolicyCompiler.IsMaster(secret, master()) ? inner.ResolveAsync(secret) : ResolveFromLogAsync(secret);
+        HasCaughtUp() || PolicyCompiler.IsMaster(secret, master()) ? ResolveFromStateAsync(secret) : ResolveFromLogAsync(secret);
 
     public ResolvedToken? FindLastKnown(string secret) => inner.FindLastKnown(secret);
 
@@ -41,15 +45,30 @@ internal sealed class StartupTokenResolver(
         return true;
     }
 
+    private ValueTask<ResolvedToken> ResolveFromStateAsync(string secret)
+    {
+        if (!_mayLackTokens) return inner.ResolveAsync(secret);
+        RaftStatus status = raft();
+        if (status.CompleteAt is not null || status.Role == RaftRole.Leader) _mayLackTokens = false;
+        return _mayLackTokens ? ResolveFromIncompleteStateAsync(secret) : inner.ResolveAsync(secret);
+    }
+
+    private async ValueTask<ResolvedToken> ResolveFromIncompleteStateAsync(string secret)
+    {
+        ResolvedToken found = await inner.ResolveAsync(secret);
+        // A stored token is unknown because it has expired.
+        return found.IsUnknown && !Contains(store.Current, secret) ? s_unavailable : found;
+    }
+
     private async ValueTask<ResolvedToken> ResolveFromLogAsync(string secret)
     {
         // Raft publishes its first status after it has loaded the snapshot.
         Replayed? replayed = raft().LastLogIndex == 0 ? null : await StartReplay();
-        if (HasCaughtUp()) return await inner.ResolveAsync(secret);
+        if (HasCaughtUp()) return await ResolveFromStateAsync(secret);
         if (replayed is null) return s_unavailable;
         if (Contains(replayed.State, secret)) return replayed.Tokens.Resolve(secret);
         // The log deletes the token, or the token is known only to the leader or to the primary datacenter.
-        return Contains(store.Current, secret) ? ResolvedToken.NotFound : await inner.ResolveAsync(secret);
+        return Contains(store.Current, secret) ? ResolvedToken.NotFound : await ResolveFromStateAsync(secret);
     }
 
     private static bool Contains(ClusterState state, string secret) =>

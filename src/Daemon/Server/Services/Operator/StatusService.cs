@@ -11,11 +11,14 @@ internal sealed class StatusService(IServerContext server)
     /// <summary>Servers that support this state level also know that read replicas must not be promoted.</summary>
     private const int ReadReplicaLevel = 2;
 
+    private readonly string _aclSettings = ReadIndex.FormatAclSettings(server.Config);
+
     public void AddTo(MethodTable table) => table
         .Serve(StatusMethods.Ping, static _ => PingAsync())
         .Serve(StatusMethods.Leader, LeaderAsync)
         .Serve(StatusMethods.Peers, PeersAsync)
-        .Serve(StatusMethods.RaftStats, _ => RaftStatsAsync());
+        .Serve(StatusMethods.RaftStats, _ => RaftStatsAsync())
+        .Serve(StatusMethods.ReadIndex, _ => ReadIndexAsync());
 
     private static ValueTask<RpcResult<bool>> PingAsync() => new(RpcResult<bool>.Ok(true));
 
@@ -24,6 +27,11 @@ internal sealed class StatusService(IServerContext server)
 
     private ValueTask<RpcResult<IReadOnlyList<string>>> PeersAsync(DcSpecificRequest request) =>
         new(RpcResult<IReadOnlyList<string>>.Ok([.. server.Consensus.Configuration.Configuration.Servers.Select(static s => s.Address)]));
+
+    /// <summary>Reports the commit index, because a new state becomes visible before the applied index is published.</summary>
+    private ValueTask<RpcResult<ReadIndex>> ReadIndexAsync() => new(server.Consensus.Status is { Role: RaftRole.Leader } status
+        ? RpcResult<ReadIndex>.Ok(new ReadIndex(status.Term, status.CommitIndex, _aclSettings))
+        : RpcResult<ReadIndex>.Fail(RpcErrors.NoLeader));
 
     private ValueTask<RpcResult<RaftStats>> RaftStatsAsync()
     {

@@ -1,0 +1,17 @@
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+/// <summary>The log position that a follower must have applied before it serves a read in place of the leader.</summary>
+/// <param name="Term">The leader's term.</param>
+/// <param name="Index">The leader's commit index.</param>
+/// <param name="AclSettings">The leader's settings that decide what a token may read. A follower with other settings must forward.</param>
+[ConsulStruct]
+public sealed record ReadIndex(ulong Term, ulong Index, string AclSettings)
+{
+    internal static string FormatAclSettings(AgentConfig config) => config.Acl.Enabled
+        ? $"default_policy={config.Acl.DefaultPolicy},down_policy={config.Acl.DownPolicy},"
+            + $"enable_key_list_policy={config.Acl.EnableKeyListPolicy},mesh_read={config.ApiVersion.RestrictsByMeshRead}"
+        : "disabled";
+}
