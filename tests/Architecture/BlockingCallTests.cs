@@ -62,6 +62,8 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Direct/ResponseWriter.cs::SendGatheredAnd", Sockets)] = "the socket does not block",
         [("src/Net/Datagrams/PortableDatagramEndpoint.cs", Sockets)] = "the socket does not block",
         [("src/Net/Transport/ConnectionReader.cs::TryReceiveNow", Sockets)] = "takes only what has arrived",
+        [("src/Net/Transport/AcceptedConnection.cs::IsAtEnd", Sockets)] = "asks without waiting",
+        [("src/Net/Transport/PolledOperations.cs", Sockets)] = "the socket does not block",
         [("src/Net/Transport/PolledSocket.cs::TryReceive", Sockets)] = "takes only what has arrived",
         [("src/Net/Transport/SocketStream.cs::IsReady", Sockets)] = "takes only what has arrived",
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Wire;
 using Consul.Fast.Net.Transport;
 
@@ -29,7 +30,7 @@ internal sealed class PeerDialer : IDisposable
         if (_settings.Peers.FenceReason is not null) return (null, "this server is fenced");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop);
         Task<DialResult> dialing = _settings.Dialer
-            .DialAsync(endPoint, _settings.Datacenter, ProtocolMode.Raft, limit.Token).AsTask();
+            .DialOnAsync(RaftThread.Poller, endPoint, _settings.Datacenter, ProtocolMode.Raft, limit.Token).AsTask();
         if (await Task.WhenAny(dialing, address.Left).ConfigureAwait(false) != dialing) await limit.CancelAsync().ConfigureAwait(false);
         DialResult dialed = await dialing.ConfigureAwait(false);
         if (!dialed.Succeeded) return (null, dialed.Error);

@@ -29,14 +29,16 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
     }
 
     /// <summary>
-    /// Serves an incoming Raft connection until it ends. A connection that arrives before the node has started waits for the node. The
-    /// caller closes the connection afterwards.
+    /// Serves an incoming Raft connection on the <see cref="RaftThread"/> until it ends. A connection that arrives before the node has
+    /// started waits for the node. The caller closes the connection afterwards.
     /// </summary>
     public async Task ServeAsync(TcpConnection connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
         Log.RaftConnectionAccepted(_settings.Logger, connection.RemoteEndPoint);
         if (await _started.Task.ConfigureAwait(false) is not { } inbox) return;
+        await RaftThread.Poller.EnterAsync();
+        connection.UsePoller(RaftThread.Poller);
         RaftConnection serving = new(connection, inbox, _settings);
         _serving.TryAdd(serving, true);
         if (_stopping) serving.Abort(CloseReason.Shutdown);

@@ -33,6 +33,16 @@ internal interface ISocketEvents : IDisposable
     /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
     void Add(Socket socket, ulong tag);
 
+    /// <summary>Adds a socket for reading and writing. Its events are only guaranteed after a <see cref="Request"/>.</summary>
+    /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
+    void AddDuplex(Socket socket, ulong tag);
+
+    /// <summary>
+    /// Requests an event for a duplex socket after a read or write would have blocked. Any event of the socket ends all its requests.
+    /// </summary>
+    /// <returns>True if a wait that is in progress must be interrupted for the request to take effect.</returns>
+    bool Request(Socket socket, SelectMode direction);
+
     void Remove(Socket socket);
 
     /// <summary>Blocks until there are events and returns their count.</summary>

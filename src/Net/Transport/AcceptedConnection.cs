@@ -14,10 +14,15 @@ internal sealed class AcceptedConnection(ITcpSocket socket, TimerWheel timers) :
     private CloseReason? _reason;
     private bool _hasSentData;
     private TcpConnection? _connection;
+    private TimeSpan _deadlineLimit;
+    private long _deadlineStart;
 
     public ITcpSocket Socket => socket;
 
     public IPEndPoint Remote { get; } = socket.RemoteEndPoint;
+
+    /// <summary>Whether the connection comes from a server's address, so that its handshake waits for no client.</summary>
+    public bool HasPriority { get; set; }
 
     /// <summary>The reason the connection was or will be closed; null while it is open.</summary>
     public CloseReason? Reason => Volatile.Read(ref _connection)?.CloseReason ?? Volatile.Read(ref _reason);
@@ -25,10 +30,23 @@ internal sealed class AcceptedConnection(ITcpSocket socket, TimerWheel timers) :
     /// <summary>Starts the deadline for the peer's next step. Zero or less means no deadline.</summary>
     public void StartDeadline(TimeSpan limit)
     {
-        if (limit > TimeSpan.Zero) timers.Schedule(this, limit);
+        if (limit <= TimeSpan.Zero) return;
+        (_deadlineLimit, _deadlineStart) = (limit, timers.Time.GetTimestamp());
+        timers.Schedule(this, limit);
     }
 
     public void EndDeadline() => timers.Cancel(this);
+
+    /// <summary>Stops the deadline while the peer waits for this server. Returns the limit that continues the deadline.</summary>
+    public TimeSpan SuspendDeadline()
+    {
+        if (!timers.Cancel(this)) return TimeSpan.Zero;
+        TimeSpan left = _deadlineLimit - timers.Time.GetElapsedTime(_deadlineStart);
+        return left > TimeSpan.Zero ? left : TimerWheel.Resolution;
+    }
+
+    /// <summary>Returns true if the peer has closed the connection and all its data has been read.</summary>
+    public bool IsAtEnd() => socket.Native is { } native && native.Poll(0, SelectMode.SelectRead) && native.Available == 0;
 
     /// <summary>Peeks at the next byte; returns -1 at EOF.</summary>
     public async ValueTask<int> PeekAsync() => Noted(await socket.ReceiveAsync(_byte.AsMemory(), SocketFlags.Peek));

@@ -25,8 +25,8 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
 
     private readonly Lock _gate = new();
     private readonly Stream _stream;
-    private readonly Socket? _socket;
     private readonly Action _onRead;
+    private Socket? _socket;
     private ReceiveChain _chain;
     private ManualResetValueTaskSourceCore<ReadResult> _wait;
     private WaitCancellation? _cancellation;
@@ -62,6 +62,12 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
     }
 
     private bool IsReady => _chain.HasNew || _ended || _canceled;
+
+    /// <summary>Stops receiving from the socket directly, so that the stream sees every read.</summary>
+    public void ReadOnlyThroughStream()
+    {
+        lock (_gate) _socket = null;
+    }
 
     public override bool TryRead(out ReadResult result)
     {

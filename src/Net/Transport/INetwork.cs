@@ -19,6 +19,10 @@ public interface INetwork
     /// <exception cref="SocketException">Connecting failed.</exception>
     ValueTask<ITcpSocket> ConnectAsync(IPEndPoint endPoint, IPAddress? source, CancellationToken cancellation);
 
+    /// <summary>Connects a socket that waits on a poller from the start. A network without OS sockets ignores the poller.</summary>
+    ValueTask<ITcpSocket> ConnectAsync(IPEndPoint endPoint, IPAddress? source, SocketPoller? poller, CancellationToken cancellation) =>
+        ConnectAsync(endPoint, source, cancellation);
+
     /// <inheritdoc cref="DatagramEndpoint.Bind"/>
     IDatagramEndpoint BindUdp(DatagramOptions options, ILogger logger);
 }
@@ -29,6 +33,11 @@ public interface ITcpListener : IDisposable
     IPEndPoint LocalEndPoint { get; }
 
     ValueTask<ITcpSocket> AcceptAsync(CancellationToken cancellation);
+
+    /// <inheritdoc cref="ITcpSocket.UsePoller"/>
+    void UsePoller(SocketPoller? poller)
+    {
+    }
 }
 
 /// <summary>A connected socket. Disposing it closes the connection gracefully.</summary>
@@ -46,6 +55,17 @@ public interface ITcpSocket : IDisposable
     /// <summary>Returns a stream that owns this socket. Call at most once.</summary>
     /// <param name="forTls">Whether TLS runs on the stream, which needs the exact zero-byte reads of <see cref="SocketStream"/>.</param>
     Stream OpenStream(bool forTls = false);
+
+    /// <summary>
+    /// Makes later operations wait on a poller and resume on its thread, instead of on the runtime's socket threads, which all clients
+    /// share. No operation may be pending. Has no effect on a network without OS sockets.
+    /// </summary>
+    /// <param name="poller">Null to return to the runtime's socket threads.</param>
+    /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
+    /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
+    void UsePoller(SocketPoller? poller)
+    {
+    }
 
     /// <inheritdoc cref="Socket.ReceiveAsync(Memory{byte}, SocketFlags, CancellationToken)"/>
     ValueTask<int> ReceiveAsync(Memory<byte> buffer, SocketFlags flags);

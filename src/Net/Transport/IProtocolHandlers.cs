@@ -5,8 +5,8 @@ namespace Consul.Fast.Net.Transport;
 /// closed gracefully unless the handler aborted it. Only the mode byte has been consumed.
 /// </summary>
 /// <remarks>
-/// Called concurrently on thread pool threads. A handler may let a connection loss propagate as an exception; it is not treated as an
-/// error.
+/// Called concurrently on thread pool threads, except <see cref="OnRaftAsync"/>, which is called on a thread that admits connections and
+/// must return quickly. A handler may let a connection loss propagate as an exception; it is not treated as an error.
 /// </remarks>
 public interface IProtocolHandlers
 {

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
+using System.Net;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
@@ -12,6 +12,10 @@ namespace Consul.Fast.Net.Transport;
 /// Demultiplexes a server's RPC port: reads a connection's first byte, sets up TLS if requested, and passes the connection to the handler
 /// for its mode. Nothing is written to a rejected peer. Thread safe.
 /// </summary>
+/// <remarks>
+/// A connection's mode is unknown until its handshake is over, so only its source address can give it priority. Connections from servers
+/// are classified on a poller of their own, and never wait for a client. All other handshakes share a <see cref="HandshakeQueue"/>.
+/// </remarks>
 /// <param name="handlers">The handler for each mode.</param>
 /// <param name="tls">Certificates and peer verification settings; null if TLS is not configured.</param>
 /// <param name="pool">The pool for connection buffers; null for the process-wide large pool.</param>
@@ -21,15 +25,31 @@ public sealed class ProtocolSwitch(
     /// <summary>The highest mode byte. A higher first byte may start a TLS record.</summary>
     private const int LastMode = (int)ProtocolMode.Grpc;
 
+    /// <summary>The maximum unclassified connections with priority per source address, because clients may share a server's host.</summary>
+    internal const int PriorityPerSourceMax = 16;
+
+    private const int WaitingHandshakesMax = 16_384;
+
+    private static readonly Lazy<SocketPoller> s_acceptPoller = new(static () => new SocketPoller("rpc-accept"));
+    private static readonly Lazy<SocketPoller> s_priorityPoller = new(static () => new SocketPoller("rpc-servers"));
+
+    private readonly SocketPoller _priorityPoller = s_priorityPoller.Value;
+    private readonly ConnectionLimiter _priorityLimiter = new(PriorityPerSourceMax);
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
     private readonly ConcurrentDictionary<AcceptedConnection, bool> _open = new();
     private volatile CloseReason? _over;
 
     /// <summary>
-    /// Timeout for the mode byte, and separately for a TLS handshake with its inner mode byte. Zero means no timeout. Changes apply only to
-    /// new connections.
+    /// Timeout for the mode byte, and separately for a TLS handshake with its inner mode byte. Time in the handshake queue does not count.
+    /// Zero means no timeout. Changes apply only to new connections.
     /// </summary>
     public TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns whether a source address belongs to a server. Called for every connection; must not block.</summary>
+    public Func<IPAddress, bool> IsServerAddress { get; init; } = static _ => false;
+
+    /// <summary>Runs the handshakes without priority. They leave half of the cores to requests.</summary>
+    internal HandshakeQueue Handshakes { get; init; } = new(Math.Max(1, Environment.ProcessorCount / 2), WaitingHandshakesMax);
 
     /// <summary>Decides whether enough file descriptors are left to serve clients. Raft is always served.</summary>
     internal OpenFiles Files { get; init; } = OpenFiles.OfProcess;
@@ -37,8 +57,8 @@ public sealed class ProtocolSwitch(
     /// <summary>Number of connections that are waiting for their mode byte or being handled.</summary>
     public int Connections => _open.Count;
 
-    /// <summary>Reads the mode byte off the thread pool, so that Raft peers can connect while the pool is saturated.</summary>
-    public WorkQueue? StartQueue { get; } = new("rpc-accept");
+    /// <summary>Accepts on a dedicated thread, so that Raft peers can connect while the socket threads and the pool are busy.</summary>
+    public SocketPoller? AcceptPoller { get; } = s_acceptPoller.Value;
 
     public async Task ServeAsync(ITcpSocket socket)
     {
@@ -48,7 +68,7 @@ public sealed class ProtocolSwitch(
         try
         {
             // Await the handler here, so that the classification state is not retained for the connection's lifetime.
-            Task? handler = await ClassifyAsync(accepted);
+            Task? handler = await StartAsync(accepted);
             if (handler is not null) await handler;
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
@@ -75,10 +95,67 @@ public sealed class ProtocolSwitch(
     }
 
     /// <summary>Reads the mode and starts its handler. Returns null if the connection should be closed.</summary>
-    private async ValueTask<Task?> ClassifyAsync(AcceptedConnection accepted)
+    private async ValueTask<Task?> StartAsync(AcceptedConnection accepted)
+    {
+        IPAddress source = accepted.Remote.Address;
+        Classified? classified = IsServerAddress(source) && _priorityLimiter.TryEnter(source)
+            ? await ClassifyWithPriorityAsync(accepted)
+            : await ClassifyAsync(accepted);
+        if (classified is not (ProtocolMode mode, TcpConnection connection)) return null;
+        if (mode == ProtocolMode.Raft)
+        {
+            if (MayRaft(connection)) return handlers.OnRaftAsync(connection);
+            Reject(accepted, "the certificate does not belong to a server in this datacenter", mode);
+            return null;
+        }
+
+        // Client requests must not run on the threads that admit connections.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        return MayServeClient(accepted) ? StartClientHandler(accepted, mode, connection) : null;
+    }
+
+    private Task? StartClientHandler(AcceptedConnection accepted, ProtocolMode mode, TcpConnection connection)
+    {
+        switch (mode)
+        {
+            case ProtocolMode.Rpc:
+                return handlers.OnRpcAsync(connection);
+            case ProtocolMode.Multiplexed:
+                return handlers.OnMultiplexedAsync(connection);
+            case ProtocolMode.Snapshot:
+                return handlers.OnSnapshotAsync(connection);
+            case ProtocolMode.Grpc:
+                return handlers.OnGrpcAsync(connection);
+            case ProtocolMode.TlsInsecure:
+                return handlers.OnInsecureRpcAsync(connection);
+            default:
+                Reject(accepted, "unrecognized RPC byte", mode);
+                return null;
+        }
+    }
+
+    private async ValueTask<Classified?> ClassifyWithPriorityAsync(AcceptedConnection accepted)
+    {
+        try
+        {
+            accepted.HasPriority = true;
+            await _priorityPoller.EnterAsync();
+            accepted.Socket.UsePoller(_priorityPoller);
+            Classified? classified = await ClassifyAsync(accepted);
+            if (classified is not null) accepted.Socket.UsePoller(null);
+            return classified;
+        }
+        finally
+        {
+            _priorityLimiter.Leave(accepted.Remote.Address);
+        }
+    }
+
+    /// <summary>Reads the mode, after a TLS handshake if the peer requests one. Returns null if the connection should be closed.</summary>
+    private async ValueTask<Classified?> ClassifyAsync(AcceptedConnection accepted)
     {
         accepted.StartDeadline(HandshakeTimeout);
-        if (tls is { IsMutualCapable: true } && await accepted.PeekAsync() > LastMode) return await StartNativeAsync(accepted, tls);
+        if (tls is { IsMutualCapable: true } && await accepted.PeekAsync() > LastMode) return await ClassifyNativeAsync(accepted);
         int first = await accepted.ReadAsync();
         accepted.EndDeadline();
         if (first < 0)
@@ -88,52 +165,76 @@ public sealed class ProtocolSwitch(
         }
 
         var mode = (ProtocolMode)first;
-        if (mode == ProtocolMode.Tls) return await StartInsideAsync(accepted);
-        if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(accepted);
+        if (mode is ProtocolMode.Tls or ProtocolMode.TlsInsecure)
+        {
+            if (tls is not { HasCertificate: true }) return Reject(accepted, "no TLS certificate is configured", mode);
+            accepted.StartDeadline(HandshakeTimeout);
+            return mode == ProtocolMode.Tls ? await ClassifyInsideAsync(accepted) : await ClassifyInsecureAsync(accepted);
+        }
+
         if (tls is { VerifiesIncoming: true }) return Reject(accepted, "plaintext connection, but incoming connections require TLS", mode);
-        return await StartAsync(accepted, mode, Attach(accepted, accepted.Socket.OpenStream(), info: null));
+        return new Classified(mode, Attach(accepted, accepted.Socket.OpenStream(), info: null));
     }
 
     /// <summary>Handles mode byte 3. The deadline covers the TLS handshake and the inner mode byte.</summary>
-    private async ValueTask<Task?> StartInsideAsync(AcceptedConnection accepted)
+    private async ValueTask<Classified?> ClassifyInsideAsync(AcceptedConnection accepted)
     {
-        if (tls is not { HasCertificate: true }) return Reject(accepted, "no TLS certificate is configured", ProtocolMode.Tls);
-        accepted.StartDeadline(HandshakeTimeout);
-        if (await HandshakeAsync(accepted, tls.ForUpgrade()) is not { } connection) return null;
+        if (await HandshakeAsync(accepted, static context => context.ForUpgrade()) is not { } connection) return null;
         int inner = await accepted.ReadAsync(connection.Stream);
         accepted.EndDeadline();
-        return inner < 0 ? null : await StartAsync(accepted, (ProtocolMode)inner, connection);
+        if (inner < 0) return null;
+        var mode = (ProtocolMode)inner;
+        return mode is ProtocolMode.Tls or ProtocolMode.TlsInsecure ? Reject(accepted, "TLS inside TLS", mode) : new(mode, connection);
     }
 
     /// <summary>Handles mode byte 7, for callers that have no certificate yet. There is no inner mode byte.</summary>
-    private async ValueTask<Task?> StartInsecureAsync(AcceptedConnection accepted)
+    private async ValueTask<Classified?> ClassifyInsecureAsync(AcceptedConnection accepted)
     {
-        if (tls is not { HasCertificate: true }) return Reject(accepted, "no TLS certificate is configured", ProtocolMode.TlsInsecure);
-        accepted.StartDeadline(HandshakeTimeout);
-        TcpConnection? connection = await HandshakeAsync(accepted, tls.ForInsecure());
+        TcpConnection? connection = await HandshakeAsync(accepted, static context => context.ForInsecure());
         accepted.EndDeadline();
-        await MoveToThreadPool();
-        return connection is null || !MayServeClient(accepted) ? null : handlers.OnInsecureRpcAsync(connection);
+        return connection is null ? null : new Classified(ProtocolMode.TlsInsecure, connection);
     }
 
     /// <summary>Handles a connection that starts directly with TLS. ALPN selects the mode.</summary>
-    private async ValueTask<Task?> StartNativeAsync(AcceptedConnection accepted, TlsContext context)
+    private async ValueTask<Classified?> ClassifyNativeAsync(AcceptedConnection accepted)
     {
-        TcpConnection? connection = await HandshakeAsync(accepted, context.ForNative(RpcAlpn.Offered));
+        TcpConnection? connection = await HandshakeAsync(accepted, static context => context.ForNative(RpcAlpn.Offered));
         accepted.EndDeadline();
         if (connection is null) return null;
         return RpcAlpn.TryGetMode(connection.Tls!.Alpn, out ProtocolMode mode)
-            ? await StartAsync(accepted, mode, connection)
+            ? new Classified(mode, connection)
             : Reject(accepted, $"no protocol for the ALPN name \"{connection.Tls.Alpn}\"", ProtocolMode.Tls);
     }
 
-    private async ValueTask<TcpConnection?> HandshakeAsync(AcceptedConnection accepted, TlsHandshake handshake)
+    private async ValueTask<TcpConnection?> HandshakeAsync(AcceptedConnection accepted, Func<TlsContext, TlsHandshake> create)
     {
-        TlsOutcome outcome = await handshake.RunAsync(accepted.Socket.OpenStream(forTls: true), CancellationToken.None);
+        TlsOutcome outcome = accepted.HasPriority
+            ? await create(tls!).RunAsync(accepted.Socket.OpenStream(forTls: true), CancellationToken.None)
+            : await HandshakeInQueueAsync(accepted, create);
         if (outcome.Stream is not null) return Attach(accepted, outcome.Stream, outcome.Info);
         accepted.Note(new CloseReason(CloseKind.Tls, outcome.Failure!));
         TransportLog.HandshakeFailed(logger, accepted.Remote, accepted.Reason!);
         return null;
+    }
+
+    private async ValueTask<TlsOutcome> HandshakeInQueueAsync(AcceptedConnection accepted, Func<TlsContext, TlsHandshake> create)
+    {
+        try
+        {
+            // A silent peer takes no place in the queue, and no TLS state.
+            await accepted.PeekAsync();
+            TimeSpan left = accepted.SuspendDeadline();
+            if (!await Handshakes.AdmitAsync()) return new TlsOutcome(null, null, "too many handshakes are waiting");
+            accepted.StartDeadline(left);
+            var transport = new HandshakeStream(accepted.Socket.OpenStream(forTls: true), accepted, Handshakes);
+            TlsOutcome outcome = await create(tls!).RunAsync(transport, CancellationToken.None);
+            transport.IsHandshakeOver = true;
+            return outcome;
+        }
+        catch (Exception ex) when (CloseReason.IsLoss(ex))
+        {
+            return new TlsOutcome(null, null, CloseReason.FromException(ex).Text);
+        }
     }
 
     private TcpConnection Attach(AcceptedConnection accepted, Stream stream, TlsConnectionInfo? info)
@@ -141,34 +242,6 @@ public sealed class ProtocolSwitch(
         var connection = new TcpConnection(stream, accepted.Socket, info, _pool);
         accepted.Attach(connection);
         return connection;
-    }
-
-    /// <summary>Client requests must not run on the thread that admits Raft connections.</summary>
-    private static ConfiguredTaskAwaitable MoveToThreadPool() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-
-    private async ValueTask<Task?> StartAsync(AcceptedConnection accepted, ProtocolMode mode, TcpConnection connection)
-    {
-        if (mode != ProtocolMode.Raft) await MoveToThreadPool();
-        if (mode != ProtocolMode.Raft && !MayServeClient(accepted)) return null;
-        switch (mode)
-        {
-            case ProtocolMode.Rpc:
-                return handlers.OnRpcAsync(connection);
-            case ProtocolMode.Raft when !MayRaft(connection):
-                return Reject(accepted, "the certificate does not belong to a server in this datacenter", mode);
-            case ProtocolMode.Raft:
-                return handlers.OnRaftAsync(connection);
-            case ProtocolMode.Multiplexed:
-                return handlers.OnMultiplexedAsync(connection);
-            case ProtocolMode.Snapshot:
-                return handlers.OnSnapshotAsync(connection);
-            case ProtocolMode.Grpc:
-                return handlers.OnGrpcAsync(connection);
-            case ProtocolMode.Tls or ProtocolMode.TlsInsecure:
-                return Reject(accepted, "TLS inside TLS", mode);
-            default:
-                return Reject(accepted, "unrecognized RPC byte", mode);
-        }
     }
 
     /// <summary>
@@ -186,10 +259,12 @@ public sealed class ProtocolSwitch(
     private bool MayRaft(TcpConnection connection) =>
         connection.Tls is not { IsOwnServer: false } || tls is not { DemandsServersForRaft: true };
 
-    private Task? Reject(AcceptedConnection accepted, string reason, ProtocolMode mode)
+    private Classified? Reject(AcceptedConnection accepted, string reason, ProtocolMode mode)
     {
         accepted.Note(new CloseReason(CloseKind.Rejected, reason));
         TransportLog.Rejected(logger, accepted.Remote, reason, (byte)mode);
         return null;
     }
+
+    private readonly record struct Classified(ProtocolMode Mode, TcpConnection Connection);
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Net.Platform;
 
 namespace Consul.Fast.Net.Transport;
@@ -39,7 +40,7 @@ public sealed class SocketPoller : IDisposable
 
     /// <summary>
     /// Whether a <see cref="PolledSocket"/> can be read. If not, a poller serves only a few sockets, whose <c>onArrival</c> must consume
-    /// the data.
+    /// the data, or which use <see cref="ITcpSocket.UsePoller"/>.
     /// </summary>
     public static bool SupportsStreams => CurrentPlatform.Sockets.IsEdgeTriggered;
 
@@ -50,22 +51,7 @@ public sealed class SocketPoller : IDisposable
     /// Called on the poller's thread whenever data arrives, for callers that receive from the socket directly.
     /// </param>
     /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
-    public PolledSocket Add(Socket socket, Action? onArrival = null)
-    {
-        ArgumentNullException.ThrowIfNull(socket);
-        socket.Blocking = false;
-        int descriptor = (int)socket.SafeHandle.DangerousGetHandle();
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            // Include a counter in the tag, because a late event may arrive after the descriptor has been reused.
-            var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor, onArrival);
-            if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
-            _sockets[descriptor] = polled;
-            _events.Add(socket, polled.Tag);
-            return polled;
-        }
-    }
+    public PolledSocket Add(Socket socket, Action? onArrival = null) => Register(socket, onArrival, isDuplex: false);
 
     /// <summary>Runs work in the next batch, or on the thread pool if the poller is disposed.</summary>
     /// <param name="work">Must neither block nor throw.</param>
@@ -86,6 +72,12 @@ public sealed class SocketPoller : IDisposable
         }
     }
 
+    /// <summary>Continues the caller on the poller's thread until its next asynchronous wait. The caller must not block there.</summary>
+    public Awaitable EnterAsync() => new(this, isCompleted: _ofThread == this);
+
+    /// <summary>Like <see cref="EnterAsync"/>, but always continues in a later batch.</summary>
+    public Awaitable YieldAsync() => new(this, isCompleted: false);
+
     /// <summary>Creates a stopped one-shot timer that fires on the poller's thread, unlike the runtime's thread pool timers.</summary>
     /// <param name="callback">Must neither block nor throw.</param>
     /// <param name="time">A clock other than the system's supplies its own timer.</param>
@@ -102,6 +94,15 @@ public sealed class SocketPoller : IDisposable
         }
     }
 
+    /// <summary>Like <see cref="Add"/>, for a socket that waits in both directions. See <see cref="ISocketEvents.AddDuplex"/>.</summary>
+    internal PolledSocket AddDuplex(Socket socket, Action onEvent) => Register(socket, onEvent, isDuplex: true);
+
+    /// <summary>Requests an event for when a socket from <see cref="AddDuplex"/> is ready, after a call that would have blocked.</summary>
+    internal void RequestEvent(Socket socket, SelectMode direction)
+    {
+        if (_events.Request(socket, direction)) InterruptWait();
+    }
+
     internal void Remove(PolledSocket polled, Socket socket)
     {
         lock (_gate)
@@ -109,6 +110,24 @@ public sealed class SocketPoller : IDisposable
             if (Find(polled.Tag) is null) return;
             _sockets[(uint)polled.Tag] = null;
             _events.Remove(socket);
+        }
+    }
+
+    private PolledSocket Register(Socket socket, Action? onEvent, bool isDuplex)
+    {
+        ArgumentNullException.ThrowIfNull(socket);
+        socket.Blocking = false;
+        int descriptor = (int)socket.SafeHandle.DangerousGetHandle();
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            // Include a counter in the tag, because a late event may arrive after the descriptor has been reused.
+            var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor, onEvent);
+            if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
+            _sockets[descriptor] = polled;
+            if (isDuplex) _events.AddDuplex(socket, polled.Tag);
+            else _events.Add(socket, polled.Tag);
+            return polled;
         }
     }
 
@@ -157,5 +176,20 @@ public sealed class SocketPoller : IDisposable
 
         _timers.FireDue();
         return !isDisposed;
+    }
+
+    public readonly struct Awaitable(SocketPoller poller, bool isCompleted) : ICriticalNotifyCompletion
+    {
+        public bool IsCompleted => isCompleted;
+
+        public Awaitable GetAwaiter() => this;
+
+        public void GetResult()
+        {
+        }
+
+        public void OnCompleted(Action continuation) => poller.Post(new WorkItem(continuation));
+
+        public void UnsafeOnCompleted(Action continuation) => poller.Post(new WorkItem(continuation));
     }
 }

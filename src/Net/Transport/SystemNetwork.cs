@@ -16,7 +16,7 @@ public sealed class SystemNetwork : INetwork
     public TimeProvider Time => TimeProvider.System;
 
     /// <summary>Takes ownership of a connected socket.</summary>
-    public static ITcpSocket Wrap(Socket socket) => new Connected(socket);
+    public static ITcpSocket Wrap(Socket socket) => new SystemSocket(socket);
 
     public ITcpListener Listen(EndPoint endPoint)
     {
@@ -27,7 +27,7 @@ public sealed class SystemNetwork : INetwork
             if (endPoint is IPEndPoint ip && ip.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(endPoint);
             socket.Listen(Backlog);
-            return new Listener(socket);
+            return new Listener(new SystemSocket(socket));
         }
         catch
         {
@@ -36,19 +36,24 @@ public sealed class SystemNetwork : INetwork
         }
     }
 
-    public async ValueTask<ITcpSocket> ConnectAsync(IPEndPoint endPoint, IPAddress? source, CancellationToken cancellation)
+    public ValueTask<ITcpSocket> ConnectAsync(IPEndPoint endPoint, IPAddress? source, CancellationToken cancellation) =>
+        ConnectAsync(endPoint, source, poller: null, cancellation);
+
+    public async ValueTask<ITcpSocket> ConnectAsync(
+        IPEndPoint endPoint, IPAddress? source, SocketPoller? poller, CancellationToken cancellation)
     {
-        var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        var socket = new SystemSocket(new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp));
         try
         {
-            if (source is not null) socket.Bind(new IPEndPoint(source, 0));
+            if (source is not null) socket.Native.Bind(new IPEndPoint(source, 0));
+            socket.UsePoller(poller);
             await socket.ConnectAsync(endPoint, cancellation);
-            SocketTuning.Apply(socket);
-            return new Connected(socket);
+            SocketTuning.Apply(socket.Native);
+            return socket;
         }
         catch (Exception ex)
         {
-            bool isBound = source is null || socket.IsBound;
+            bool isBound = source is null || socket.Native.IsBound;
             socket.Dispose();
             if (isBound) throw;
             throw new IOException($"bind: {CloseReason.FromException(ex)}");
@@ -57,32 +62,13 @@ public sealed class SystemNetwork : INetwork
 
     public IDatagramEndpoint BindUdp(DatagramOptions options, ILogger logger) => DatagramEndpoint.Bind(options, logger);
 
-    private sealed class Listener(Socket socket) : ITcpListener
+    private sealed class Listener(SystemSocket socket) : ITcpListener
     {
-        public IPEndPoint LocalEndPoint { get; } = SocketTuning.Plain(socket.LocalEndPoint);
+        public IPEndPoint LocalEndPoint { get; } = socket.LocalEndPoint;
 
         public async ValueTask<ITcpSocket> AcceptAsync(CancellationToken cancellation) => Wrap(await socket.AcceptAsync(cancellation));
 
-        public void Dispose() => socket.Dispose();
-    }
-
-    private sealed class Connected(Socket socket) : ITcpSocket
-    {
-        public INetwork Network => Instance;
-
-        public IPEndPoint LocalEndPoint => SocketTuning.Plain(socket.LocalEndPoint);
-
-        public IPEndPoint RemoteEndPoint => SocketTuning.Plain(socket.RemoteEndPoint);
-
-        public Socket Native => socket;
-
-        public Stream OpenStream(bool forTls) => forTls ? new SocketStream(socket) : new NetworkStream(socket, ownsSocket: true);
-
-        public ValueTask<int> ReceiveAsync(Memory<byte> buffer, SocketFlags flags) => socket.ReceiveAsync(buffer, flags);
-
-        public void Shutdown(SocketShutdown how) => socket.Shutdown(how);
-
-        public void Abort() => socket.Close(0);
+        public void UsePoller(SocketPoller? poller) => socket.UsePoller(poller);
 
         public void Dispose() => socket.Dispose();
     }

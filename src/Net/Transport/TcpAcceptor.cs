@@ -8,8 +8,11 @@ namespace Consul.Fast.Net.Transport;
 /// <summary>Serves accepted connections.</summary>
 public interface ITcpServer
 {
-    /// <summary>The queue that calls <see cref="ServeAsync"/>; null for the thread pool.</summary>
-    WorkQueue? StartQueue => null;
+    /// <summary>
+    /// The poller that accepts connections and calls <see cref="ServeAsync"/>, which must then return quickly. If null, the runtime's
+    /// socket threads accept, and the thread pool calls the method.
+    /// </summary>
+    SocketPoller? AcceptPoller => null;
 
     /// <summary>Takes ownership of the socket and completes when the connection has ended. Does not throw.</summary>
     Task ServeAsync(ITcpSocket socket);
@@ -74,7 +77,18 @@ public sealed class TcpAcceptor : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(endPoint);
         network ??= SystemNetwork.Instance;
-        var acceptor = new TcpAcceptor(Bind(network, endPoint), server, limiter, logger, use, network.Time, files ?? OpenFiles.OfProcess);
+        ITcpListener listener = Bind(network, endPoint);
+        try
+        {
+            listener.UsePoller(server.AcceptPoller);
+        }
+        catch
+        {
+            listener.Dispose();
+            throw;
+        }
+
+        var acceptor = new TcpAcceptor(listener, server, limiter, logger, use, network.Time, files ?? OpenFiles.OfProcess);
         if (endPoint is IPEndPoint) TransportLog.Listening(logger, acceptor.LocalEndPoint);
         _ = Task.Run(acceptor.AcceptAsync);
         return acceptor;
@@ -167,7 +181,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         Interlocked.Increment(ref _running);
         Interlocked.Increment(ref _connections);
         var work = new Work(this, socket, remote.Address);
-        if (_server.StartQueue is { } queue) queue.Post(work.Execute);
+        if (_server.AcceptPoller is not null) work.Execute();
         else ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
@@ -176,7 +190,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         if (Interlocked.Decrement(ref _running) == 0) _idle.SetResult();
     }
 
-    /// <summary>Serves a connection off the accept loop, which must not run connection handlers.</summary>
+    /// <summary>Serves a connection, and releases its share of the limits afterwards.</summary>
     private sealed class Work(TcpAcceptor acceptor, ITcpSocket socket, IPAddress source) : IThreadPoolWorkItem
     {
         public void Execute() => _ = RunAsync();

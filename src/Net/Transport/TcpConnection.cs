@@ -20,6 +20,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     private readonly ITcpSocket _socket;
     private readonly MemoryPool<byte> _pool;
+    private readonly ConnectionReader _input;
     private CloseReason? _closeReason;
     private PipeWriter? _output;
     private bool _sendShut;
@@ -41,7 +42,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
         LocalEndPoint = socket.LocalEndPoint;
         Socket? plain = stream is NetworkStream ? socket.Native : null;
         plain?.Blocking = false;
-        Input = new ConnectionReader(stream, plain, pool);
+        _input = new ConnectionReader(stream, plain, pool);
     }
 
     /// <summary>Takes ownership of a connected socket, for a plaintext connection.</summary>
@@ -58,7 +59,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     public TlsConnectionInfo? Tls { get; }
 
-    public PipeReader Input { get; }
+    public PipeReader Input => _input;
 
     /// <summary>
     /// A lazily created writer, for protocols with a single writer. Must not be mixed with writes to <see cref="Stream"/>.
@@ -72,6 +73,14 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     internal TimeSpan CloseLimit { get; set; } = TimeSpan.FromSeconds(5);
 
     private int BlockSize => Math.Min(_pool.MaxBufferSize, Buffers.PinnedBlockPool.LargeBlock);
+
+    /// <summary>Moves the connection to a poller; see <see cref="ITcpSocket.UsePoller"/>. No read or write may be pending.</summary>
+    public void UsePoller(SocketPoller poller)
+    {
+        _socket.UsePoller(poller);
+        // The stream counts the received bytes, so that a bulk transfer takes turns with the poller's other sockets.
+        _input.ReadOnlyThroughStream();
+    }
 
     /// <summary>Sets whether the peer sees a reset instead of a graceful close if this process is killed.</summary>
     public void ResetIfKilled(bool reset) => _socket.Native?.LingerState = new LingerOption(reset, 0);

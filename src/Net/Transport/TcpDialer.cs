@@ -31,21 +31,34 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
     /// <returns>The connection or an error in Consul's wording. TLS errors do not include the address.</returns>
     public ValueTask<DialResult> DialAsync(
         IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation = default) =>
-        ConnectAsync(endPoint, datacenter, mode, cancellation);
+        ConnectAsync(endPoint, datacenter, mode, poller: null, cancellation);
+
+    /// <summary>
+    /// Like <see cref="DialAsync"/>, but the dial and its TLS handshake run on a poller, and the connection stays on that poller.
+    /// </summary>
+    public async ValueTask<DialResult> DialOnAsync(
+        SocketPoller poller, IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(poller);
+        await poller.EnterAsync();
+        DialResult result = await ConnectAsync(endPoint, datacenter, mode, poller, cancellation);
+        result.Connection?.UsePoller(poller);
+        return result;
+    }
 
     /// <summary>Connects in plaintext without a mode byte, for protocols that have their own port.</summary>
     public ValueTask<DialResult> DialPlainAsync(IPEndPoint endPoint, CancellationToken cancellation = default) =>
-        ConnectAsync(endPoint, datacenter: "", mode: null, cancellation);
+        ConnectAsync(endPoint, datacenter: "", mode: null, poller: null, cancellation);
 
     private async ValueTask<DialResult> ConnectAsync(
-        IPEndPoint endPoint, string datacenter, ProtocolMode? mode, CancellationToken cancellation)
+        IPEndPoint endPoint, string datacenter, ProtocolMode? mode, SocketPoller? poller, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(endPoint);
         using var limit = new TimeoutSource(Timeout, Network.Time, cancellation);
         ITcpSocket? socket = null;
         try
         {
-            socket = await Network.ConnectAsync(endPoint, source, limit.Token);
+            socket = await Network.ConnectAsync(endPoint, source, poller, limit.Token);
             if (mode is { } inner && (inner == ProtocolMode.TlsInsecure || tls is { DialsTls: true }))
             {
                 limit.CancelAfter(Timeout);

@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Pools;
@@ -61,6 +62,20 @@ internal sealed class RaftPeerPolicy(
         bool isEmpty = !isRestored && consensus().Status is { LastLogIndex: 0, LastSnapshotIndex: 0 };
         if (isEmpty && Interlocked.Exchange(ref _isExcluded, 1) == 0) Excluded?.Invoke();
         return incompatible;
+    }
+
+    /// <summary>
+    /// Returns whether a server in the Raft configuration has this IP address, either there or, if it has moved, in the gossip pool.
+    /// </summary>
+    public bool IsMemberAddress(IPAddress address)
+    {
+        foreach (RaftServer member in consensus().Configuration.Configuration.Servers)
+        {
+            if (address.Equals(servers.ById(member.Id)?.Address.Address)) return true;
+            if (IPEndPoint.TryParse(member.Address, out IPEndPoint? configured) && address.Equals(configured.Address)) return true;
+        }
+
+        return false;
     }
 
     public void OnOtherCluster(string id) => cluster.Known.Observe(id);

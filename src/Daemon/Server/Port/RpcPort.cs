@@ -38,14 +38,14 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     /// <param name="methods">The RPC handlers.</param>
     /// <param name="services">Serves snapshots, and RPCs from agents without a certificate.</param>
     /// <param name="settings">Serves auto-config requests, or null if auto-config is disabled.</param>
-    /// <param name="raft">Handles Raft connections from other servers.</param>
+    /// <param name="raft">Handles Raft connections, and knows the addresses of the other servers.</param>
     /// <param name="grpc">Handles gRPC connections from streaming subscribers.</param>
     public RpcPort(
         AgentConfig config,
         RpcRegistry methods,
         RpcServices services,
         AutoConfigService? settings,
-        RaftTransport raft,
+        ServerRaft raft,
         GrpcServer grpc,
         TlsContext tls,
         TimerWheel timers,
@@ -53,7 +53,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         ILoggerFactory loggers,
         AuditLog? audit)
     {
-        _raft = raft;
+        _raft = raft.Transport;
         _grpc = grpc;
         _config = config;
         _metrics = metrics;
@@ -65,7 +65,11 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _insecure = new RpcServer(Track(insecure), new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(services.Snapshots, timers.Time);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);
-        _switch = new ProtocolSwitch(this, tls, timers, _logger) { HandshakeTimeout = config.Limits.RpcHandshakeTimeout };
+        _switch = new ProtocolSwitch(this, tls, timers, _logger)
+        {
+            HandshakeTimeout = config.Limits.RpcHandshakeTimeout,
+            IsServerAddress = raft.Peers.IsMemberAddress,
+        };
 
         RpcRegistry Track(RpcRegistry registry) => audit is null ? registry : AuditOrigin.Track(registry);
 

@@ -12,6 +12,7 @@ internal sealed partial class Epoll : ISocketEvents
     private const int RemoveOperation = 2;
     private const int Interrupted = 4;
     private const uint Readable = 0x1;
+    private const uint Writable = 0x4;
     private const uint Failed = 0x8;
     private const uint HungUp = 0x10;
     private const uint PeerClosed = 0x2000;
@@ -34,10 +35,15 @@ internal sealed partial class Epoll : ISocketEvents
         _events = GC.AllocateArray<byte>(eventsMax * EventSize, pinned: true);
         _epoll = new SafeFileHandle(Checked(Create(CloseOnExec), "epoll_create1"), ownsHandle: true);
         _alarm = new SafeFileHandle(Checked(CreateEvent(0, CloseOnExec), "eventfd"), ownsHandle: true);
-        Add(_alarm, 0);
+        Add(_alarm, 0, Readable);
     }
 
-    public void Add(Socket socket, ulong tag) => Add(socket.SafeHandle, tag);
+    public void Add(Socket socket, ulong tag) => Add(socket.SafeHandle, tag, Readable);
+
+    public void AddDuplex(Socket socket, ulong tag) => Add(socket.SafeHandle, tag, Readable | Writable);
+
+    /// <summary>Does nothing, because every change to readiness is reported.</summary>
+    public bool Request(Socket socket, SelectMode direction) => false;
 
     public void Remove(Socket socket)
     {
@@ -71,10 +77,10 @@ internal sealed partial class Epoll : ISocketEvents
         _epoll.Dispose();
     }
 
-    private void Add(SafeHandle file, ulong tag)
+    private void Add(SafeHandle file, ulong tag, uint directions)
     {
         Span<byte> wanted = stackalloc byte[2 * sizeof(ulong)];
-        MemoryMarshal.Write(wanted, Readable | PeerClosed | EdgeTriggered);
+        MemoryMarshal.Write(wanted, directions | PeerClosed | EdgeTriggered);
         MemoryMarshal.Write(wanted[TagOffset..], tag);
         Checked(Control(_epoll, AddOperation, file, wanted), "epoll_ctl");
     }
