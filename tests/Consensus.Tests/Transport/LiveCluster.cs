@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Consensus.Tests.Fakes;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
@@ -21,13 +22,15 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(2, ids);
 
-    public static async Task<LiveCluster> StartAsync(int multiplier, params string[] ids)
+    public static Task<LiveCluster> StartAsync(int multiplier, params string[] ids) => StartAsync(multiplier, tls: null, ids);
+
+    public static async Task<LiveCluster> StartAsync(int multiplier, TlsContext? tls, params string[] ids)
     {
         LiveCluster cluster = new(RaftTimings.ForMultiplier(multiplier));
         foreach (string id in ids)
         {
             cluster._servers[id] = new LiveServer(
-                id, cluster.Timers, cluster.GetAddress, timings: cluster._timings, ip: Loopback.PrivateAddress());
+                id, cluster.Timers, cluster.GetAddress, timings: cluster._timings, ip: Loopback.PrivateAddress(), tls: tls);
         }
 
         ClusterConfiguration configuration = new([.. cluster._servers.Values.Select(static server => server.Server)]);

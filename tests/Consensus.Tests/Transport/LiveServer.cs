@@ -3,6 +3,7 @@ using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Tests.Fakes;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Log;
 using Microsoft.Extensions.Logging;
@@ -22,7 +23,7 @@ internal sealed class LiveServer : IAsyncDisposable
     public LiveServer(
         string id, TimerWheel timers, Func<string, string?>? getAddress = null,
         MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null,
-        RaftTimings? timings = null, IPAddress? ip = null)
+        RaftTimings? timings = null, IPAddress? ip = null, TlsContext? tls = null)
     {
         _timings = timings ?? RaftTimings.ForMultiplier(1);
         Id = id;
@@ -30,12 +31,12 @@ internal sealed class LiveServer : IAsyncDisposable
         _logger = logger ?? NullLogger.Instance;
         Log = log ?? new MemoryRaftLog();
         Snapshots = snapshots ?? new FakeSnapshotStore();
-        _port = new RaftPort(timers, port: port, ip: ip);
+        _port = new RaftPort(timers, port: port, tls: tls, ip: ip);
         Transport = new RaftTransport(new RaftTransportSettings
         {
             Log = Log,
             Snapshots = Snapshots,
-            Dialer = new TcpDialer(),
+            Dialer = new TcpDialer(tls),
             Datacenter = "dc1",
             GetAddress = getAddress ?? (static _ => null),
             Timers = timers,

@@ -16,7 +16,7 @@ internal sealed class RaftPort : IProtocolHandlers, IAsyncDisposable
         TimerWheel timers, Func<TcpConnection, Task>? serve = null, int port = 0, TlsContext? tls = null, IPAddress? ip = null)
     {
         Serve = serve ?? (static _ => Task.CompletedTask);
-        ProtocolSwitch gate = new(this, tls, timers, NullLogger.Instance);
+        ProtocolSwitch gate = new(this, tls, timers, NullLogger.Instance) { IsServerAddress = IPAddress.IsLoopback };
         IPEndPoint local = new(ip ?? IPAddress.Loopback, port);
         _acceptor = TcpAcceptor.Listen(local, gate, new ConnectionLimiter(1000), NullLogger.Instance);
     }

@@ -1,8 +1,12 @@
+using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Consensus.Tests.Fakes;
+using Consul.Fast.Net.Platform;
+using Consul.Fast.Net.Tests.Tls;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Heartbeats, replication, elections and their timers work while no thread pool thread is free.</summary>
+/// <summary>Heartbeats, replication, elections and their timers work while no thread pool thread or socket thread is free.</summary>
 public sealed class SaturatedPoolTests
 {
     /// <summary>Timeouts that a loaded machine does not exceed.</summary>
@@ -16,6 +20,7 @@ public sealed class SaturatedPoolTests
         RaftStatus before = leader.Node.Status;
         await SaturatedPool.RunAsync(() =>
         {
+            using var sockets = new BlockedSocketThread();
             // Longer than the lease and the longest heartbeat timeout.
             TimeSpan span = RaftTimings.ForMultiplier(Multiplier).Heartbeat * 2.5;
             long later = TimeProvider.System.GetTimestamp() + (long)(span.TotalSeconds * TimeProvider.System.TimestampFrequency);
@@ -29,22 +34,38 @@ public sealed class SaturatedPoolTests
     });
 
     [Fact]
-    public Task The_followers_replace_a_lost_leader() => OwnProcess.RunAsync(static async () =>
+    public Task The_followers_replace_a_lost_leader() => OwnProcess.RunAsync(static () => ReplaceLeaderAsync());
+
+    [Fact]
+    [Trait("Suite", "Long")]
+    public Task The_followers_replace_a_lost_leader_on_the_portable_platform() => OwnProcess.RunAsync(static () =>
     {
-        await using LiveCluster cluster = await StartClusterAsync();
+        Environment.SetEnvironmentVariable(CurrentPlatform.Variable, "portable");
+        return ReplaceLeaderAsync();
+    });
+
+    /// <summary>The election needs new connections between the followers, with mutual TLS.</summary>
+    private static async Task ReplaceLeaderAsync()
+    {
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        using TlsFiles files = TlsFiles.With(ca, certificate);
+        await using LiveCluster cluster = await StartClusterAsync(
+            files.Load(static settings => settings with { VerifyIncoming = true, VerifyServerHostname = true }));
         LiveServer leader = cluster.Leader;
         await SaturatedPool.RunAsync(() =>
         {
+            using var sockets = new BlockedSocketThread();
+            foreach (LiveServer follower in cluster.Others(leader)) follower.Port.Cut();
             Assert.True(leader.Transport.DisposeAsync().AsTask().IsCompleted);
             SaturatedPool.WaitUntil(() => !leader.IsLeader && cluster.Others(leader).Any(static server => server.IsLeader), "a new leader");
         });
-    });
+    }
 
-    private static async Task<LiveCluster> StartClusterAsync()
+    private static async Task<LiveCluster> StartClusterAsync(TlsContext? tls = null)
     {
-        // The agent sets the same variable before it opens its first socket.
-        Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
-        LiveCluster cluster = await LiveCluster.StartAsync(Multiplier, "a", "b", "c");
+        BlockedSocketThread.Configure();
+        LiveCluster cluster = await LiveCluster.StartAsync(Multiplier, tls, "a", "b", "c");
         await cluster.WriteAsync(0, 1);
         await cluster.ConvergeAsync(1);
         return cluster;

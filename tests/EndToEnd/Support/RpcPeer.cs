@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -23,11 +24,15 @@ internal sealed class RpcPeer : IAsyncDisposable
     public Stream Stream { get; private set; }
 
     /// <summary>Connects and sends the initial bytes.</summary>
-    public static async Task<RpcPeer> ConnectAsync(int port, params byte[] first)
+    public static Task<RpcPeer> ConnectAsync(int port, params byte[] first) => ConnectAsync(source: null, port, first);
+
+    /// <param name="source">The source address; null lets the OS choose.</param>
+    public static async Task<RpcPeer> ConnectAsync(IPAddress? source, int port, params byte[] first)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
+            if (source is not null) socket.Bind(new IPEndPoint(source, 0));
             await socket.ConnectAsync("127.0.0.1", port);
         }
         catch

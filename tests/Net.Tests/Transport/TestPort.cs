@@ -14,7 +14,7 @@ internal sealed class TestPort : IAsyncDisposable
 {
     public TestPort(
         TlsContext? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null,
-        TimeProvider? time = null)
+        TimeProvider? time = null, IPAddress? serverAddress = null)
     {
         Timers = new TimerWheel(time);
         Limiter = new ConnectionLimiter(limit);
@@ -22,6 +22,8 @@ internal sealed class TestPort : IAsyncDisposable
         {
             HandshakeTimeout = handshake ?? Until.Deadline,
             Files = files ?? OpenFiles.OfProcess,
+            IsServerAddress = address => address.Equals(serverAddress),
+            Handshakes = new HandshakeQueue(maxThreads: 1, waitingMax: 1000),
         };
         Acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), Switch, Limiter, Logger, files: files);
     }
@@ -42,18 +44,24 @@ internal sealed class TestPort : IAsyncDisposable
 
     public IPEndPoint EndPoint => Acceptor.LocalEndPoint;
 
-    public async Task<Socket> ConnectAsync(params byte[] first)
+    public Task<Socket> ConnectAsync(params byte[] first) => ConnectAsync(source: null, first);
+
+    public async Task<Socket> ConnectAsync(IPAddress? source, byte[] first)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        if (source is not null) socket.Bind(new IPEndPoint(source, 0));
         await socket.ConnectAsync(EndPoint);
         if (first.Length > 0) await socket.SendAsync(first);
         return socket;
     }
 
     /// <summary>Connects, sends the TLS mode byte if given, and performs a handshake without verifying the server.</summary>
-    public async Task<SslStream> ConnectTlsAsync(byte? first = 3, X509Certificate2? certificate = null, params string[] alpn)
+    public async Task<SslStream> ConnectTlsAsync(byte? first = 3, X509Certificate2? certificate = null, params string[] alpn) =>
+        await AuthenticateAsync(await ConnectAsync(first is { } announce ? [announce] : []), certificate, alpn);
+
+    /// <summary>Performs a handshake without verifying the server.</summary>
+    public static async Task<SslStream> AuthenticateAsync(Socket socket, X509Certificate2? certificate = null, params string[] alpn)
     {
-        Socket socket = await ConnectAsync(first is { } announce ? [announce] : []);
         var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
         await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -103,6 +104,23 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         await policy.ConfirmPeersAsync(CancellationToken.None);
         Assert.Null(policy.CheckUnidentifiedPeer(GetAddress(4)));
         Assert.Equal("10.0.0.9:8300 is not a known member of this cluster", policy.CheckUnidentifiedPeer(GetAddress(9)));
+    }
+
+    [Fact]
+    public void Only_the_addresses_of_Raft_members_have_priority()
+    {
+        _fixture.AddVoters(2);
+        _fixture.Join(GetServer(4));
+        var servers = new ServerLookup("dc1");
+        var policy = new RaftPeerPolicy(_cluster, _fence, static () => 0, () => _fixture.Raft, servers, this, TimeProvider.System);
+        Assert.True(policy.IsMemberAddress(IPEndPoint.Parse(GetAddress(2)).Address));
+
+        IPAddress moved = IPEndPoint.Parse(GetAddress(7)).Address;
+        Assert.False(policy.IsMemberAddress(moved));
+        _fixture.Join(GetServer(2) with { Address = moved });
+        servers.Refresh(_fixture);
+        Assert.True(policy.IsMemberAddress(moved));
+        Assert.False(policy.IsMemberAddress(IPEndPoint.Parse(GetAddress(4)).Address));
     }
 
     [Theory]
