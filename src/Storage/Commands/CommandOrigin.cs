@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.Commands;
 /// When a command was proposed, and for whom. A <see cref="CommandType.Envelope"/> entry holds this record, followed by the command.
 /// </summary>
 [ConsulStruct]
-public sealed record CommandOrigin
+public readonly record struct CommandOrigin()
 {
     /// <summary>The leader's clock, in milliseconds since the Unix epoch.</summary>
     public long UnixMilliseconds { get; init; }

@@ -7,10 +7,11 @@ namespace Consul.Fast.Storage.State;
 /// <summary>System metadata queries.</summary>
 public sealed partial class ClusterState
 {
-    private static readonly byte[] s_levelKey = RowKey.FromName(SystemMetadataEntry.StateLevel);
+    /// <summary>Negative until <see cref="Level"/> is first read. Every write reads it several times.</summary>
+    private int _level = -1;
 
     /// <summary>The state level: every server of the cluster can apply content up to this level.</summary>
-    public int Level => SystemMetadataCommands.ParseLevel(Row(SystemMetadataCommands.Table, s_levelKey, watches: null)?.Value);
+    public int Level => _level >= 0 ? _level : _level = SystemMetadataCommands.GetLevel(Tables);
 
     /// <summary>The index of a restored snapshot whose marker is not committed yet, or null.</summary>
     public ulong? UnmarkedRestore => SystemMetadataCommands.FindUnmarkedRestore(Tables);

@@ -36,7 +36,7 @@ internal static class StateSchema
         QueryCommands.Table, AutopilotCommands.Table,
         LegacyIntentions.Table, ConnectCaCommands.Roots, ConnectCaCommands.ProviderStates, ConnectCaCommands.Configuration,
         ConfigEntryWriter.Table, FederationCommands.Table, VirtualIpPool.Assigned, VirtualIpPool.Free,
-        WriteResults.KeyedTable, WriteResults.AutomaticTable, WriteResults.RetriedTable,
+        SavedWriteResults.KeyedTable, SavedWriteResults.AutomaticTable, SavedWriteResults.RetriedTable,
         KvHistoryTables.Rules, KvHistoryTables.ByIndex,
         SystemMetadataCommands.Table, IndexTable.Table,
     ];

@@ -30,6 +30,9 @@ public sealed class StateStore(
     private readonly KvLookahead _lookahead = new();
     private readonly LockDelayTable _lockDelays = new(time);
     private readonly StateEdit _edit = new(StateTables.Empty);
+
+    /// <summary>Held while a state is published, so that a capture on another thread gets the results that belong to its tables.</summary>
+    private readonly Lock _publishing = new();
     private ClusterState _current = new(StateTables.Empty, version: 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
 
     /// <summary>The pending chunks from before the batch, saved for rollback if the batch changes them.</summary>
@@ -60,7 +63,7 @@ public sealed class StateStore(
         {
             _edit.Reset(_current.Tables);
             _edit.NextBatch();
-            WriteResults.Load(_current.Tables);
+            WriteResults.RollBack();
             if (_chunksBefore is { } before) _chunks.Restore(before);
             _chunksBefore = null;
             throw;
@@ -70,7 +73,7 @@ public sealed class StateStore(
         if (!entries.IsEmpty) Publish(entries[0].Index, entries[^1].Index);
     }
 
-    public IStateCapture Capture() => new StateCapture(_current.Tables, _chunks.Capture());
+    public IStateCapture Capture() => Capture(_chunks.Capture(), out _);
 
     public void Restore(Stream state)
     {
@@ -78,16 +81,13 @@ public sealed class StateStore(
         RestoredState restored = SnapshotReader.Read(state, _current.Tables);
         if (AnnounceLevel(new ClusterState(restored.Tables, version: 0, previous: null).Level) is { } error)
             throw new InvalidDataException(error);
-        Replace(restored.Tables, restored.Chunks);
+        (StateTables tables, SavedWriteResults results) = SavedWriteResults.Extract(restored.Tables);
+        Replace(new StateCapture(tables, results, restored.Chunks));
         foreach (string skipped in restored.Skipped) StorageLog.SkippedRecords(_logger, skipped);
         metrics?.SetGauge("raft.fsm.lastRestoreDuration", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
     }
 
-    public void Revert(IStateCapture capture)
-    {
-        var earlier = (StateCapture)capture;
-        Replace(earlier.Tables, earlier.Chunks);
-    }
+    public void Revert(IStateCapture capture) => Replace((StateCapture)capture);
 
     public void MarkRecovery(ulong lastIndex)
     {
@@ -95,17 +95,35 @@ public sealed class StateStore(
         Publish(lastIndex, lastIndex);
     }
 
-    private void Replace(StateTables tables, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks)
+    /// <summary>Captures the published state, without the chunks of unfinished commands. May be called from any thread.</summary>
+    /// <param name="lastIndex">See <see cref="ClusterState.LastIndex"/>.</param>
+    internal StateCapture CapturePublished(out ulong lastIndex) => Capture(chunks: [], out lastIndex);
+
+    private StateCapture Capture(IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks, out ulong lastIndex)
     {
+        lock (_publishing)
+        {
+            lastIndex = _current.LastIndex;
+            return new StateCapture(_current.Tables, WriteResults.CaptureCommitted(), chunks);
+        }
+    }
+
+    private void Replace(StateCapture capture)
+    {
+        StateTables tables = capture.Tables;
         _edit.Reset(tables);
         _edit.NextBatch();
-        _chunks.Restore(chunks);
+        _chunks.Restore(capture.Chunks);
         _lockDelays.Clear();
-        WriteResults.Load(tables);
         var state = new ClusterState(tables, _current.Version + 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
         state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
         state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
-        Volatile.Write(ref _current, state);
+        lock (_publishing)
+        {
+            WriteResults.Load(capture.Results);
+            Volatile.Write(ref _current, state);
+        }
+
         Watches.Abandon(_current.Version);
     }
 
@@ -128,9 +146,9 @@ public sealed class StateStore(
     /// <summary>Applies a command, unless its envelope identifies a write that was applied before.</summary>
     private object? Apply(ulong index, ReadOnlySpan<byte> data)
     {
-        ReadOnlySpan<byte> command = CommandEnvelope.Open(data, out CommandOrigin? origin);
-        _edit.Origin = origin;
-        if (origin?.WriteId is null) return Execute(index, command);
+        ReadOnlySpan<byte> command = CommandEnvelope.Open(data, out CommandOrigin? opened);
+        _edit.Origin = opened;
+        if (opened is not { WriteId: not null } origin) return Execute(index, command);
         if (WriteResults.TryGetResult(_edit, origin, out object? result)) return result;
         result = Execute(index, command);
         WriteResults.Add(_edit, origin, result ?? AclCommands.FindStored(_edit, command));
@@ -174,7 +192,12 @@ public sealed class StateStore(
         _current.Logs.Kv.Append(firstIndex, _edit.KvChanges, static change => new KvLogEntry(change.Index, change.Key, change.After));
         _current.Logs.Catalog.Append(firstIndex, _edit.CatalogChanges, static change => change);
         var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current, lastIndex);
-        Volatile.Write(ref _current, state);
+        lock (_publishing)
+        {
+            WriteResults.Commit();
+            Volatile.Write(ref _current, state);
+        }
+
         Watches.Publish(_edit.Changes, state.Version, lastIndex);
         WriteResults.ReportSizes();
         _edit.NextBatch();

@@ -221,6 +221,39 @@ public sealed class WriteResultTests : IDisposable
     }
 
     [Fact]
+    public void Failed_batch_evicts_no_result()
+    {
+        Write(Id(1), 0);
+        Write(Id(2), 0);
+        byte[] before = _fixture.Snapshot();
+        LogEntry[] batch =
+        [
+            new(3, 1, EntryType.Command, Wrap(Id(3), Minute, Kv(KvsOp.Set, "v"))),
+            new(4, 1, EntryType.Command, new byte[] { (byte)CommandType.Envelope, 0x81 }),
+        ];
+        Assert.Throws<FatalApplyException>(() => _fixture.Store.Apply(batch, new object?[2]));
+        Assert.Equal((true, 0), (IsRetained(Id(1)), _fixture.Store.WriteResults.Clock));
+        Assert.Equal(before, _fixture.Snapshot());
+    }
+
+    [Fact]
+    public void Capture_keeps_its_results_while_they_expire_and_a_revert_brings_them_back()
+    {
+        const int Burst = 5000;
+        for (ulong n = 1; n <= Burst; n++) Write(Id(n), 0);
+        byte[] before = _fixture.Snapshot();
+        IStateCapture capture = _fixture.Store.Capture();
+
+        // So many results expire that the queue is shrunk.
+        for (ulong n = Burst + 1; n <= Burst + 100; n++) Write(Id(n), Minute);
+        Assert.Equal((false, true, true), (IsRetained(Id(Burst - 1)), IsRetained(Id(Burst)), IsRetained(Id(Burst + 1))));
+
+        _fixture.Store.Revert(capture);
+        Assert.Equal((true, false), (IsRetained(Id(1)), IsRetained(Id(Burst + 1))));
+        Assert.True(before.AsSpan().SequenceEqual(_fixture.Snapshot()));
+    }
+
+    [Fact]
     public void Only_a_first_attempt_without_a_key_may_skip_the_log()
     {
         byte[] noOp = Kv(KvsOp.Delete, "");

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Consensus;
@@ -43,13 +42,15 @@ internal sealed class CommandEnvelopes(IServerContext server)
         return BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | 1;
     }
 
-    /// <param name="token">The secret of the token that the key history attributes the command to; null or empty for none.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<byte[]> WrapAsync(byte[] command, WriteAttempt attempt, string? token)
+    /// <summary>Returns the value for <see cref="CommandOrigin.Accessor"/>.</summary>
+    public ValueTask<string> GetAccessorAsync(string token) => server.Tokens.GetAccessorAsync(token);
+
+    /// <param name="accessor">See <see cref="CommandOrigin.Accessor"/>.</param>
+    public byte[] Wrap(ReadOnlySpan<byte> command, WriteAttempt attempt, string accessor)
     {
         var origin = new CommandOrigin
         {
-            Accessor = token is { Length: > 0 } && RecordsHistory ? await server.Tokens.GetAccessorAsync(token) : "",
+            Accessor = accessor,
             UnixMilliseconds = server.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             WriteId = attempt.Id,
             Clock = attempt.Id is null ? 0 : ReadClock(),

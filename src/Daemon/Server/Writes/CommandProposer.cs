@@ -51,14 +51,12 @@ internal sealed class CommandProposer(
         scratch.Reset();
         encode(request, scratch);
         if (scratch.Capacity > RetainedScratchMax) _scratch = null;
-        // The log entry retains its bytes, so copy them once into an array of the exact size.
-        byte[] command = scratch.WrittenSpan.ToArray();
         // Only a client's key raises the level; an ID that an agent added never does.
         bool keyNeedsLevel = attempt.Id is { HasKey: true } && envelopes is not { IsAvailable: true };
-        if (scratch.Highest.Level == 0 && !keyNeedsLevel) return SubmitAsync(command, write);
+        if (scratch.Highest.Level == 0 && !keyNeedsLevel) return SubmitAsync(scratch.WrittenSpan, write);
         bool isReplicated = declared.IsReplicated?.Invoke(request) ?? false;
         var needs = new LevelRequest(scratch.Required, scratch.Described, keyNeedsLevel, isReplicated, attempt.IsUnprivileged);
-        return ProposeGatedAsync(request, encode, command, needs, write);
+        return ProposeGatedAsync(request, encode, scratch.WrittenSpan.ToArray(), needs, write);
     }
 
     /// <summary>Proposes a command that asks for a state level. If only describing fields need it, it may go without them.</summary>
@@ -81,17 +79,25 @@ internal sealed class CommandProposer(
         return error is null ? await SubmitAsync(command, write) : new ProposalResult(0, null, error);
     }
 
-    private ValueTask<ProposalResult> SubmitAsync(byte[] command, Submission write) =>
-        write.Attempt.Id is not null || (write.HistoryToken is not null && envelopes is { RecordsHistory: true })
-            ? WrapAndAppendAsync(command, write) : AppendAsync(command, write.IsLikelyUnchanged);
-
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<ProposalResult> WrapAndAppendAsync(byte[] command, Submission write)
+    /// <param name="command">Copied into an array of the exact size, because the log entry retains its bytes.</param>
+    private ValueTask<ProposalResult> SubmitAsync(ReadOnlySpan<byte> command, Submission write)
     {
+        bool isInHistory = write.HistoryToken is not null && envelopes is { RecordsHistory: true };
+        if (write.Attempt.Id is null && !isInHistory) return AppendAsync(command.ToArray(), write.IsLikelyUnchanged);
         if (envelopes is null) throw new InvalidOperationException("A write with an ID needs an envelope.");
         // Other agents can learn of the level before a new leader has applied it. They retry this error.
-        if (!envelopes.IsAvailable) return new ProposalResult(0, null, RpcErrors.NoLeader);
-        return await AppendAsync(await envelopes.WrapAsync(command, write.Attempt, write.HistoryToken), write.IsLikelyUnchanged);
+        if (!envelopes.IsAvailable) return new(new ProposalResult(0, null, RpcErrors.NoLeader));
+        return isInHistory && write.HistoryToken is { Length: > 0 } token
+            ? AppendWithAccessorAsync(envelopes, command.ToArray(), write, token)
+            : AppendAsync(envelopes.Wrap(command, write.Attempt, accessor: ""), write.IsLikelyUnchanged);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ProposalResult> AppendWithAccessorAsync(
+        CommandEnvelopes wrapper, byte[] command, Submission write, string token)
+    {
+        string accessor = await wrapper.GetAccessorAsync(token);
+        return await AppendAsync(wrapper.Wrap(command, write.Attempt, accessor), write.IsLikelyUnchanged);
     }
 
     private ValueTask<ProposalResult> AppendAsync(byte[] command, bool isLikelyUnchanged) =>

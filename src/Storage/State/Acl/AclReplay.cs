@@ -8,15 +8,18 @@ public static class AclReplay
 {
     private const int BatchSize = 256;
 
-    /// <summary>Loads <paramref name="state"/> into a scratch store, and applies the ACL commands in a range of the log to it.</summary>
+    /// <summary>Loads a store's state into a scratch store, and applies the ACL commands in a range of the log to it.</summary>
+    /// <remarks>The state includes the results of writes, so that a retry does not create a deleted token again.</remarks>
     /// <exception cref="InvalidDataException">An entry cannot be read.</exception>
     /// <exception cref="FatalApplyException">A command cannot be decoded.</exception>
-    public static void Run(StateStore scratch, ClusterState state, ILogStore log, ulong first, ulong last)
+    public static void Run(StateStore scratch, StateStore store, ILogStore log, ulong first, ulong last)
     {
         ArgumentNullException.ThrowIfNull(scratch);
-        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(store);
         ArgumentNullException.ThrowIfNull(log);
-        scratch.Revert(new StateCapture(state.Tables, []));
+        scratch.Revert(store.CapturePublished(out ulong applied));
+        // If applied entries ran again, a token would be created again, while its deletion would be skipped as a retry.
+        first = Math.Max(first, applied + 1);
         var batch = new LogEntry[BatchSize];
         while (first <= last)
         {

@@ -1,62 +1,113 @@
+using System.Runtime.InteropServices;
+
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
 /// Tracks how much of one limit of a <see cref="WriteResultQueue"/> each owner uses. The order depends only on the rows, so a server that
-/// rebuilds it from a snapshot evicts the same rows as the others. Not thread safe.
+/// rebuilds it from a snapshot evicts the same rows as the others. Rows are identified by their slots. Not thread safe.
 /// </summary>
-/// <param name="weigh">Returns what a row counts against the limit. Rows without weight are not tracked.</param>
-internal sealed class OwnerShares(Func<WriteResult, int> weigh)
+internal sealed class OwnerShares(WriteResultList rows)
 {
-    /// <summary>A smaller queue is not shrunk.</summary>
-    private const int RetainedCapacity = 64;
-
     private readonly Dictionary<ulong, Share> _byOwner = [];
 
-    /// <summary>The largest share first; among equal shares, the one with the oldest row.</summary>
-    private readonly SortedSet<Share> _bySize = new(Comparer<Share>.Create(static (left, right) =>
-        left.Weight != right.Weight ? right.Weight.CompareTo(left.Weight)
-            : left.Rows.Peek().Value.Sequence.CompareTo(right.Rows.Peek().Value.Sequence)));
+    /// <summary>A binary heap in the order of <see cref="Share.Precedes"/>.</summary>
+    private readonly List<Share> _heap = [];
+
+    /// <summary>By slot, the same owner's next tracked row. Undefined for an owner's newest row.</summary>
+    private readonly List<int> _next = [];
 
     /// <summary>The oldest row of the owner with the largest share. At least one row must be tracked.</summary>
-    public LinkedListNode<WriteResult> OldestOfLargest => _bySize.Min!.Rows.Peek();
+    public int OldestOfLargest => _heap[0].Oldest;
 
-    public LinkedListNode<WriteResult>? FindOldest(ulong owner) => _byOwner.GetValueOrDefault(owner)?.Rows.Peek();
+    /// <returns><see cref="WriteResultList.None"/> if no row of the owner is tracked.</returns>
+    public int FindOldest(ulong owner) => _byOwner.TryGetValue(owner, out Share? share) ? share.Oldest : WriteResultList.None;
 
     /// <summary>Tracks a row that is newer than all others.</summary>
-    public void Add(LinkedListNode<WriteResult> row)
+    /// <param name="weight">What the row counts against the limit. A row without weight is not tracked.</param>
+    public void Add(int slot, int weight)
     {
-        if (weigh(row.Value) is not (> 0 and int weight)) return;
-        if (_byOwner.TryGetValue(row.Value.Owner, out Share? share)) _bySize.Remove(share);
-        else _byOwner[row.Value.Owner] = share = new Share();
-        share.Rows.Enqueue(row);
+        if (weight <= 0) return;
+        ref readonly WriteResult row = ref rows[slot];
+        if (slot >= _next.Count) CollectionsMarshal.SetCount(_next, slot + 1);
+        if (_byOwner.TryGetValue(row.Owner, out Share? share)) _next[share.Newest] = slot;
+        else
+        {
+            _byOwner[row.Owner] = share = new Share { Oldest = slot, OldestSequence = row.Sequence, Position = _heap.Count };
+            _heap.Add(share);
+        }
+
+        share.Newest = slot;
         share.Weight += weight;
-        _bySize.Add(share);
+        MoveUp(share);
     }
 
     /// <summary>Stops tracking a row, which must have no weight or be its owner's oldest tracked row.</summary>
-    public void Remove(WriteResult row)
+    /// <param name="weight">The weight with which the row was added.</param>
+    public void Remove(int slot, int weight)
     {
-        if (weigh(row) is not (> 0 and int weight)) return;
-        Share share = _byOwner[row.Owner];
-        _bySize.Remove(share);
-        share.Rows.Dequeue();
+        if (weight <= 0) return;
+        ulong owner = rows[slot].Owner;
+        Share share = _byOwner[owner];
+        if (slot == share.Newest)
+        {
+            _byOwner.Remove(owner);
+            RemoveFromHeap(share);
+            return;
+        }
+
+        share.Oldest = _next[slot];
+        share.OldestSequence = rows[share.Oldest].Sequence;
         share.Weight -= weight;
-        if (share.Rows.Count == 0) _byOwner.Remove(row.Owner);
-        else _bySize.Add(share);
-        if (share.Rows.Capacity > Math.Max(RetainedCapacity, 8 * share.Rows.Count)) share.Rows.TrimExcess();
+        MoveDown(share);
     }
 
-    public void Clear()
+    private void RemoveFromHeap(Share share)
     {
-        _byOwner.Clear();
-        _bySize.Clear();
+        Share last = _heap[^1];
+        Swap(share, last);
+        _heap.RemoveAt(_heap.Count - 1);
+        if (last == share) return;
+        MoveUp(last);
+        MoveDown(last);
     }
 
+    private void MoveUp(Share share)
+    {
+        while (share.Position > 0 && _heap[(share.Position - 1) / 2] is var parent && share.Precedes(parent)) Swap(share, parent);
+    }
+
+    private void MoveDown(Share share)
+    {
+        while ((2 * share.Position) + 1 is var left && left < _heap.Count)
+        {
+            Share child = left + 1 < _heap.Count && _heap[left + 1].Precedes(_heap[left]) ? _heap[left + 1] : _heap[left];
+            if (!child.Precedes(share)) return;
+            Swap(share, child);
+        }
+    }
+
+    private void Swap(Share one, Share other)
+    {
+        (one.Position, other.Position) = (other.Position, one.Position);
+        _heap[one.Position] = one;
+        _heap[other.Position] = other;
+    }
+
+    /// <summary>The tracked rows of one owner; there is at least one.</summary>
     private sealed class Share
     {
-        /// <summary>Oldest first; never empty while the share is tracked.</summary>
-        public Queue<LinkedListNode<WriteResult>> Rows { get; } = new();
+        public int Oldest { get; set; }
+
+        public ulong OldestSequence { get; set; }
+
+        public int Newest { get; set; }
 
         public long Weight { get; set; }
+
+        /// <summary>The position in the heap.</summary>
+        public int Position { get; set; }
+
+        /// <summary>The largest share comes first; among equal shares, the one with the oldest row.</summary>
+        public bool Precedes(Share other) => Weight != other.Weight ? Weight > other.Weight : OldestSequence < other.OldestSequence;
     }
 }

@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>The retained result of a write with a <see cref="WriteId"/>. It contains neither the request, its key nor its token.</summary>
 [ConsulStruct]
-internal sealed record WriteResult
+internal readonly record struct WriteResult
 {
     /// <summary>The position in its <see cref="WriteResultQueue"/>, starting at 1.</summary>
     [Field("Seq")]
@@ -22,7 +22,7 @@ internal sealed record WriteResult
     [Field(OmitEmptyInMsgPack = true)]
     public ulong Caller { get; init; }
 
-    /// <summary>Whether the row belongs to <see cref="WriteResults.RetriedTable"/>.</summary>
+    /// <summary>Whether the row belongs to <see cref="SavedWriteResults.Retried"/>.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public bool IsRetried { get; init; }
 

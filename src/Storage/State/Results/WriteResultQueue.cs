@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using Consul.Fast.Storage.Commands;
-using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
@@ -9,121 +7,146 @@ namespace Consul.Fast.Storage.State;
 internal sealed record WriteResultLimits(int Count, long Bytes, TimeSpan Age);
 
 /// <summary>
-/// The retained results of one kind of write ID. The rows are stored in a table by sequence number, and all indexes are derived from that
-/// table. Below <see cref="WriteId.OwnerLevel"/>, a full queue evicts its oldest rows. From that level on, the owner with the largest share
-/// of the exceeded limit gives way, and the limit on bytes evicts only values, so that their writes are still recognized. Not thread safe.
+/// The retained results of one kind of write ID, in the order of their sequence numbers. All indexes are derived from the rows. Below
+/// <see cref="WriteId.OwnerLevel"/>, a full queue evicts its oldest rows. From that level on, the owner with the largest share of the
+/// exceeded limit gives way, and the limit on bytes evicts only values, so that their writes are still recognized. Not thread safe.
 /// </summary>
-internal sealed class WriteResultQueue(GenericTable<WriteResult> table, WriteResultLimits limits)
+internal sealed class WriteResultQueue
 {
+    private const int None = WriteResultList.None;
+
     /// <summary>Limits the work that one command does for the expired rows of an earlier burst.</summary>
     private const int ExpiriesPerCommand = 64;
 
     /// <summary>The milliseconds that a write may spend in transit, which <see cref="WriteId.Age"/> does not include.</summary>
     private const long TransitAllowance = 2000;
 
-    /// <summary>A smaller index is not shrunk.</summary>
+    /// <summary>A smaller queue is not shrunk.</summary>
     private const int RetainedCapacity = 4096;
 
-    private readonly Dictionary<UInt128, LinkedListNode<WriteResult>> _byId = [];
-
-    /// <summary>Oldest first.</summary>
-    private readonly LinkedList<WriteResult> _rows = new();
-    private readonly OwnerShares _rowShares = new(static _ => 1);
+    private readonly WriteResultLimits _limits;
+    private readonly WriteResultList _rows = new();
+    private readonly Dictionary<UInt128, int> _slotsById = [];
+    private readonly OwnerShares _rowShares;
 
     /// <summary>Covers the values that are longer than the marker that would replace them.</summary>
-    private readonly OwnerShares _byteShares = new(static row => (row.Value?.Length ?? 0) - WriteResultValue.Evicted.Length);
+    private readonly OwnerShares _byteShares;
+
+    /// <summary>The rows that were evicted or replaced since the last <see cref="Commit"/>, as they were before each change.</summary>
+    private readonly List<WriteResult> _undo = [];
+    private ulong _committedSequence;
     private long _bytes;
+
+    /// <param name="rows">The committed rows, oldest first.</param>
+    public WriteResultQueue(WriteResultLimits limits, IEnumerable<WriteResult> rows)
+    {
+        (_limits, _rowShares, _byteShares) = (limits, new OwnerShares(_rows), new OwnerShares(_rows));
+        foreach (WriteResult row in rows) Add(row);
+        Commit();
+    }
 
     public int Count => _rows.Count;
 
-    /// <summary>Null if the queue is empty. The newest row is never evicted.</summary>
-    public WriteResult? Newest => _rows.Last?.Value;
+    /// <summary>The default value if the queue is empty. The newest row is never evicted.</summary>
+    public WriteResult Newest => _rows.Last == None ? default : _rows[_rows.Last];
 
-    public static byte[] GetKey(WriteResult row)
+    /// <summary>Whether the queue holds the memory of many more rows than it has. Only a <see cref="CopyCommitted"/> is smaller.</summary>
+    public bool IsOversized => _rows.SlotCount > Math.Max(RetainedCapacity, 8 * _rows.Count);
+
+    public bool TryFind(WriteId id, out WriteResult row)
     {
-        byte[] key = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64BigEndian(key, row.Sequence);
-        return key;
+        bool isFound = _slotsById.TryGetValue(new UInt128(id.High, id.Low), out int slot);
+        row = isFound ? _rows[slot] : default;
+        return isFound;
     }
-
-    public WriteResult? Find(WriteId id) => _byId.GetValueOrDefault(new UInt128(id.High, id.Low))?.Value;
 
     /// <summary>Returns whether the row of an earlier attempt of the write may have been evicted.</summary>
     public bool MayHaveEvicted(WriteId id, long clock)
     {
-        if (id.Age <= 0 || _rows.First?.Value is not { } oldest) return false;
+        if (id.Age <= 0 || _rows.Count == 0) return false;
         long firstAttempt = clock - id.Age - TransitAllowance;
+        WriteResult oldest = _rows[_rows.First];
         // An attempt from before the level was raised had no owner.
         return (oldest.Sequence > 1 && oldest.Clock >= firstAttempt) || HasGap(id.Owner) || HasGap(owner: 0);
 
-        bool HasGap(ulong owner) => _rowShares.FindOldest(owner)?.Value is { FollowsGap: true } row && row.Clock >= firstAttempt;
+        bool HasGap(ulong owner) =>
+            _rowShares.FindOldest(owner) is not None and int slot && _rows[slot].FollowsGap && _rows[slot].Clock >= firstAttempt;
     }
 
-    public void Load(StateTables tables)
+    /// <summary>Adds a row with a higher sequence number than all others.</summary>
+    public void Add(in WriteResult row)
     {
-        _byId.Clear();
-        _rows.Clear();
-        _rowShares.Clear();
-        _byteShares.Clear();
-        _bytes = 0;
-        foreach (ByteMapEntry<WriteResult> entry in tables.Generic.Get(table).All()) Track(entry.Value);
-    }
-
-    /// <remarks>Nothing watches these rows, so they are written without recording a change.</remarks>
-    public void Add(StateEdit edit, WriteResult row)
-    {
-        edit.Rows(table).Set(GetKey(row), row);
-        Track(row);
+        int slot = _rows.Append(row);
+        _slotsById[new UInt128(row.High, row.Low)] = slot;
+        _rowShares.Add(slot, weight: 1);
+        _byteShares.Add(slot, GetEvictableBytes(row));
+        _bytes += row.Value?.Length ?? 0;
     }
 
     /// <summary>Evicts what exceeds the limits. The last expired row stays, to show how far back the queue is complete.</summary>
     /// <param name="isFair">Whether the state has <see cref="WriteId.OwnerLevel"/>.</param>
-    public void Trim(StateEdit edit, long clock, bool isFair)
+    public void Trim(long clock, bool isFair)
     {
-        long expired = clock - (long)limits.Age.TotalMilliseconds;
-        for (int evicted = 0; _rows.First is { Next.Value: { } next } oldest; evicted++)
+        long expired = clock - (long)_limits.Age.TotalMilliseconds;
+        for (int evicted = 0; _rows.Count > 1; evicted++)
         {
-            bool mustYield = !isFair && (_rows.Count > limits.Count || _bytes > limits.Bytes);
-            if (!mustYield && (evicted >= ExpiriesPerCommand || next.Clock > expired)) break;
-            Evict(edit, oldest);
+            bool mustYield = !isFair && (_rows.Count > _limits.Count || _bytes > _limits.Bytes);
+            if (!mustYield && (evicted >= ExpiriesPerCommand || _rows[_rows.GetNext(_rows.First)].Clock > expired)) break;
+            Evict(_rows.First);
         }
 
-        while (isFair && _rows.Count > limits.Count) Evict(edit, _rowShares.OldestOfLargest);
-        while (isFair && _bytes > limits.Bytes) EvictValue(edit, _byteShares.OldestOfLargest);
-        if (_byId.Capacity > Math.Max(RetainedCapacity, 8 * _byId.Count)) _byId.TrimExcess();
+        while (isFair && _rows.Count > _limits.Count) Evict(_rowShares.OldestOfLargest);
+        while (isFair && _bytes > _limits.Bytes) EvictValue(_byteShares.OldestOfLargest);
     }
+
+    /// <summary>Makes the changes so far visible to <see cref="CaptureCommitted"/>.</summary>
+    public void Commit()
+    {
+        _committedSequence = Newest.Sequence;
+        _undo.Clear();
+        if (_undo.Capacity > RetainedCapacity) _undo.Capacity = RetainedCapacity;
+    }
+
+    /// <summary>Returns the rows as of the last <see cref="Commit"/>, oldest first. Any thread may enumerate the result.</summary>
+    public IEnumerable<WriteResult> CaptureCommitted()
+    {
+        IEnumerable<WriteResult> rows = _rows.Freeze();
+        // A row's first entry in the undo list is its committed version.
+        if (_undo.Count > 0) rows = _undo.ToArray().Concat(rows).DistinctBy(static row => row.Sequence).OrderBy(static row => row.Sequence);
+        ulong committed = _committedSequence;
+        return rows.TakeWhile(row => row.Sequence <= committed);
+    }
+
+    public WriteResultQueue CopyCommitted() => new(_limits, CaptureCommitted());
+
+    private static int GetEvictableBytes(in WriteResult row) => (row.Value?.Length ?? 0) - WriteResultValue.Evicted.Length;
 
     /// <summary>Removes a row that is the oldest of its owner.</summary>
-    private void Evict(StateEdit edit, LinkedListNode<WriteResult> node)
+    private void Evict(int slot)
     {
-        WriteResult row = node.Value;
-        bool leavesGap = node != _rows.First;
-        edit.Rows(table).Remove(GetKey(row));
-        _byId.Remove(new UInt128(row.High, row.Low));
-        _rows.Remove(node);
-        _rowShares.Remove(row);
-        _byteShares.Remove(row);
+        WriteResult row = _rows[slot];
+        bool leavesGap = slot != _rows.First;
+        _undo.Add(row);
+        _slotsById.Remove(new UInt128(row.High, row.Low));
+        _rowShares.Remove(slot, weight: 1);
+        _byteShares.Remove(slot, GetEvictableBytes(row));
+        _rows.Remove(slot);
         _bytes -= row.Value?.Length ?? 0;
         // An owner's only row is evicted only if it is the oldest of all.
-        if (leavesGap && _rowShares.FindOldest(row.Owner) is { } next) Replace(edit, next, next.Value with { FollowsGap = true });
+        if (leavesGap && _rowShares.FindOldest(row.Owner) is not None and int next) Replace(next, _rows[next] with { FollowsGap = true });
     }
 
-    private void EvictValue(StateEdit edit, LinkedListNode<WriteResult> node)
+    private void EvictValue(int slot)
     {
-        _byteShares.Remove(node.Value);
-        _bytes -= node.Value.Value!.Length - WriteResultValue.Evicted.Length;
-        Replace(edit, node, node.Value with { Value = WriteResultValue.Evicted });
+        int bytes = GetEvictableBytes(_rows[slot]);
+        _byteShares.Remove(slot, bytes);
+        _bytes -= bytes;
+        Replace(slot, _rows[slot] with { Value = WriteResultValue.Evicted });
     }
 
-    private void Replace(StateEdit edit, LinkedListNode<WriteResult> node, WriteResult row) =>
-        edit.Rows(table).Set(GetKey(row), node.Value = row);
-
-    private void Track(WriteResult row)
+    private void Replace(int slot, in WriteResult row)
     {
-        LinkedListNode<WriteResult> node = _rows.AddLast(row);
-        _byId[new UInt128(row.High, row.Low)] = node;
-        _rowShares.Add(node);
-        _byteShares.Add(node);
-        _bytes += row.Value?.Length ?? 0;
+        _undo.Add(_rows[slot]);
+        _rows.Replace(slot, row);
     }
 }

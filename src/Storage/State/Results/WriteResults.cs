@@ -2,7 +2,6 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Commands;
-using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
@@ -13,35 +12,22 @@ namespace Consul.Fast.Storage.State;
 /// </summary>
 public sealed class WriteResults
 {
-    private static readonly SnapshotRecord<WriteResult> s_record =
-        new(CommandType.WriteResult, "write results", WriteResultCodec.Write, WriteResultCodec.Read, Restore);
-
-    /// <summary>The results of writes with an idempotency key, by sequence number.</summary>
-    internal static readonly SavedTable<WriteResult> KeyedTable = DeclareTable("idempotency key", "idempotency keys");
-
-    /// <summary>The results of writes with an ID that an agent generated, by sequence number.</summary>
-    internal static readonly SavedTable<WriteResult> AutomaticTable = DeclareTable("write result", "write results");
-
-    /// <summary>
-    /// The results of writes that an agent retried, by sequence number. They are retained as long as keys, because an earlier attempt may
-    /// still be on its way, for example in the socket of a paused server.
-    /// </summary>
-    internal static readonly SavedTable<WriteResult> RetriedTable = DeclareTable("result of a retry", "results of retries");
-
     internal static readonly WriteResultLimits KeyedLimits = new(100_000, 32 << 20, TimeSpan.FromHours(24));
     internal static readonly WriteResultLimits AutomaticLimits = new(500_000, 32 << 20, TimeSpan.FromMinutes(1));
 
     private static readonly ApplyError s_duplicate = new("the write was already applied");
 
-    private readonly WriteResultQueue _keyed = new(KeyedTable, KeyedLimits);
-    private readonly WriteResultQueue _automatic = new(AutomaticTable, AutomaticLimits);
-    private readonly WriteResultQueue _retried = new(RetriedTable, KeyedLimits);
-    private readonly WriteResultQueue[] _queues;
-    private readonly Lock _gate = new();
     private readonly IMetrics _metrics;
+
+    /// <summary>Guards the queues. The apply loop reads them without it, because no other thread changes their rows.</summary>
+    private readonly Lock _gate = new();
+    private WriteResultQueue _keyed = new(KeyedLimits, []);
+    private WriteResultQueue _automatic = new(AutomaticLimits, []);
+    private WriteResultQueue _retried = new(KeyedLimits, []);
+    private bool _hasUncommittedChanges;
     private long _clock;
 
-    internal WriteResults(IMetrics metrics) => (_metrics, _queues) = (metrics, [_keyed, _automatic, _retried]);
+    internal WriteResults(IMetrics metrics) => _metrics = metrics;
 
     /// <summary>
     /// The time of the newest result, in milliseconds. Each leader continues this clock with its own monotonic clock. It therefore never
@@ -50,42 +36,30 @@ public sealed class WriteResults
     public long Clock => Volatile.Read(ref _clock);
 
     /// <summary>Returns whether a write with the ID has been applied.</summary>
-    public bool Contains(WriteId id) => Find(id) is not null;
+    public bool Contains(WriteId id)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        lock (_gate) return TryFind(id, out _);
+    }
 
     /// <summary>Looks up the result of a write that has been applied.</summary>
     /// <param name="result">The first result, or an error if the ID belongs to a different request.</param>
     /// <param name="caller">See <see cref="CommandOrigin.Caller"/>.</param>
     public bool TryGet(WriteId id, out object? result, ulong caller = 0)
     {
-        WriteResult? row = Find(id);
-        result = row is null ? null : Replay(row, id, caller);
-        return row is not null;
-    }
-
-    internal static void Restore(StateEdit edit, WriteResult row) =>
-        edit.Rows(row.Fingerprint != 0 ? KeyedTable : row.IsRetried ? RetriedTable : AutomaticTable).Set(WriteResultQueue.GetKey(row), row);
-
-    /// <summary>
-    /// Completes a restore. Below <see cref="WriteId.OwnerLevel"/>, this drops the fields that a server of that level does not know, so
-    /// that all servers hold the same rows when the level rises.
-    /// </summary>
-    internal static void FinishRestore(StateEdit edit)
-    {
-        if (SystemMetadataCommands.GetLevel(edit) >= WriteId.OwnerLevel) return;
-        foreach (GenericTable<WriteResult> table in (ReadOnlySpan<GenericTable<WriteResult>>)[KeyedTable, AutomaticTable, RetriedTable])
-        {
-            foreach (ByteMapEntry<WriteResult> row in edit.Rows(table).Freeze().All())
-            {
-                if (row.Value.HasOwnerFields) Restore(edit, row.Value.WithoutOwnerFields());
-            }
-        }
+        ArgumentNullException.ThrowIfNull(id);
+        bool isFound;
+        WriteResult row;
+        lock (_gate) isFound = TryFind(id, out row);
+        result = isFound ? Replay(row, id, caller) : null;
+        return isFound;
     }
 
     /// <summary>Returns true, with the result, if the write must not be applied because it was or may have been applied before.</summary>
-    internal bool TryGetResult(StateEdit edit, CommandOrigin origin, out object? result)
+    internal bool TryGetResult(StateEdit edit, in CommandOrigin origin, out object? result)
     {
         WriteId id = origin.WriteId!;
-        if (Find(id) is { } row)
+        if (TryFind(id, out WriteResult row))
         {
             if (GetQueue(id) == _retried && !row.IsRetried) Retain(edit, origin, row.Caller, row.Value);
             result = origin.Caller == 0 ? Replay(row, id, caller: 0) : s_duplicate;
@@ -99,21 +73,37 @@ public sealed class WriteResults
         return true;
     }
 
-    internal void Add(StateEdit edit, CommandOrigin origin, object? result)
+    internal void Add(StateEdit edit, in CommandOrigin origin, object? result)
     {
         if (origin.Caller == 0 || result is not ApplyError)
             Retain(edit, origin, origin.Caller, origin.Reply ?? WriteResultValue.Encode(result));
     }
 
-    /// <summary>Rebuilds the indexes after the tables were replaced.</summary>
-    internal void Load(StateTables tables)
+    /// <summary>Ends a batch whose state is published.</summary>
+    internal void Commit()
     {
-        lock (_gate)
-        {
-            foreach (WriteResultQueue queue in _queues) queue.Load(tables);
-        }
+        if (!_hasUncommittedChanges) return;
+        lock (_gate) (_keyed, _automatic, _retried) = (CommitAndShrink(_keyed), CommitAndShrink(_automatic), CommitAndShrink(_retried));
+        _hasUncommittedChanges = false;
+    }
 
-        Volatile.Write(ref _clock, _queues.Max(static queue => queue.Newest?.Clock ?? 0));
+    /// <summary>Discards the changes since the last <see cref="Commit"/>.</summary>
+    internal void RollBack() => Load(CaptureCommitted());
+
+    /// <summary>Returns the results as of the last <see cref="Commit"/>, without copying them. May be called from any thread.</summary>
+    internal SavedWriteResults CaptureCommitted()
+    {
+        lock (_gate) return new SavedWriteResults(_keyed.CaptureCommitted(), _automatic.CaptureCommitted(), _retried.CaptureCommitted());
+    }
+
+    /// <summary>Replaces all results.</summary>
+    internal void Load(SavedWriteResults saved)
+    {
+        var keyed = new WriteResultQueue(KeyedLimits, saved.Keyed);
+        var automatic = new WriteResultQueue(AutomaticLimits, saved.Automatic);
+        var retried = new WriteResultQueue(KeyedLimits, saved.Retried);
+        lock (_gate) (_keyed, _automatic, _retried) = (keyed, automatic, retried);
+        Volatile.Write(ref _clock, Math.Max(keyed.Newest.Clock, Math.Max(automatic.Newest.Clock, retried.Newest.Clock)));
     }
 
     /// <summary>Updates the gauges, which do not exist until a result has been retained.</summary>
@@ -125,15 +115,14 @@ public sealed class WriteResults
         _metrics.SetGauge("write_results.automatic", automatic);
     }
 
-    private static SavedTable<WriteResult> DeclareTable(string one, string many) => new(
-        s_record, (one, many), static (writer, _, row) => WriteResultCodec.Write(writer, row),
-        static (key, _) => Convert.ToHexStringLower(key), isSecret: true);
-
-    private WriteResult? Find(WriteId id)
+    private static WriteResultQueue CommitAndShrink(WriteResultQueue queue)
     {
-        ArgumentNullException.ThrowIfNull(id);
-        lock (_gate) return id.HasKey ? _keyed.Find(id) : _retried.Find(id) ?? _automatic.Find(id);
+        queue.Commit();
+        return queue.IsOversized ? queue.CopyCommitted() : queue;
     }
+
+    private bool TryFind(WriteId id, out WriteResult row) =>
+        id.HasKey ? _keyed.TryFind(id, out row) : _retried.TryFind(id, out row) || _automatic.TryFind(id, out row);
 
     private object? Replay(WriteResult row, WriteId id, ulong caller)
     {
@@ -145,7 +134,7 @@ public sealed class WriteResults
     private bool MayHaveEvicted(WriteId id, long clock) =>
         id.HasKey ? _keyed.MayHaveEvicted(id, clock) : _automatic.MayHaveEvicted(id, clock) || _retried.MayHaveEvicted(id, clock);
 
-    private void Retain(StateEdit edit, CommandOrigin origin, ulong caller, byte[]? value)
+    private void Retain(StateEdit edit, in CommandOrigin origin, ulong caller, byte[]? value)
     {
         long clock = Math.Max(_clock, origin.Clock);
         bool isFair = SystemMetadataCommands.GetLevel(edit) >= WriteId.OwnerLevel;
@@ -153,7 +142,7 @@ public sealed class WriteResults
         WriteResultQueue target = GetQueue(id);
         var row = new WriteResult
         {
-            Sequence = (target.Newest?.Sequence ?? 0) + 1,
+            Sequence = target.Newest.Sequence + 1,
             High = id.High,
             Low = id.Low,
             Fingerprint = id.Fingerprint,
@@ -165,10 +154,13 @@ public sealed class WriteResults
         };
         lock (_gate)
         {
-            target.Add(edit, row);
-            foreach (WriteResultQueue queue in _queues) queue.Trim(edit, clock, isFair);
+            target.Add(row);
+            _keyed.Trim(clock, isFair);
+            _automatic.Trim(clock, isFair);
+            _retried.Trim(clock, isFair);
         }
 
+        _hasUncommittedChanges = true;
         Volatile.Write(ref _clock, clock);
     }
 

@@ -35,7 +35,7 @@ internal sealed class SnapshotReader
                 throw new InvalidDataException($"{error} (record at byte {position} of the state stream)");
         }
 
-        WriteResults.FinishRestore(reader._edit);
+        SavedWriteResults.FinishRestore(reader._edit);
         return new RestoredState(reader._edit.Freeze(), reader._chunks, reader._newer.Skipped);
     }
 

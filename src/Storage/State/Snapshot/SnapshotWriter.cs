@@ -14,13 +14,19 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
 
     private readonly ArrayBufferWriter<byte> _buffer = new(FlushSize + 4096);
 
-    public void Write(StateTables tables, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks)
+    public void Write(StateCapture state)
     {
+        StateTables tables = state.Tables;
         WriteHeader(tables);
         foreach (ByteMapEntry<Node> node in tables.Nodes.All()) WriteNode(tables, node.Value);
         var writer = new TableWriter(this, tables);
-        foreach (ISnapshotTable table in StateSchema.OtherTables) table.Accept(writer);
-        Record(CommandType.ChunkingState, chunks, ChunkCodec.Write);
+        foreach (ISnapshotTable table in StateSchema.OtherTables)
+        {
+            if (state.Results.FindRows(table) is not { } results) table.Accept(writer);
+            else foreach (WriteResult row in results) Record(table.Record.Type, row, WriteResultCodec.Write);
+        }
+
+        Record(CommandType.ChunkingState, state.Chunks, ChunkCodec.Write);
         Flush();
     }
 

@@ -86,7 +86,7 @@ internal sealed class StartupTokenResolver(
         {
             // The index is read before the state, so that no entry is skipped if the server applies entries meanwhile.
             ulong first = raft().AppliedIndex + 1;
-            AclReplay.Run(scratch, store.Current, log, first, Math.Min(_logEndAtStart, log.LastIndex));
+            AclReplay.Run(scratch, store, log, first, Math.Min(_logEndAtStart, log.LastIndex));
             return new Replayed(scratch.Current, tokens);
         }
         catch (Exception ex) when (ex is IOException or InvalidDataException or FatalApplyException)
