@@ -33,7 +33,10 @@ public static class AclReplay
 
     /// <summary>Returns whether an entry may change ACLs. Includes all chunks, because a chunk does not reveal its command type.</summary>
     private static bool MayChangeAcls(LogEntry entry) => entry is { Type: EntryType.Command, Data.IsEmpty: false }
-        && (!entry.Extensions.IsEmpty || RaftCommands.GetType(entry.Data.Span) is CommandType.AclLegacy or CommandType.AclBootstrap
+        && (!entry.Extensions.IsEmpty || ChangesAcls(CommandEnvelope.Skip(entry.Data.Span)));
+
+    private static bool ChangesAcls(ReadOnlySpan<byte> command) => !command.IsEmpty
+        && RaftCommands.GetType(command) is CommandType.AclLegacy or CommandType.AclBootstrap
             or CommandType.AclTokenSet or CommandType.AclTokenDelete or CommandType.AclPolicySet or CommandType.AclPolicyDelete
-            or CommandType.AclRoleSet or CommandType.AclRoleDelete or CommandType.AclAuthMethodSet or CommandType.AclAuthMethodDelete);
+            or CommandType.AclRoleSet or CommandType.AclRoleDelete or CommandType.AclAuthMethodSet or CommandType.AclAuthMethodDelete;
 }
