@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -31,8 +32,11 @@ internal sealed class KvReplicator(
     private const string TimedOut = KvUpstreamTracer.TimedOut;
     private const long UpToDate = long.MaxValue;
 
-    /// <summary>After a local write, the next listing waits this many times as long as the last one took.</summary>
-    private const int RepairIntervalFactor = 10;
+    /// <summary>
+    /// Limits the average rate of the listings that repair local writes. The duration of a listing is no measure of its cost, because it
+    /// includes any wait for a leader.
+    /// </summary>
+    private const double RepairBytesPerSecond = 1024 * 1024;
 
     private static readonly TimeSpan s_listingTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
@@ -107,7 +111,6 @@ internal sealed class KvReplicator(
         // A rule that closes a cycle must stop before its first write.
         if (!Cycles.IsChecked && await Cycles.CheckAsync(leading) is { } untraced) return Explain(untraced);
         if (Cycles.Error is { } known) return await StopAsync(known);
-        long startedAt = server.Time.GetTimestamp();
         // The changes belong to a lineage only if the source reports that lineage both before and after it returns them.
         if (_cursor.Index == 0 && await ReadLineageAsync(leading) is { } unreadable) return unreadable;
         string lineage = _lineage;
@@ -129,8 +132,6 @@ internal sealed class KvReplicator(
         if ((Cycles.Error ?? FindRunaway(changes)) is { } cycle) return await StopAsync(cycle);
         if (await (changes.Resync ? ReconcileAsync(changes, leading) : ApplyAsync(changes.Commits, leading)) is { } error)
             return $"failed to write the keys: {error}";
-        // A read that follows changes includes its wait.
-        if (request.MinQueryIndex == 0) _repairInterval = server.Time.GetElapsedTime(startedAt) * RepairIntervalFactor;
         CheckLocalWrites();
         Advance(changes);
         return null;
@@ -197,6 +198,7 @@ internal sealed class KvReplicator(
         if (retained > 0 && retained != _status.RetainedKeys) ReplicationLog.KeysRetained(logger, rule.DestinationPrefix, retained, reason);
         _status = _status with { RetainedKeys = retained, RetainedReason = reason };
         (_reconciledAt, _reconcileAfter) = (server.Time.GetTimestamp(), retained > 0 ? s_recheckInterval : s_reconcileInterval);
+        _repairInterval = TimeSpan.FromSeconds(KvLogEntry.GetSize(listing.Entries) / RepairBytesPerSecond);
         return null;
     }
 

@@ -12,6 +12,9 @@ public readonly record struct KvLogEntry(ulong Index, byte[] Key, DirEntry? Entr
 
     /// <inheritdoc cref="Size"/>
     public static int GetSize(ReadOnlySpan<byte> key, DirEntry? entry) => 128 + key.Length + (entry?.Value?.Length ?? 0);
+
+    /// <summary>Returns the approximate size of entries, in memory or encoded.</summary>
+    public static long GetSize(IReadOnlyList<DirEntry> entries) => entries.Sum(static entry => (long)GetSize(entry.Key, entry));
 }
 
 /// <summary>Selects one key, or all keys with a prefix.</summary>
