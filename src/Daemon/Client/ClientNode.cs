@@ -90,6 +90,9 @@ internal sealed class ClientNode : IAgentRole
 
     public GrpcHost Grpc { get; }
 
+    /// <summary>Whether gossip shows a live local server that runs Consul, or a release that is too old for any recent extension.</summary>
+    public bool HasOutdatedServers => !_outdated.AllAccept(OutdatedServers.HighestSentLevel, _config.Node.Datacenter);
+
     public ulong VersionToRead(bool allowStale) => 0;
 
     public IEnumerable<StatGroup> GetStats()

@@ -18,6 +18,7 @@ namespace Consul.Fast.Daemon.Host;
 internal sealed class AgentCaches : IDisposable
 {
     private readonly ServerStreams? _streams;
+    private readonly KvListings? _listings;
 
     /// <param name="client">Null on a server, whose views read the local state.</param>
     public AgentCaches(
@@ -32,6 +33,12 @@ internal sealed class AgentCaches : IDisposable
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         Events = new EventStreams(authorizer, context.Time, context.Metrics, context.Logging.CreateLogger("agent.http"));
         Changes = new KvChangeFeeds(services, authorizer, datacenter, timers, context.Metrics, cacheLogger);
+        if (client is not null)
+        {
+            _listings = new KvListings(datacenter, () => client.HasOutdatedServers, context.Time);
+            Lists = new KvListReader(services, _listings, context.Time);
+        }
+
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
         IViewFeed feed = new QueryFeed(services);
@@ -51,6 +58,9 @@ internal sealed class AgentCaches : IDisposable
 
     public KvChangeFeeds Changes { get; }
 
+    /// <summary>Serves blocking queries for KV prefixes; null on a server.</summary>
+    public KvListReader? Lists { get; }
+
     /// <summary>The leaf certificates of local services.</summary>
     public LeafCertificates Leaves { get; }
 
@@ -67,6 +77,7 @@ internal sealed class AgentCaches : IDisposable
     {
         Events.Dispose();
         Changes.Dispose();
+        _listings?.Dispose();
         Views?.Dispose();
         _streams?.Dispose();
         Cache.Dispose();

@@ -27,7 +27,7 @@ internal static class ApiRoutes
             AclEndpoint.Map(routes, services, callers, context.Config.Node.PrimaryDatacenter);
         else AclEndpoint.MapDisabled(routes, services);
         new ProfileEndpoint(config, authorization).Map(routes);
-        new KvEndpoint(services, memory) { Changes = new(caches.Changes, memory) }.Map(routes);
+        new KvEndpoint(services, memory, caches.Lists) { Changes = new(caches.Changes, memory) }.Map(routes);
         new KvHistoryEndpoint(services).Map(routes);
         new SessionEndpoint(services).Map(routes);
         new TxnEndpoint(services).Map(routes);

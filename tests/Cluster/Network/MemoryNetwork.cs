@@ -5,9 +5,12 @@ namespace Consul.Fast.Cluster.Tests;
 /// <summary>Connects the hosts of a cluster in memory, with seeded delays and packet loss, and with partitions. Thread safe.</summary>
 internal sealed class MemoryNetwork(TimeProvider time, int seed)
 {
+    private const int ServerPort = 8300;
+
     private readonly Random _random = new(seed);
     private readonly Dictionary<IPAddress, MemoryHost> _hosts = [];
     private readonly List<HashSet<IPAddress>> _partitions = [];
+    private readonly Dictionary<IPAddress, long> _rpcBytes = [];
 
     /// <summary>The links that have undelivered segments.</summary>
     private readonly HashSet<Link> _waiting = [];
@@ -31,6 +34,18 @@ internal sealed class MemoryNetwork(TimeProvider time, int seed)
     {
         lock (Gate) _partitions.Clear();
         DeliverWaiting();
+    }
+
+    /// <summary>Returns the bytes that the servers' RPC ports have sent to an agent.</summary>
+    public long GetRpcBytesTo(ClusterAgent agent)
+    {
+        lock (Gate) return _rpcBytes.GetValueOrDefault(agent.Address);
+    }
+
+    /// <summary>Requires <see cref="Gate"/>.</summary>
+    internal void CountSegment(IPEndPoint from, IPAddress to, int bytes)
+    {
+        if (from.Port == ServerPort) _rpcBytes[to] = _rpcBytes.GetValueOrDefault(to) + bytes;
     }
 
     /// <summary>Adds a host, which replaces the earlier one with that address.</summary>

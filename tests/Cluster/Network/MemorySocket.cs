@@ -64,6 +64,7 @@ internal sealed class MemorySocket : SequentialStream, ITcpSocket
         lock (Gate)
         {
             if (_error != SocketError.Success || _isSendShut) return ValueTask.FromException(CreateException());
+            _host.Network.CountSegment(LocalEndPoint, RemoteEndPoint.Address, segment.Length);
             if (segment.Length > 0) _host.Network.Send(_outgoing, () => _peer.OnSegment(segment));
             return default;
         }

@@ -138,7 +138,7 @@ public sealed class KvChangePropertyTests : IDisposable
             if (replica.Applied == 0 || model.Steps[replica.Applied - 1] is not { IsRestore: false } last || last.Index < _index) return;
             var reader = new KvChangeReader(ChangeText.Request(key, _index), ResolvedToken.Unchecked);
             ClusterState state = replica.Store.Current;
-            KvChangeSet set = _index == 0 ? reader.Resync(state, 0) : reader.Read(state) ?? reader.Unchanged(isBehind: false);
+            KvChangeSet set = _index == 0 ? reader.Resync(state, 0) : reader.Read(state) ?? reader.Unchanged(state, isBehind: false);
             Assert.InRange(set.Index, _index, last.Index);
             ModelStep[] passed = [.. model.Steps.Where(step => step.Index > _index && step.Index <= last.Index)];
             bool wasRestored = passed.Any(static step => step.IsRestore);

@@ -59,6 +59,7 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Create(KvsMethods.Changes),
         Create(KvsMethods.Get),
         Create(KvsMethods.List),
+        Create(KvsMethods.ListChanges),
         Create(KvsMethods.ListKeys),
         Create(SessionMethods.Apply),
         Create(SessionMethods.Get),

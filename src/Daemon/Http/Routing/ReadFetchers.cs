@@ -1,5 +1,9 @@
 using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Routing;
 
@@ -14,6 +18,12 @@ internal static class ReadFetchers
     public static ReadFetcher<TRequest, TReply> Fetch<TRequest, TReply>(this AgentCache cache, CacheType<TRequest, TReply> type)
         where TRequest : QueryRequest => request => cache.ReadAsync(type, request);
 
+    /// <summary>Reads a KV prefix: a blocking query from the change feed, and any other by RPC.</summary>
+    public static ReadFetcher<KeyRequest, IReadOnlyList<DirEntry>> Fetch(this RpcServices services, KvListReader lists) => request =>
+        request.MinQueryIndex == 0 ? services.ReadAsync(KvsMethods.List, request)
+        : request.LimitsStaleness() ? ReadFreshEnoughAsync(services, KvsMethods.List, request, lists.ReadAsync(request))
+        : lists.ReadAsync(request);
+
     /// <inheritdoc cref="ReadOrStaleAsync"/>
     public static ReadFetcher<TRequest, TReply> FetchOrStale<TRequest, TReply>(
         this RpcServices services, ServiceMethod<TRequest, TReply> method)
@@ -22,8 +32,8 @@ internal static class ReadFetchers
     /// <summary>Reads by RPC, and retries on the leader if the result is staler than the request allows.</summary>
     public static ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
         this RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
-        where TRequest : QueryRequest =>
-        request.LimitsStaleness() ? ReadFreshEnoughAsync(services, method, request) : services.CallAsync(method, request);
+        where TRequest : QueryRequest => request.LimitsStaleness()
+        ? ReadFreshEnoughAsync(services, method, request, services.CallAsync(method, request)) : services.CallAsync(method, request);
 
     /// <summary>Reads from the agent cache if the request allows it, and by RPC otherwise.</summary>
     public static ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
@@ -48,10 +58,10 @@ internal static class ReadFetchers
         : RpcResult<TReply>.Ok(cached.Result.Value, cached.Result.Meta.FromCache(cached.IsHit, cached.Age));
 
     private static async ValueTask<RpcResult<TReply>> ReadFreshEnoughAsync<TRequest, TReply>(
-        RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
+        RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request, ValueTask<RpcResult<TReply>> staleRead)
         where TRequest : QueryRequest
     {
-        RpcResult<TReply> result = await services.CallAsync(method, request);
+        RpcResult<TReply> result = await staleRead;
         return result.Error is null && request.IsTooStale(result.Meta.LastContact)
             ? await ReadFromLeaderAsync(services, method, request) : result;
     }

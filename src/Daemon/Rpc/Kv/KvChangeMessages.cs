@@ -41,6 +41,47 @@ public sealed record KvChangeSet : IChangeSet
     public bool IsEmpty => !Resync && Commits.Count == 0;
 }
 
+/// <summary>Requests the changes to the result of <c>KVS.List</c> after a position, or for position 0 the whole result.</summary>
+[ConsulStruct]
+public sealed class KvListChangesRequest : ChangesRequest
+{
+    /// <summary>The memory is only valid until the RPC completes.</summary>
+    public ReadOnlyMemory<byte> Prefix { get; set; }
+
+    /// <summary>The <see cref="KvListDigest"/> of the entries that the caller holds.</summary>
+    public ulong Digest { get; set; }
+
+    internal override int HashTarget() => HashCode.Combine(HashBytes(Prefix.Span), View);
+}
+
+/// <summary>How the result of <c>KVS.List</c> has changed since the caller's position.</summary>
+[ConsulStruct]
+public sealed record KvListChanges : IChangeSet
+{
+    public static readonly KvListChanges None = new() { Behind = true };
+
+    public ulong Index { get; init; }
+
+    public string View { get; init; } = "";
+
+    public bool Resync { get; init; }
+
+    /// <summary>Whether the caller's digest made a resync unnecessary. Like a resync, such a reply ends the wait early.</summary>
+    public bool Revalidated { get; init; }
+
+    /// <summary>Whether the server cannot relate its state to a position yet. The reply is then unusable.</summary>
+    public bool Behind { get; init; }
+
+    /// <summary>The index that <c>KVS.List</c> reports in the same state. It also depends on tombstones and on unreadable keys.</summary>
+    public ulong ListIndex { get; init; }
+
+    /// <summary>In a resync, the full contents in key order.</summary>
+    public IReadOnlyList<DirEntry> Entries { get; init; } = [];
+
+    /// <summary>The last change to each key, in key order; empty in a resync.</summary>
+    public IReadOnlyList<KvEvent> Changes { get; init; } = [];
+}
+
 /// <summary>The changes that one write or transaction made, in order.</summary>
 /// <param name="Index">The Raft index of the write. A stream can resume from it.</param>
 [ConsulStruct]

@@ -80,6 +80,15 @@ internal static class KvsMethods
         },
     };
 
+    /// <summary>Returns what turns the caller's result of <see cref="List"/> into the current one.</summary>
+    public static readonly ServiceMethod<KvListChangesRequest, KvListChanges> ListChanges = new(
+        "KVS.ListChanges", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KvListChangesRequestCodec.Write, KvListChangesRequestCodec.Read,
+        ReplyForm.Value("Changes", KvListChangesCodec.Write, KvListChangesCodec.Read, KvListChanges.None))
+    {
+        Access = new("key:read, key:list") { IsByService = true },
+    };
+
     private static bool HasLargeValue(DirEntry? entry) => entry?.Value?.Length >= HeldValueMin;
 
     private static int HashKey(KeyRequest request)

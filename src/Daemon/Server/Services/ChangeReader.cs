@@ -40,7 +40,7 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
 
     /// <summary>Returns the reply for a wait that ended without a change.</summary>
     /// <param name="isBehind">A server that is behind has not compared the views, so the caller keeps its own.</param>
-    public TSet Unchanged(bool isBehind) => CreateEmpty(isBehind ? request.View : View, isBehind);
+    public TSet Unchanged(ClusterState state, bool isBehind) => CreateEmpty(state, isBehind ? request.View : View, isBehind);
 
     /// <summary>Returns the topics whose change ends a wait: the selected rows, the restore marker and the history.</summary>
     public WatchSet CreateWatches(ClusterState state)
@@ -61,7 +61,7 @@ internal abstract class ChangeReader<TSet>(ChangesRequest request, ResolvedToken
 
     protected abstract TSet ReadContents(ClusterState state, ulong index);
 
-    protected abstract TSet CreateEmpty(string view, bool isBehind);
+    protected abstract TSet CreateEmpty(ClusterState state, string view, bool isBehind);
 
     protected abstract void Watch(WatchSet watches);
 

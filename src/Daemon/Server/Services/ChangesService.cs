@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary><c>KVS.Changes</c> and <c>Health.Changes</c>: blocking queries that return changes instead of contents. Thread safe.</summary>
+/// <summary>The blocking queries that return changes to keys or to a service's health, instead of contents. Thread safe.</summary>
 internal sealed class ChangesService(IServerContext server, BlockingQuery queries)
 {
     /// <summary>How long a request waits for this server to apply its index, and how often it polls a log that is not settled.</summary>
@@ -21,6 +21,7 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
 
     public void AddTo(MethodTable table) => table
         .Serve(KvsMethods.Changes, ReadKeysAsync)
+        .Serve(KvsMethods.ListChanges, ReadListAsync)
         .Serve(HealthMethods.Changes, ReadHealthAsync);
 
     private ValueTask<RpcResult<KvChangeSet>> ReadKeysAsync(KvChangesRequest request, ResolvedToken caller)
@@ -30,6 +31,10 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
         if (error is not null) return new(RpcResult<KvChangeSet>.Fail(error));
         return ServeAsync(request, caller, new KvChangeReader(request, caller), _kv);
     }
+
+    private ValueTask<RpcResult<KvListChanges>> ReadListAsync(KvListChangesRequest request, ResolvedToken caller) =>
+        KvsService.AuthorizeList(server, caller, request.Prefix) is { } error
+            ? new(RpcResult<KvListChanges>.Fail(error)) : ServeAsync(request, caller, new KvListChangeReader(request, caller), _kv);
 
     private ValueTask<RpcResult<HealthChangeSet>> ReadHealthAsync(HealthChangesRequest request, ResolvedToken caller) =>
         ServeAsync(request, caller, new HealthChangeReader(request, caller), _health);
@@ -69,13 +74,14 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
             if (reader.Position == 0 || (confirms && isBehind && reader.Position > status.LastLogIndex)) return reader.Resync(state, 0);
             if (!isBehind && reader.Read(state) is { } changes) return changes;
             TimeSpan left = (isBehind && limit > s_catchUpTime ? s_catchUpTime : limit) - server.Time.GetElapsedTime(start);
-            if (isOver || left <= TimeSpan.Zero) return reader.Unchanged(isBehind);
+            if (isOver || left <= TimeSpan.Zero) return reader.Unchanged(state, isBehind);
 
-            bool polls = !state.AreChangeLogsSettled && left > s_catchUpTime;
+            // The state is not used after the wait, so that parked requests do not keep old states alive.
+            bool isSettled = state.AreChangeLogsSettled, polls = !isSettled && left > s_catchUpTime;
             watches ??= reader.CreateWatches(state);
             WakeReason reason =
                 await server.Store.Watches.WaitAsync(watches, state.Version, polls ? s_catchUpTime : left, progress, request.Cancellation);
-            if (state.AreChangeLogsSettled && !isBehind) reader.Skip(progress);
+            if (isSettled && !isBehind) reader.Skip(progress);
             isOver = reason == WakeReason.Cancelled || (reason == WakeReason.TimedOut && !polls && !isBehind);
         }
     }

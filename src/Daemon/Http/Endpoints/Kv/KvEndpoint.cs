@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Daemon.Cache.Changes;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -51,14 +52,15 @@ internal sealed class KvEndpoint
 
     /// <param name="services">The RPC services that read and write keys.</param>
     /// <param name="memory">Limits the memory used by cached responses; null for a separate budget.</param>
-    public KvEndpoint(RpcServices services, ResponseCacheBudget? memory = null)
+    /// <param name="lists">Serves blocking queries for prefixes; null to use the ordinary RPC.</param>
+    public KvEndpoint(RpcServices services, ResponseCacheBudget? memory = null, KvListReader? lists = null)
     {
         _services = services;
         memory ??= new ResponseCacheBudget();
         _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
         _keyLists = new(memory, static (writer, rows) => WriteKeys(writer, rows[0]), KeyNames.ContentComparer.Equals);
         _get = ReadRoute.Create(services.Fetch(KvsMethods.Get), s_style with { Headers = MetaHeaders.None }, render: RenderEntryAsync);
-        _list = ReadRoute.Create(services.Fetch(KvsMethods.List), s_style, render: RenderEntriesAsync);
+        _list = ReadRoute.Create(lists is null ? services.Fetch(KvsMethods.List) : services.Fetch(lists), s_style, RenderEntriesAsync);
         _listKeys = ReadRoute.Create(services.Fetch(KvsMethods.ListKeys), s_style, parse: ParseKeyList, render: RenderKeysAsync);
     }
 

@@ -54,7 +54,7 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
         Instances = [.. state.CheckServiceNodes(_service, watches: null).Value.Select(Authorize).OfType<CheckServiceNode>()],
     };
 
-    protected override HealthChangeSet CreateEmpty(string view, bool isBehind) =>
+    protected override HealthChangeSet CreateEmpty(ClusterState state, string view, bool isBehind) =>
         new() { Index = Position, View = view, Behind = isBehind };
 
     protected override void Watch(WatchSet watches) => ClusterState.WatchHealth(_service, watches);

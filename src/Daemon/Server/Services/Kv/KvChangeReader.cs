@@ -52,7 +52,8 @@ internal sealed class KvChangeReader(KvChangesRequest request, ResolvedToken cal
         return new() { Index = index, View = View, Resync = true, Entries = entries };
     }
 
-    protected override KvChangeSet CreateEmpty(string view, bool isBehind) => new() { Index = Position, View = view, Behind = isBehind };
+    protected override KvChangeSet CreateEmpty(ClusterState state, string view, bool isBehind) =>
+        new() { Index = Position, View = view, Behind = isBehind };
 
     protected override void Watch(WatchSet watches)
     {
