@@ -9,7 +9,7 @@ internal static class FaultSchedule
     public static Workload[] CreateWorkloads(Round round) =>
     [
         new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
-        new BlockingQueryWorkload(round), new ReplicationWorkload(round),
+        new BlockingQueryWorkload(round), new PrefixWatchWorkload(round), new ReplicationWorkload(round),
         round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
     ];
 

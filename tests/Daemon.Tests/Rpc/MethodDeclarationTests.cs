@@ -112,6 +112,7 @@ public sealed class MethodDeclarationTests
         KVS.HistoryRuleList Read rate:Read queues
         KVS.Lineage Read rate:Read queues
         KVS.List Read rate:Read queues
+        KVS.ListChanges Read rate:Read queues
         KVS.ListKeys Read rate:Read queues
         KVS.ReadAt Read rate:Read queues
         KVS.ReplicationUpstream Leader rate:Read

@@ -11,12 +11,13 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class FollowerQueries(ReadIndexLoop rounds, LeaderGate gate, TimeProvider time)
 {
     /// <summary>
-    /// The methods whose results depend only on the replicated state, and that wait only in <see cref="BlockingQuery"/>. Change streams
-    /// are missing because only the leader can tell that a position is beyond the cluster's log.
+    /// The methods whose results depend only on the replicated state, and whose waits use <see cref="IReadConfirmation"/>. Change
+    /// streams are missing because only the leader can tell that a position is beyond the cluster's log. The caller of
+    /// <c>KVS.ListChanges</c> discards such a position itself.
     /// </summary>
     private static readonly HashSet<ServiceMethod> s_methods =
     [
-        KvsMethods.Get, KvsMethods.List, KvsMethods.ListKeys,
+        KvsMethods.Get, KvsMethods.List, KvsMethods.ListChanges, KvsMethods.ListKeys,
         SessionMethods.Get, SessionMethods.List, SessionMethods.NodeSessions,
         CatalogMethods.ListNodes, CatalogMethods.ListServices, CatalogMethods.ServiceList, CatalogMethods.ServiceNodes,
         CatalogMethods.NodeServices, CatalogMethods.NodeServiceList, CoordinateMethods.ListNodes, CoordinateMethods.Node,

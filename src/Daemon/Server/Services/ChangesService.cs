@@ -79,8 +79,10 @@ internal sealed class ChangesService(IServerContext server, BlockingQuery querie
             // The state is not used after the wait, so that parked requests do not keep old states alive.
             bool isSettled = state.AreChangeLogsSettled, polls = !isSettled && left > s_catchUpTime;
             watches ??= reader.CreateWatches(state);
+            CancellationToken interruption = request.Confirmation?.Interruption ?? request.Cancellation;
             WakeReason reason =
-                await server.Store.Watches.WaitAsync(watches, state.Version, polls ? s_catchUpTime : left, progress, request.Cancellation);
+                await server.Store.Watches.WaitAsync(watches, state.Version, polls ? s_catchUpTime : left, progress, interruption);
+            if (request.Confirmation is { } follower && !await follower.ConfirmAsync()) return RpcResult<TSet>.Fail(RpcErrors.NotReady);
             if (isSettled && !isBehind) reader.Skip(progress);
             isOver = reason == WakeReason.Cancelled || (reason == WakeReason.TimedOut && !polls && !isBehind);
         }
