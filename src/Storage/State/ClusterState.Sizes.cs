@@ -12,7 +12,7 @@ public sealed partial class ClusterState
     public bool HasFewInstances => Tables.Services.Count <= FewRowsMax;
 
     /// <summary>Whether the full list for <see cref="Services"/> is already cached.</summary>
-    public bool HasListedServices => _lists.HasServices;
+    public bool HasListedServices => _lists.HasDirectory(Tables);
 
     public bool HasFewInstancesOf(string service)
     {

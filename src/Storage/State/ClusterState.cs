@@ -12,7 +12,6 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     private readonly CatalogLists _lists;
-    private readonly CatalogDump _dump;
     private readonly ChainCache _chains;
 
     /// <param name="lastIndex">The index of the last applied command; ignored without a previous state.</param>
@@ -24,11 +23,9 @@ public sealed partial class ClusterState
         Logs = previous?.Logs ?? logs ?? new ChangeLogs(0, 0);
         KvTableIndex = Math.Max(IndexOf(IndexNames.Kvs), IndexOf(IndexNames.Tombstones));
         LastIndex = previous is null ? Math.Max(Math.Max(KvTableIndex, DumpIndex), LastRestoreIndex(watches: null)) : lastIndex;
-        _lists = previous is not null && ReferenceEquals(previous.Tables.ServicesByName, tables.ServicesByName)
-            ? previous._lists
-            : new CatalogLists(tables.ServicesByName);
+        _lists = previous?._lists ?? new CatalogLists();
+        if (previous is not null) _lists.Advance(previous.Tables, tables);
         _chains = previous is not null && HasEntriesOf(previous.Tables, tables) ? previous._chains : new ChainCache();
-        _dump = previous?._dump ?? new CatalogDump();
     }
 
     /// <summary>Increases with each published state; not a Raft index.</summary>
@@ -42,13 +39,12 @@ public sealed partial class ClusterState
 
     internal StateTables Tables { get; }
 
-    /// <summary>
-    /// Returns the number of nodes, services, instances and keys. The grouping by service is cached until the services change.
-    /// </summary>
-    public StateCounts Counts() => new(Tables.Nodes.Count, _lists.Services.Count, Tables.Services.Count, Tables.Kv.Count);
+    /// <summary>Returns the number of nodes, services, instances and keys.</summary>
+    public StateCounts Counts() =>
+        new(Tables.Nodes.Count, _lists.GetDirectory(Tables).Services.Count, Tables.Services.Count, Tables.Kv.Count);
 
     /// <summary>The number of instances of each kind in <see cref="ServiceKinds.InMesh"/>.</summary>
-    public IReadOnlyDictionary<string, int> MeshInstances => _lists.MeshInstances;
+    public IReadOnlyDictionary<string, int> MeshInstances => _lists.GetCounts(Tables).Mesh;
 
     /// <summary>Returns the value of an index table row, or 0 if it is missing.</summary>
     public ulong IndexOf(string row) => Row("", row)?.Value ?? 0;

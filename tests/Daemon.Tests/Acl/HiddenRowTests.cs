@@ -84,6 +84,22 @@ public sealed class HiddenRowTests : IAsyncLifetime
         Assert.Equal("""{"db":["secret"]}""", (await GetAsync("/v1/catalog/services?filter=secret+in+ServiceTags", "service:read")).Body);
 
     [Fact]
+    public async Task Filtered_service_list_follows_changes_and_is_not_shared_across_permissions()
+    {
+        const string Target = "/v1/catalog/services?node-meta=rack:r1";
+        const string Restricted = "node=open:read service:read";
+        Assert.Equal("""{"web":["A","b"]}""", (await GetAsync(Target, "node:read service:read")).Body);
+        Assert.Equal("""{"web":["A","b"]}""", (await GetAsync(Target, Restricted)).Body);
+
+        await _agent.ManageAsync("PUT", "/v1/catalog/register", """{"Node":"hidden","Address":"10.0.0.1","NodeMeta":{"rack":"r1"}}""");
+
+        Reply all = await GetAsync(Target, "node:read service:read"), some = await GetAsync(Target, Restricted);
+        Assert.Equal(("""{"db":["secret"],"web":["A","b"]}""", null), (all.Body, all.Header(FilteredHeader)));
+        Assert.Equal(("""{"web":["A","b"]}""", "true"), (some.Body, some.Header(FilteredHeader)));
+        Assert.Equal("""{"web":["A","b"]}""", (await GetAsync(Target + "&filter=ServiceName==web", "node:read service:read")).Body);
+    }
+
+    [Fact]
     public async Task Service_ID_does_not_stand_in_for_the_service_name()
     {
         Assert.DoesNotContain("owner", (await GetAsync("/v1/catalog/node/hidden", "node:read service=web:read")).Body);

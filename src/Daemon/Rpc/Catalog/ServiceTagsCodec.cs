@@ -35,7 +35,7 @@ internal static class ServiceTagsCodec
             ? [.. services.Select(static pair => new ServiceTags(pair.Key, pair.Value ?? []))]
             : Unset.List<ServiceTags>();
 
-    /// <summary>Compares by content, because the state store rebuilds the list whenever any instance changes.</summary>
+    /// <summary>Compares by content, because ACL filtering creates a new list for each request.</summary>
     private static bool AreSame(IReadOnlyList<ServiceTags>? one, IReadOnlyList<ServiceTags>? other)
     {
         if (ReferenceEquals(one, other)) return true;

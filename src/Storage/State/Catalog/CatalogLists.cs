@@ -3,60 +3,60 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Data derived from all service instances, built lazily and shared by states with the same instances.</summary>
-internal sealed class CatalogLists(ByteMap<NodeService> byName)
+/// <summary>
+/// The latest results of the queries that cover the whole catalog, shared by all states of a lineage. A reader derives its result from the
+/// latest one, so writes do no work for these queries. Thread safe without locks: concurrent readers may derive the same result, and any
+/// of them may store it.
+/// </summary>
+internal sealed class CatalogLists
 {
-    private IReadOnlyList<ServiceTags>? _services;
-    private IReadOnlyDictionary<string, int>? _meshInstances;
+    private volatile ServiceDirectory _directory = ServiceDirectory.Empty;
+    private volatile InstanceCounts _counts = InstanceCounts.Empty;
+    private CheckLists? _allChecks;
+    private CheckLists? _unhealthyChecks;
 
-    /// <summary>Every service name with the distinct tags of its instances, ordered by name.</summary>
-    public IReadOnlyList<ServiceTags> Services => Volatile.Read(ref _services) ?? Build();
+    public NodeListing<NodeInfo> NodeDump { get; } = new(
+        static row => row.Node, static tables => tables.Nodes.Count,
+        static (tables, node, _, rows) => rows.Add(CatalogDump.GetInfo(tables, node)));
 
-    public bool HasServices => Volatile.Read(ref _services) is not null;
+    public NodeListing<CheckServiceNode> ServiceDump { get; } =
+        new(static row => row.Node, static tables => tables.Services.Count, CatalogDump.AddInstances);
 
-    /// <summary>The number of instances of each mesh kind.</summary>
-    public IReadOnlyDictionary<string, int> MeshInstances => Volatile.Read(ref _meshInstances) ?? CountMeshInstances();
+    public bool HasDirectory(StateTables tables) => _directory.IsCurrent(tables);
 
-    /// <summary>Groups instances by case-sensitive service name; tags are listed in first-seen order.</summary>
-    public static IReadOnlyList<ServiceTags> Group(IEnumerable<NodeService> instances)
+    public ServiceDirectory GetDirectory(StateTables tables)
     {
-        var names = new SortedDictionary<string, (List<string> Tags, HashSet<string> Seen)>(StringComparer.Ordinal);
-        foreach (NodeService instance in instances)
-        {
-            if (!names.TryGetValue(instance.Service, out (List<string> Tags, HashSet<string> Seen) service))
-            {
-                service = ([], []);
-                names.Add(instance.Service, service);
-            }
-
-            foreach (string tag in instance.Tags ?? [])
-            {
-                if (service.Seen.Add(tag)) service.Tags.Add(tag);
-            }
-        }
-
-        return [.. names.Select(static pair => new ServiceTags(pair.Key, pair.Value.Tags))];
+        ServiceDirectory last = _directory;
+        return last.IsCurrent(tables) ? last : _directory = last.Update(tables, filter: null);
     }
 
-    private Dictionary<string, int> CountMeshInstances()
+    public InstanceCounts GetCounts(StateTables tables) => _counts = _counts.Update(tables.Services);
+
+    /// <inheritdoc cref="CheckLists.Get"/>
+    public IReadOnlyList<HealthCheck> GetChecks(StateTables tables, string status) =>
+        status == CheckStatus.Any || status.Equals(CheckStatus.Passing, StringComparison.OrdinalIgnoreCase)
+            ? GetLists(ref _allChecks, tables.Checks).Get(status)
+            : GetLists(ref _unhealthyChecks, tables.Generic.Get(CheckWriter.Unhealthy)).Get(status);
+
+    /// <summary>Releases results that would retain outdated rows. The apply loop calls it for each state that it publishes.</summary>
+    public void Advance(StateTables before, StateTables after)
     {
-        var counts = ServiceKinds.InMesh.ToDictionary(static kind => kind, static _ => 0);
-        foreach (ByteMapEntry<NodeService> entry in byName.All())
+        if (ReferenceEquals(before.Checks, after.Checks) && ReferenceEquals(before.Services, after.Services)
+            && ReferenceEquals(before.Nodes, after.Nodes))
         {
-            if (counts.TryGetValue(entry.Value.Kind, out int count)) counts[entry.Value.Kind] = count + 1;
-            if (entry.Value.Connect.Native) counts[ServiceKinds.ConnectNative]++;
+            return;
         }
 
-        Volatile.Write(ref _meshInstances, counts);
-        return counts;
+        NodeDump.Age();
+        ServiceDump.Age();
+        if (_allChecks?.Table != after.Checks) _allChecks = null;
+        if (_unhealthyChecks?.Table != after.Generic.Get(CheckWriter.Unhealthy)) _unhealthyChecks = null;
     }
 
-    private IReadOnlyList<ServiceTags> Build()
+    private static CheckLists GetLists(ref CheckLists? latest, ByteMap<HealthCheck> table)
     {
-        var instances = new List<NodeService>(byName.Count);
-        foreach (ByteMapEntry<NodeService> entry in byName.All()) instances.Add(entry.Value);
-        IReadOnlyList<ServiceTags> services = Group(instances);
-        Volatile.Write(ref _services, services);
-        return services;
+        CheckLists? lists = Volatile.Read(ref latest);
+        if (lists?.Table != table) Volatile.Write(ref latest, lists = new CheckLists(table));
+        return lists;
     }
 }

@@ -8,6 +8,9 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Writes and deletes health checks.</summary>
 internal static class CheckWriter
 {
+    /// <summary>The checks whose status is not <c>passing</c>, with the same keys as in the table of all checks.</summary>
+    public static readonly DerivedTable<HealthCheck> Unhealthy = new();
+
     /// <summary>Returns whether a check has the node and check ID required for lookups and writes.</summary>
     public static bool HasKey(HealthCheck check) => check.Node.Length > 0 && check.CheckId.Length > 0;
 
@@ -87,6 +90,7 @@ internal static class CheckWriter
         AddKey(ref key, node, checkId);
         byte[] row = key.ToArray();
         edit.Checks.Remove(row);
+        if (IsUnhealthy(check)) edit.Rows(Unhealthy).Remove(row);
         edit.Changes.Add(WatchTable.Checks, row);
         edit.RecordCatalogChange(CatalogTable.Checks, node, row, check);
         ReportState(edit, check);
@@ -99,6 +103,8 @@ internal static class CheckWriter
     private static bool Differs(HealthCheck? existing, HealthCheck check) =>
         existing is null || !RecordEquality.Same(existing, check) || existing.FollowsSession != check.FollowsSession;
 
+    private static bool IsUnhealthy(HealthCheck? check) => check is { Status: not CheckStatus.Passing };
+
     private static void ReportState(StateEdit edit, HealthCheck? check)
     {
         if (check is not null) edit.Changes.Add(WatchTable.CheckStates, Encoding.UTF8.GetBytes(check.Status.ToLowerInvariant()));
@@ -109,8 +115,11 @@ internal static class CheckWriter
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, check.Node, check.CheckId);
         byte[] row = key.ToArray();
-        edit.RecordCatalogChange(CatalogTable.Checks, check.Node, row, edit.Checks.Get(row));
+        HealthCheck? replaced = edit.Checks.Get(row);
+        edit.RecordCatalogChange(CatalogTable.Checks, check.Node, row, replaced);
         edit.Checks.Set(row, check);
+        if (IsUnhealthy(check)) edit.Rows(Unhealthy).Set(row, check);
+        else if (IsUnhealthy(replaced)) edit.Rows(Unhealthy).Remove(row);
         SessionChecks.Add(edit, check);
         edit.Changes.Add(WatchTable.Checks, row);
         key.Clear();

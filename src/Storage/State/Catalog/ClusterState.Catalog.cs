@@ -26,24 +26,23 @@ public sealed partial class ClusterState
     }
 
     /// <summary>
-    /// Returns every service with the distinct tags of its instances, ordered by name. The list is shared between states with the same
-    /// instances.
+    /// Returns every service with the distinct tags of its instances, ordered by name. The list is shared between states until a name
+    /// or a tag changes.
     /// </summary>
     public QueryResult<IReadOnlyList<ServiceTags>> Services(WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
-        return new QueryResult<IReadOnlyList<ServiceTags>>(IndexOf(IndexNames.Services), _lists.Services);
+        return new QueryResult<IReadOnlyList<ServiceTags>>(IndexOf(IndexNames.Services), _lists.GetDirectory(Tables).Services);
     }
 
-    /// <summary>Returns service names and tags, built only from the instances that <paramref name="matches"/> accepts.</summary>
-    public QueryResult<IReadOnlyList<ServiceTags>> MatchingServices(Func<Node, NodeService, bool> matches, WatchSet? watches)
+    /// <summary>Returns service names and tags, built only from the instances that a filter lists.</summary>
+    /// <param name="earlier">A result for an equivalent filter in any state, from which the new result is derived; may be null.</param>
+    public QueryResult<ServiceDirectory> MatchingServices(InstanceFilter filter, ServiceDirectory? earlier, WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
         WatchRow(watches, "", IndexNames.Nodes);
-        IEnumerable<NodeService> instances =
-            from node in ToList(Tables.Nodes.All()) from service in ServicesOn(node.Name) where matches(node, service) select service;
-        return new QueryResult<IReadOnlyList<ServiceTags>>(
-            MaxIndex(IndexNames.Services, IndexNames.Nodes), CatalogLists.Group(instances));
+        return new QueryResult<ServiceDirectory>(
+            MaxIndex(IndexNames.Services, IndexNames.Nodes), (earlier ?? ServiceDirectory.Empty).Update(Tables, filter));
     }
 
     /// <summary>Returns a service's instances, ordered by node, then service ID. The list is cached until the service changes.</summary>
@@ -111,10 +110,7 @@ public sealed partial class ClusterState
 
     /// <summary>Returns the node named in a service table key.</summary>
     /// <param name="scopeLength">The number of key bytes before the node name.</param>
-    private Node GetNode(byte[] key, int scopeLength) => GetNode(Tables.Nodes, key.AsSpan(scopeLength));
-
-    /// <param name="key">A key that starts with the node name.</param>
-    internal static Node GetNode(ByteMap<Node> nodes, ReadOnlySpan<byte> key) => nodes.Get(key[..key.IndexOf((byte)0)])
+    private Node GetNode(byte[] key, int scopeLength) => Tables.Nodes.Get(key.AsSpan(scopeLength..Array.IndexOf(key, (byte)0, scopeLength)))
         ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>

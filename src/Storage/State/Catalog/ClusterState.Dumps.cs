@@ -18,16 +18,17 @@ public sealed partial class ClusterState
         WatchScope(watches, WatchTable.Checks, node);
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddLower(node);
-        return new QueryResult<NodeInfo?>(DumpIndex, Tables.Nodes.Get(key.Span) is { } found ? GetInfo(found) : null);
+        return new QueryResult<NodeInfo?>(DumpIndex, Tables.Nodes.Get(key.Span) is { } found ? CatalogDump.GetInfo(Tables, found) : null);
     }
 
-    /// <summary>Returns all nodes with their services and checks, ordered by lowercased name.</summary>
+    /// <summary>
+    /// Returns all nodes with their services and checks, ordered by lowercased name. The list is cached until the catalog changes, and
+    /// unchanged nodes are reused after that.
+    /// </summary>
     public QueryResult<IReadOnlyList<NodeInfo>> NodeDump(WatchSet? watches)
     {
         WatchCatalog(watches);
-        var infos = new List<NodeInfo>(Tables.Nodes.Count);
-        foreach (ByteMapEntry<Node> entry in Tables.Nodes.All()) infos.Add(GetInfo(entry.Value));
-        return new QueryResult<IReadOnlyList<NodeInfo>>(DumpIndex, infos);
+        return new QueryResult<IReadOnlyList<NodeInfo>>(DumpIndex, _lists.NodeDump.Get(Tables));
     }
 
     /// <summary>
@@ -40,13 +41,14 @@ public sealed partial class ClusterState
         if (kind is null)
         {
             WatchCatalog(watches);
-            return new QueryResult<IReadOnlyList<CheckServiceNode>>(DumpIndex, _dump.Instances(Tables));
+            return new QueryResult<IReadOnlyList<CheckServiceNode>>(DumpIndex, _lists.ServiceDump.Get(Tables));
         }
 
         ulong index = KindIndex(kind.Length == 0 ? IndexNames.TypicalKind : kind, watches);
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         var instances = new List<CheckServiceNode>();
-        foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
+        ByteMap<NodeService> candidates = ServiceWriter.IsGateway(kind) ? Tables.Generic.Get(ServiceWriter.Gateways) : Tables.Services;
+        foreach (ByteMapEntry<NodeService> entry in candidates.All())
         {
             if (entry.Value.Kind.Equals(kind, StringComparison.OrdinalIgnoreCase))
                 instances.Add(GetHealth(GetNode(entry.Key, scopeLength: 0), entry.Value, ref scope));
@@ -71,8 +73,6 @@ public sealed partial class ClusterState
 
         return new QueryResult<IReadOnlyList<ServiceInstance>>(0, instances);
     }
-
-    private NodeInfo GetInfo(Node node) => new(node, ServicesOn(node.Name), ChecksOn(node.Name));
 
     private static bool ListensOn(NodeService service, string address) =>
         NormalizeAddress(service.Address) == address

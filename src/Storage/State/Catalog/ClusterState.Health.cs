@@ -43,8 +43,8 @@ public sealed partial class ClusterState
     /// <summary>Counts the checks in each status.</summary>
     public CheckCounts CountChecks()
     {
-        CheckCounts counts = default;
-        foreach (ByteMapEntry<HealthCheck> entry in Tables.Checks.All()) counts = counts.With(entry.Value);
+        CheckCounts counts = new(Passing: Tables.Checks.Count - UnhealthyChecks.Count, Warning: 0, Critical: 0);
+        foreach (ByteMapEntry<HealthCheck> entry in UnhealthyChecks.All()) counts = counts.With(entry.Value);
         return counts;
     }
 
@@ -55,7 +55,7 @@ public sealed partial class ClusterState
     public List<HealthCheck> FailingChecks()
     {
         var checks = new List<HealthCheck>();
-        foreach (ByteMapEntry<HealthCheck> entry in Tables.Checks.All())
+        foreach (ByteMapEntry<HealthCheck> entry in UnhealthyChecks.All())
         {
             if (entry.Value.Status is CheckStatus.Critical or CheckStatus.Warning) checks.Add(entry.Value);
         }
@@ -83,21 +83,16 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches) =>
         new(ServiceIndex(service, exists: true, withChecks: true, watches), GetChecks(service));
 
-    /// <summary>Returns the checks in a state, ordered by node, then ID.</summary>
+    /// <summary>Returns the checks in a state, ordered by node, then ID. The list of a standard state is shared by its readers.</summary>
     /// <param name="state">A <see cref="CheckStatus"/> (case-insensitive), or <c>any</c> (case-sensitive).</param>
     public QueryResult<IReadOnlyList<HealthCheck>> ChecksInState(string state, WatchSet? watches)
     {
-        bool any = state == CheckStatus.Any;
-        if (any) WatchRow(watches, "", IndexNames.Checks);
+        if (state == CheckStatus.Any) WatchRow(watches, "", IndexNames.Checks);
         else watches?.AddKey(WatchTable.CheckStates, Encoding.UTF8.GetBytes(state.ToLowerInvariant()));
-        var checks = new List<HealthCheck>();
-        foreach (ByteMapEntry<HealthCheck> entry in Tables.Checks.All())
-        {
-            if (any || entry.Value.Status.Equals(state, StringComparison.OrdinalIgnoreCase)) checks.Add(entry.Value);
-        }
-
-        return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), checks);
+        return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), _lists.GetChecks(Tables, state));
     }
+
+    private ByteMap<HealthCheck> UnhealthyChecks => Tables.Generic.Get(CheckWriter.Unhealthy);
 
     private List<CheckServiceNode> BuildHealth(string service, IndexRow? row)
     {

@@ -11,18 +11,12 @@ public sealed partial class ClusterState
     {
         WatchRow(watches, "", IndexNames.Nodes);
         WatchRow(watches, "", IndexNames.Services);
-        long apiGateways = 0, billable = 0;
-        foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
-        {
-            if (entry.Value.Kind == ServiceUsage.ApiGateway) apiGateways++;
-            else if (entry.Value is { Kind: "", Service: not "consul" }) billable++;
-        }
-
-        var byKind = MeshInstances.ToDictionary(static kind => kind.Key, static kind => (long)kind.Value);
-        byKind[ServiceUsage.ApiGateway] = apiGateways;
+        InstanceCounts instances = _lists.GetCounts(Tables);
+        var byKind = instances.Mesh.ToDictionary(static kind => kind.Key, static kind => (long)kind.Value);
+        byKind[ServiceUsage.ApiGateway] = instances.ApiGateways;
         StateCounts counts = Counts();
         return new QueryResult<ServiceUsage>(
             MaxIndex(IndexNames.Nodes, IndexNames.Services),
-            new ServiceUsage(counts.Services, counts.Instances, SortedMap<long>.Create(byKind), billable, counts.Nodes));
+            new ServiceUsage(counts.Services, counts.Instances, SortedMap<long>.Create(byKind), instances.Billable, counts.Nodes));
     }
 }

@@ -9,6 +9,13 @@ internal static class ServiceWriter
 {
     private const int MaxWeight = 65535;
 
+    /// <summary>The instances of the kinds that <see cref="IsGateway"/> selects, with the same keys as in the services table.</summary>
+    public static readonly DerivedTable<NodeService> Gateways = new();
+
+    /// <summary>Returns true for every kind, known or not, except typical services and sidecar proxies.</summary>
+    public static bool IsGateway(string kind) =>
+        kind.Length > 0 && !kind.Equals(ServiceKinds.ConnectProxy, StringComparison.OrdinalIgnoreCase);
+
     public static NodeService? Find(StateEdit edit, string node, string serviceId)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -70,6 +77,7 @@ internal static class ServiceWriter
         AddKey(ref key, node, serviceId);
         byte[] row = key.ToArray();
         edit.Services.Remove(row);
+        if (IsGateway(service.Kind)) edit.Rows(Gateways).Remove(row);
         edit.Changes.Add(WatchTable.Services, row);
         edit.RecordCatalogChange(CatalogTable.Services, node, row, service);
         edit.ServicesByName.Remove(NameKey(node, service));
@@ -102,8 +110,11 @@ internal static class ServiceWriter
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         AddKey(ref key, node, service.Id);
         byte[] row = key.ToArray();
-        edit.RecordCatalogChange(CatalogTable.Services, node, row, edit.Services.Get(row));
+        NodeService? replaced = edit.Services.Get(row);
+        edit.RecordCatalogChange(CatalogTable.Services, node, row, replaced);
         edit.Services.Set(row, service);
+        if (IsGateway(service.Kind)) edit.Rows(Gateways).Set(row, service);
+        else if (replaced is not null && IsGateway(replaced.Kind)) edit.Rows(Gateways).Remove(row);
         edit.Changes.Add(WatchTable.Services, row);
         edit.ServicesByName.Set(NameKey(node, service), service);
         if (ConnectName(service) is not { } connect) return;

@@ -129,13 +129,7 @@ public sealed partial class ClusterState
     /// <summary>Returns the names of all potential upstreams and downstreams, excluding the <c>consul</c> service.</summary>
     private SortedSet<string> NamesInMesh(bool withIngress)
     {
-        var names = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByName.All())
-        {
-            string kind = entry.Value.Kind;
-            if (kind.Length == 0 || (withIngress && kind == ServiceKinds.IngressGateway)) names.Add(entry.Value.Service);
-        }
-
+        var names = new SortedSet<string>(_lists.GetDirectory(Tables).GetTypicalNames(withIngress), StringComparer.Ordinal);
         names.Remove(GatewayServices.Consul);
         return names;
     }

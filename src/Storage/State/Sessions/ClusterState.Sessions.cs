@@ -32,7 +32,7 @@ public sealed partial class ClusterState
             IndexOf(IndexNames.Sessions), ToList(Tables.SessionsByNode.WithPrefix(scope.Span)));
     }
 
-    private static List<T> ToList<T>(ByteMapRange<T> range)
+    internal static List<T> ToList<T>(ByteMapRange<T> range)
     {
         var rows = new List<T>();
         foreach (ByteMapEntry<T> entry in range) rows.Add(entry.Value);

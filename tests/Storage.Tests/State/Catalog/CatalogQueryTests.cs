@@ -70,8 +70,8 @@ public sealed class CatalogQueryTests : IDisposable
         IReadOnlyList<ServiceTags> all = _fixture.State.Services(null).Value;
         Assert.Equal(["db", "web"], all.Select(static s => s.Service));
         Assert.Equal(["a", "b", "c"], all[1].Tags);
-        QueryResult<IReadOnlyList<ServiceTags>> some = _fixture.State.MatchingServices(static (node, _) => node.Name == "n2", null);
-        Assert.Equal(["b", "c"], Assert.Single(some.Value).Tags);
+        ServiceDirectory some = _fixture.State.MatchingServices(static (node, _) => (node.Name == "n2", false), null, null).Value;
+        Assert.Equal(["b", "c"], Assert.Single(some.Services).Tags);
     }
 
     [Theory]

@@ -23,6 +23,7 @@ internal sealed class CatalogService
     private readonly BlockingQuery _queries;
     private readonly CommandProposer _commands;
     private readonly VirtualIpSwitch _virtualIps;
+    private readonly FilteredServiceLists _filteredServices;
     private readonly IMetricSeries _registered;
     private readonly IMetricSeries _deregistered;
     private readonly ListQuery<DcSpecificRequest, Node> _nodes;
@@ -34,6 +35,7 @@ internal sealed class CatalogService
         _queries = queries;
         _commands = commands;
         _virtualIps = virtualIps;
+        _filteredServices = new FilteredServiceLists(server.Time);
         _registered = server.Metrics.Series(MetricKind.Sample, "catalog.register");
         _deregistered = server.Metrics.Series(MetricKind.Sample, "catalog.deregister");
         _nodes = new(queries, server.Datacenter, FilterSelectors.Node, static (state, _, watches) => state.Nodes(watches))
@@ -106,30 +108,15 @@ internal sealed class CatalogService
             return Failed<IReadOnlyList<ServiceTags>>(error);
         return _queries.RunAsync(
             request,
-            (Request: request, Filter: filter, acl.Caller),
-            static (state, a, watches) => MatchingServices(state, a.Request, a.Filter, a.Caller, watches));
+            (Service: this, Request: request, Filter: filter, acl.Caller),
+            static (state, a, watches) => a.Service.MatchingServices(state, a.Request, a.Filter, a.Caller, watches));
     }
 
-    /// <summary>
-    /// Returns the services that have a matching instance, with the tags of those instances. The list needs only <c>service:read</c>, but
-    /// an instance also needs <c>node:read</c>. Without that permission the filter sees only what the list shows: the name and the tags.
-    /// </summary>
-    private static QueryOutcome<IReadOnlyList<ServiceTags>> MatchingServices(
+    private QueryOutcome<IReadOnlyList<ServiceTags>> MatchingServices(
         ClusterState state, DcSpecificRequest request, ListFilter<ServiceInstance> filter, ResolvedToken caller, WatchSet? watches)
     {
-        bool hasHidden = false;
-        QueryResult<IReadOnlyList<ServiceTags>> found = state.MatchingServices(Matches, watches);
-        return UnlessUnmodified(request, found) with { FilteredByAcls = hasHidden && !caller.IsAnonymous };
-
-        bool Matches(Node node, NodeService service)
-        {
-            bool mayReadService = caller.Authorizer.MayRead(AccessResource.Service, service.Service);
-            if (mayReadService && caller.Authorizer.MayRead(AccessResource.Node, node.Name))
-                return filter.Matches(new ServiceInstance(node, service), node);
-            hasHidden = true;
-            return mayReadService && filter.Matches(
-                new ServiceInstance(new Node(), new NodeService { Service = service.Service, Tags = service.Tags }), node: null);
-        }
+        (ulong index, ServiceDirectory found) = _filteredServices.Find(state, request, filter, caller.Authorizer, watches);
+        return UnlessUnmodified(request, new(index, found.Services)) with { FilteredByAcls = found.HasHidden && !caller.IsAnonymous };
     }
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListAllServicesAsync(DcSpecificRequest request) => _queries.RunAsync(
