@@ -46,6 +46,7 @@ public sealed class HiddenRowTests : IAsyncLifetime
             "/v1/health/service/db?tag=secret", "/v1/health/service/db?node-meta=rack:secret",
             "/v1/health/connect/db?filter=Checks.Output==secret",
             "/v1/internal/ui/nodes?filter=Checks.Output==secret", "/v1/internal/ui/services?filter=Service.Meta.owner==secret",
+            "/v1/internal/ui/nodes?summary&filter=Checks.Output==secret",
         ];
         string[] nodeGuesses = ["/v1/catalog/nodes?filter=Meta.rack==secret", "/v1/catalog/nodes?node-meta=rack:secret"];
         string[] intentionGuesses = ["/v1/connect/intentions?filter=SourceName==secret"];

@@ -99,6 +99,7 @@ public sealed class MethodDeclarationTests
         Internal.KeyringOperation Anywhere rate:Read audited
         Internal.NodeDump Read rate:Read queues
         Internal.NodeInfo Read rate:Read queues
+        Internal.NodeSummaries Read rate:Read queues
         Internal.PeeredUpstreams Read rate:Read queues
         Internal.ServiceBriefs Read rate:Read queues
         Internal.ServiceDump Read rate:Read queues

@@ -97,6 +97,7 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Create(TxnMethods.Read),
         Create(InternalMethods.NodeInfo),
         Create(InternalMethods.NodeDump),
+        Create(InternalMethods.NodeSummaries),
         Create(InternalMethods.ServiceDump),
         Create(InternalMethods.ServiceSummaries),
         Create(InternalMethods.ServiceBriefs),

@@ -48,7 +48,7 @@ public sealed class WireVectorTests
             "Catalog.Deregister", "Catalog.GatewayServices", "FederationState.Apply", "FederationState.Get", "FederationState.List",
             "FederationState.ListMeshGateways", "Health.Changes", "Health.ServiceChecks", "Intention.Get", "Internal.GatewayIntentions",
             "Internal.GatewayServiceDump", "Internal.IntentionUpstreams", "Internal.KeyPage", "Internal.NodeDump",
-            "Internal.ServiceBriefs", "Internal.ServiceSummaries",
+            "Internal.NodeSummaries", "Internal.ServiceBriefs", "Internal.ServiceSummaries",
             "Internal.ServiceTopology", "KVS.Changes", "KVS.ListChanges", "Operator.AutopilotSetConfiguration",
             "Operator.RaftGoOn", "Operator.RaftRaiseLevel", "Operator.RaftRecover",
             "Operator.RaftRemovePeerByAddress", "Operator.RaftRemovePeerByID", "Operator.RaftTransferLeader", "Operator.ServerReport",

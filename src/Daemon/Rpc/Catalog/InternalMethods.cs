@@ -27,6 +27,14 @@ internal static class InternalMethods
         Access = new("node:read, service:read") { Filter = static (filter, nodes) => filter.Infos(nodes) },
     };
 
+    /// <summary>Returns the node dump with counts in place of services and checks. Not in Consul.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, PackedJson> NodeSummaries = new(
+        "Internal.NodeSummaries", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
+    {
+        Access = new("node:read, service:read") { IsByService = true },
+    };
+
     /// <summary>Lists the instances of all services, or of all services of one kind, sorted by node and then by service ID.</summary>
     public static readonly ServiceMethod<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
         "Internal.ServiceDump", MethodRoute.Read, RpcScheduling.ThreadPool,

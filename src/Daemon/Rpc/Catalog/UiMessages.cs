@@ -1,5 +1,6 @@
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
@@ -115,7 +116,14 @@ public sealed record NodeSummary(
     int ServiceCount,
     int ChecksPassing,
     int ChecksWarning,
-    int ChecksCritical);
+    int ChecksCritical)
+{
+    internal static NodeSummary Create(NodeInfo info)
+    {
+        CheckCounts checks = CheckCounts.Create(info.Checks);
+        return new NodeSummary(info.Node, info.Services.Count, checks.Passing, checks.Warning, checks.Critical);
+    }
+}
 
 /// <summary>The agent settings exposed to the web UI. They contain no secrets and no backend details.</summary>
 /// <param name="Version">The product version.</param>

@@ -83,7 +83,9 @@ public sealed class InternalUiTests : IAsyncLifetime
                     """),
             };
             Assert.Equal(200, (await _server.PutAsync("/v1/" + path, body)).Status);
-            string requested = "/v1/internal/ui/services?" + Any("summary", "stale") + Any("", "", "", "&filter=Service.Port==80");
+            string requested = step % 4 == 3
+                ? "/v1/internal/ui/nodes?summary" + Any("", "", "&filter=Node!=a0")
+                : "/v1/internal/ui/services?" + Any("summary", "stale") + Any("", "", "", "&filter=Service.Port==80");
             JsonElement recreated = (await _server.GetAsync(requested + "&pretty")).Json, cached = (await _server.GetAsync(requested)).Json;
             Assert.True(JsonElement.DeepEquals(recreated, cached), $"step {step}: {recreated}\n{cached}");
         }

@@ -9,7 +9,6 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
@@ -21,6 +20,12 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
 {
     private const int DefaultKeys = 1000;
     private const int MostKeys = 10_000;
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceSummary>> s_writeServices =
+        JsonLists.Writer<ServiceSummary>(RecordJson.Write);
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceBrief>> s_writeBriefs =
+        JsonLists.Writer<ServiceBrief>(RecordJson.Write);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<NodeInfo>> s_writeNodes =
         JsonLists.Writer<NodeInfo>(RecordJson.Write);
@@ -40,8 +45,12 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/internal/ui/services", "GET", new UiServicesRead(services, time).CreateHandler());
-        routes.Read<DcSpecificRequest, IReadOnlyList<NodeInfo>>("/v1/internal/ui/nodes", FetchNodesAsync, ReadStyle.Ui, RenderNodesAsync);
+        SummaryRead<ServiceDumpRequest, IndexedNodesWithGateways> serviceList =
+            new(services, time, InternalMethods.ServiceDump, RenderServicesAsync);
+        routes.Add(
+            "/v1/internal/ui/services", "GET", serviceList.CreateHandler(InternalMethods.ServiceSummaries, InternalMethods.ServiceBriefs));
+        SummaryRead<DcSpecificRequest, IReadOnlyList<NodeInfo>> nodeList = new(services, time, InternalMethods.NodeDump, RenderNodesAsync);
+        routes.Add("/v1/internal/ui/nodes", "GET", nodeList.CreateHandler(full: null, InternalMethods.NodeSummaries));
         routes.Read(
             "/v1/internal/ui/node/", services.FetchOrStale(InternalMethods.NodeInfo), ReadStyle.Ui,
             traits: new() { Argument = PathArgument.Node },
@@ -60,17 +69,18 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             new() { BlockedWith = ["/v1/internal/ui/services", "/v1/internal/ui/nodes"] });
     }
 
-    private async ValueTask<RpcResult<IReadOnlyList<NodeInfo>>> FetchNodesAsync(DcSpecificRequest request)
+    private static async ValueTask RenderServicesAsync(ReadResponse response, IndexedNodesWithGateways dump)
     {
-        // On a server, the RPC scans the whole catalog on the calling thread.
-        await ConnectionThread.LeaveAsync();
-        return await services.ReadOrStaleAsync(InternalMethods.NodeDump, request);
+        IReadOnlyList<CheckServiceNode> instances = dump.Nodes ?? [];
+        if (instances.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (response.Query.Has("summary")) await response.JsonAsync([.. ServiceSummaries.SummarizeBriefly(instances)], s_writeBriefs);
+        else await response.JsonAsync([.. ServiceSummaries.Summarize(instances, dump.Gateways ?? [])], s_writeServices);
     }
 
-    private static async ValueTask RenderNodesAsync(ReadResponse response, DcSpecificRequest request, IReadOnlyList<NodeInfo> nodes)
+    private static async ValueTask RenderNodesAsync(ReadResponse response, IReadOnlyList<NodeInfo> nodes)
     {
         if (nodes.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (response.Query.Has("summary")) await response.JsonListAsync<NodeSummary>([.. nodes.Select(SumUp)], s_writeSummaries);
+        if (response.Query.Has("summary")) await response.JsonListAsync([.. nodes.Select(NodeSummary.Create)], s_writeSummaries);
         else await response.JsonListAsync(nodes, s_writeNodes);
     }
 
@@ -111,15 +121,9 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             return;
         }
 
-        // The report scans all checks if they have changed.
+        // The report scans the failing services if the catalog has changed.
         await ConnectionThread.LeaveAsync();
         exchange.Json(history.Outages.Report(authorizer, exchange.Query.Get("service"), exchange.Query.Get("node")), RecordJson.Write);
-    }
-
-    private static NodeSummary SumUp(NodeInfo info)
-    {
-        CheckCounts checks = CheckCounts.Create(info.Checks);
-        return new NodeSummary(info.Node, info.Services.Count, checks.Passing, checks.Warning, checks.Critical);
     }
 
     private static void WriteKeys(Utf8JsonWriter writer, KeyPage page)

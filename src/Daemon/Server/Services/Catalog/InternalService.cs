@@ -19,6 +19,8 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
     private readonly ListQuery<DcSpecificRequest, NodeInfo> _nodes = new(
         queries, server.Datacenter, FilterSelectors.NodeInfo, static (state, _, watches) => state.NodeDump(watches));
 
+    private readonly PackedNodeList _nodeSummaries = new();
+
     private readonly PackedListing<ServiceSummary> _summaries =
         new(new(ServiceSummaries.Summarize, static service => service.Name, RecordJson.Write));
 
@@ -29,7 +31,8 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
         .ServeNarrowed(InternalMethods.NodeDump, _nodes.RunAsync)
         .ServeNarrowed(InternalMethods.ServiceDump, ServiceDumpAsync)
-        // Calling the dump through the method table applies the caller's ACL filtering.
+        // Calling a dump through the method table applies the caller's ACL filtering.
+        .Serve(InternalMethods.NodeSummaries, (request, _) => _nodeSummaries.GetAsync(table.Bind(InternalMethods.NodeDump)(request)))
         .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.KeyPage, KeyPageAsync)
