@@ -61,7 +61,7 @@ public sealed class StateComparison
             bool hasLeft = left.MoveNext(), hasRight = right.MoveNext();
             while (hasLeft || hasRight)
             {
-                int order = !hasRight ? -1 : !hasLeft ? 1 : left.Current.Key.AsSpan().SequenceCompareTo(right.Current.Key);
+                int order = !hasRight ? -1 : !hasLeft ? 1 : left.Current.Key.SequenceCompareTo(right.Current.Key);
                 if (order < 0) Add(table, left.Current, DifferenceKind.OnlyInFirst, []);
                 else if (order > 0) Add(table, right.Current, DifferenceKind.OnlyInSecond, []);
                 else Compare(table, left.Current, right.Current);

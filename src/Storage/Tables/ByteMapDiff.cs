@@ -17,9 +17,10 @@ internal static class ByteMapDiff
         bool hasOld = olds.MoveNext(), hasNew = news.MoveNext();
         while (hasOld || hasNew)
         {
-            int order = !hasOld ? 1 : !hasNew ? -1 : olds.Current.Key.AsSpan().SequenceCompareTo(news.Current.Key);
+            int order = !hasOld ? 1 : !hasNew ? -1 : olds.Current.Key.SequenceCompareTo(news.Current.Key);
             T? oldValue = order <= 0 ? olds.Current.Value : null, newValue = order >= 0 ? news.Current.Value : null;
-            if (!ReferenceEquals(oldValue, newValue)) yield return new((order <= 0 ? olds : news).Current.Key, oldValue, newValue);
+            if (!ReferenceEquals(oldValue, newValue))
+                yield return new((order <= 0 ? olds : news).Current.Key.ToArray(), oldValue, newValue);
             if (order <= 0) hasOld = olds.MoveNext();
             if (order >= 0) hasNew = news.MoveNext();
         }

@@ -46,8 +46,8 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     /// <summary>Enumerates the entries with a prefix. The map must not be modified during enumeration.</summary>
     public ByteMapRange<TValue> WithPrefix(ReadOnlySpan<byte> prefix) => new(_root, prefix);
 
-    /// <summary>Adds or replaces an entry. A replaced entry keeps its original key array.</summary>
-    public void Set(byte[] key, TValue value)
+    /// <summary>Adds or replaces an entry. The map stores a copy of the key.</summary>
+    public void Set(ReadOnlySpan<byte> key, TValue value)
     {
         if (_root is null)
         {
@@ -88,7 +88,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     }
 
     /// <param name="split">The new right sibling if the node was split, otherwise null.</param>
-    private ByteMapNode Set(ByteMapNode node, byte[] key, TValue value, out ByteMapNode? split)
+    private ByteMapNode Set(ByteMapNode node, ReadOnlySpan<byte> key, TValue value, out ByteMapNode? split)
     {
         if (node is not ByteMapInner shared) return SetInLeaf((ByteMapNode<TValue>)node, key, value, out split);
         ByteMapInner inner = shared.EditableBy(_owner);
@@ -100,7 +100,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return inner;
     }
 
-    private ByteMapNode<TValue> SetInLeaf(ByteMapNode<TValue> shared, byte[] key, TValue value, out ByteMapNode? split)
+    private ByteMapNode<TValue> SetInLeaf(ByteMapNode<TValue> shared, ReadOnlySpan<byte> key, TValue value, out ByteMapNode? split)
     {
         ByteMapNode<TValue> leaf = shared.EditableBy(_owner);
         int position = leaf.Keys.LowerBound(key, out bool found);
@@ -117,7 +117,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     }
 
     /// <returns>The new right sibling if the node was full, otherwise null.</returns>
-    private static ByteMapNode<TItem>? Insert<TItem>(ByteMapNode<TItem> node, int position, byte[] key, TItem item)
+    private static ByteMapNode<TItem>? Insert<TItem>(ByteMapNode<TItem> node, int position, ReadOnlySpan<byte> key, TItem item)
     {
         if (node.Count < ByteMapNode.Capacity)
         {
@@ -223,7 +223,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
 
     private ByteMapNode<TValue> MergeLeaves(ByteMapNode<TValue> left, ByteMapNode<TValue> right)
     {
-        // Searches miss keys that are out of order, which happens if a caller modifies a key array that it has stored.
+        // Searches would silently miss keys that are out of order.
         Invariant.Check(left.Keys[left.Count - 1].AsSpan().SequenceCompareTo(right.Keys[0]) < 0, $"state table has keys out of order");
         return Merge(left, right);
     }

@@ -23,7 +23,7 @@ internal abstract class ByteMapNode(long owner, NodeKeys keys)
     public int Count => Keys.Count;
 
     /// <summary>Replaces a key; the new key must preserve the sort order.</summary>
-    public void SetKey(int position, byte[] key) => OwnKeys().Set(position, key);
+    public void SetKey(int position, ReadOnlySpan<byte> key) => OwnKeys().Set(position, key);
 
     protected NodeKeys OwnKeys() => Keys = Keys.EditableBy(Owner);
 }
@@ -45,7 +45,7 @@ internal sealed class ByteMapNode<TItem> : ByteMapNode
 
     public ByteMapNode<TItem> EditableBy(long owner) => Owner == owner ? this : new ByteMapNode<TItem>(owner, this);
 
-    public void Insert(int position, byte[] key, TItem item)
+    public void Insert(int position, ReadOnlySpan<byte> key, TItem item)
     {
         _items.OpenGap(position, Count);
         _items[position] = item;
@@ -72,6 +72,6 @@ internal sealed class ByteMapNode<TItem> : ByteMapNode
     public void Append(ByteMapNode<TItem> other, int start = 0)
     {
         other.Items[start..other.Count].CopyTo(Items[Count..]);
-        OwnKeys().Append(other.Keys.From(start));
+        OwnKeys().Append(other.Keys, start);
     }
 }

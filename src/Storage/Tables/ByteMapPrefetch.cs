@@ -13,7 +13,7 @@ internal static class ByteMapPrefetch
     public const int Width = 16;
 
     private const int NodeLines = 3;
-    private const int KeysLines = 6;
+    private const int KeysLines = 5;
 
     /// <param name="keys">At most <see cref="Width"/>.</param>
     /// <param name="near">Receives each key's value, or the value of a neighboring key.</param>
@@ -39,9 +39,8 @@ internal static class ByteMapPrefetch
         for (int i = 0; i < nodes.Length; i++)
         {
             var leaf = (ByteMapNode<TValue>)nodes[i];
-            int position = leaf.Keys.Near(keys[i].Span);
-            near[i] = leaf.Items[position];
-            ProcessorCache.Prefetch(leaf.Keys[position], lines: 1);
+            near[i] = leaf.Items[leaf.Keys.Near(keys[i].Span)];
+            leaf.Keys.Prefetch();
             ProcessorCache.Prefetch(near[i], lines: 2);
         }
     }

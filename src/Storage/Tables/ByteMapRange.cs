@@ -48,6 +48,9 @@ internal ref struct ByteMapRange<TValue>
 
     public readonly ByteMapEntry<TValue> Current => new(_leaf!.Keys[_position], _leaf.Items[_position]);
 
+    /// <summary>The value of <see cref="Current"/>, without the cost of locating its key.</summary>
+    public readonly TValue CurrentValue => _leaf!.Items[_position];
+
     public readonly ByteMapRange<TValue> GetEnumerator() => this;
 
     public bool MoveNext() => ++_position < _end || NextLeaf();
@@ -104,4 +107,10 @@ internal ref struct ByteMapRange<TValue>
     }
 }
 
-internal readonly record struct ByteMapEntry<TValue>(byte[] Key, TValue Value);
+/// <summary>An entry of a <see cref="ByteMap{TValue}"/>. It stays valid when the map is modified.</summary>
+internal readonly struct ByteMapEntry<TValue>(ArraySegment<byte> key, TValue value)
+{
+    public ReadOnlySpan<byte> Key => key;
+
+    public TValue Value => value;
+}

@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Tables;
 /// nodes on a write path do not.
 /// </summary>
 /// <remarks>
-/// Each key is a separate object, so reading one costs a cache miss. This class therefore stores the keys' common prefix inline, plus the
+/// The keys are in another object, so reading one costs a cache miss. This class therefore stores the keys' common prefix inline, plus the
 /// next eight bytes of each key as an integer (its head). A search compares the heads and reads a key only when they are equal.
 /// </remarks>
 /// <param name="owner">The edit that may modify the keys.</param>
@@ -23,14 +23,11 @@ internal sealed class NodeKeys(long owner)
 
     /// <summary>The head of each key. Unused slots hold the maximum value.</summary>
     private NodeSlots<ulong> _heads;
-    private NodeSlots<byte[]> _keys;
+    private PackedKeys _keys = new();
 
-    public int Count { get; private set; }
+    public int Count => _keys.Count;
 
-    public byte[] this[int position] => _keys[position];
-
-    /// <summary>Returns the keys starting at <paramref name="position"/>.</summary>
-    public ReadOnlySpan<byte[]> From(int position) => _keys[position..Count];
+    public ArraySegment<byte> this[int position] => _keys[position];
 
     public NodeKeys EditableBy(long owner)
     {
@@ -87,6 +84,9 @@ internal sealed class NodeKeys(long owner)
     /// <summary>Returns the position of the key that <see cref="Search"/> will most likely read, without reading any key.</summary>
     public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(GetHead(key, _shared)), Count - 1);
 
+    /// <inheritdoc cref="PackedKeys.Prefetch"/>
+    public void Prefetch() => _keys.Prefetch();
+
     /// <summary>Returns the end of the run of keys that begins at <paramref name="position"/> and has <paramref name="prefix"/>.</summary>
     public int GetEnd(ReadOnlySpan<byte> prefix, int position)
     {
@@ -96,33 +96,31 @@ internal sealed class NodeKeys(long owner)
     }
 
     /// <summary>Replaces a key; the new key must preserve the sort order.</summary>
-    public void Set(int position, byte[] key)
+    public void Set(int position, ReadOnlySpan<byte> key)
     {
-        _keys[position] = key;
-        if (Count > 1 && key.AsSpan().CommonPrefixLength(_keys[position == 0 ? 1 : 0]) >= _shared) _heads[position] = GetHead(key, _shared);
-        else ReadHeads();
+        RemoveRun(position, 1);
+        Insert(position, key);
     }
 
-    public void Insert(int position, byte[] key)
+    public void Insert(int position, ReadOnlySpan<byte> key)
     {
-        _keys.OpenGap(position, Count);
         _heads.OpenGap(position, Count);
-        Count++;
-        Set(position, key);
+        _keys.Insert(position, key);
+        if (Count > 1 && key.CommonPrefixLength(_keys[position == 0 ? 1 : 0]) >= _shared) _heads[position] = GetHead(key, _shared);
+        else ReadHeads();
     }
 
     public void RemoveRun(int position, int length)
     {
-        _keys.CloseGap(position, length, Count);
         _heads.CloseGap(position, length, Count);
-        Count -= length;
+        _keys.RemoveRun(position, length);
         _heads[Count..].Fill(ulong.MaxValue);
     }
 
-    public void Append(ReadOnlySpan<byte[]> keys)
+    /// <summary>Appends the keys of <paramref name="other"/>, starting at <paramref name="start"/>.</summary>
+    public void Append(NodeKeys other, int start)
     {
-        keys.CopyTo(_keys[Count..]);
-        Count += keys.Length;
+        for (int i = start; i < other.Count; i++) _keys.Insert(Count, other[i]);
         ReadHeads();
     }
 

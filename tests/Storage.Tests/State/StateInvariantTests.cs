@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Tables;
 using Xunit.Sdk;
@@ -36,7 +37,7 @@ public sealed class StateInvariantTests
     public Task Modified_key_aborts() => AssertAbortsAsync("table has keys out of order", static () =>
     {
         ByteMapEdit<int> edit = Fill(ByteMapNode.Capacity + 2);
-        foreach (ByteMapEntry<int> row in edit.WithPrefix([ByteMapNode.Capacity - 1])) row.Key[0] = byte.MaxValue;
+        foreach (ByteMapEntry<int> row in edit.WithPrefix([ByteMapNode.Capacity - 1])) MemoryMarshal.GetReference(row.Key) = byte.MaxValue;
         // The two leaves are merged once the first one is small.
         for (byte key = 0; key < ByteMapNode.Capacity - 1; key++) edit.Remove([key]);
         return Task.CompletedTask;

@@ -7,11 +7,14 @@ namespace Consul.Fast.Storage.Tests.Tables;
 public sealed class ByteMapTests
 {
     private static readonly byte[][] Beginnings =
-        [[], [], [.. "222222222"u8], [.. "222222222\0\0\0"u8], [255, 255, 255, 255, 255, 255, 255, 255]];
+    [
+        [], [], [.. "222222222"u8], [.. "222222222\0\0\0"u8], [255, 255, 255, 255, 255, 255, 255, 255],
+        [.. Enumerable.Repeat((byte)3, PackedKeys.MaxPackedLength - 2)],
+    ];
 
     /// <summary>
     /// Short keys from a small alphabet, so that removals hit and prefixes match many keys. Some keys share a prefix longer than the key
-    /// bytes that a node stores.
+    /// bytes that a node stores, and some of those are too long to be packed.
     /// </summary>
     private static readonly Gen<byte[]> Key = Gen.Select(
         Gen.Int[0, Beginnings.Length - 1], Gen.Byte[0, 5].Array[0, 5],
@@ -70,7 +73,7 @@ public sealed class ByteMapTests
                 .Where(k => k.AsSpan().StartsWith(prefix))
                 .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)));
             var actual = new List<byte[]>();
-            foreach (ByteMapEntry<int> entry in edit.Freeze().WithPrefix(prefix)) actual.Add(entry.Key);
+            foreach (ByteMapEntry<int> entry in edit.Freeze().WithPrefix(prefix)) actual.Add(entry.Key.ToArray());
             Assert.Equal(expected, actual);
         }, rounds: 300);
     }
@@ -126,6 +129,35 @@ public sealed class ByteMapTests
             for (int i = 0; i < 100; i++) found += Use(map, key);
         });
         Assert.Equal(0, found % 11);
+    }
+
+    [Fact]
+    public void Map_copies_keys_and_entries_outlive_changes()
+    {
+        var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);
+        byte[] key = [2, 2];
+        edit.Set(key, 1);
+        key[0] = 9;
+        ByteMapRange<int> range = edit.WithPrefix([]);
+        Assert.True(range.MoveNext());
+        ByteMapEntry<int> entry = range.Current;
+        edit.Set([1], 2);
+        Assert.True(edit.Remove(entry.Key));
+        Assert.Equal([2, 2], entry.Key.ToArray());
+    }
+
+    [Fact]
+    public void Change_does_not_copy_long_keys_of_its_node()
+    {
+        const int LongKey = 100_000;
+        var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);
+        for (int i = 1; i < ByteMapNode.Capacity; i++) edit.Set(new byte[LongKey + i], i);
+        long allocated = Allocations.Least(() =>
+        {
+            edit.Set([1], 0);
+            edit.Remove([1]);
+        });
+        Assert.InRange(allocated, 0, 1000);
     }
 
     private static int Use(ByteMap<string> map, byte[] key)

@@ -20,7 +20,7 @@ internal static class CatalogCommands
     public static readonly SnapshotTable<NodeService> Services = new(
         s_record, ("service", "services"), static tables => tables.Services,
         static (writer, _, service) => NodeServiceCodec.Write(writer, service),
-        static (key, service) => $"{service.Id} on {Encoding.UTF8.GetString(key, 0, Array.IndexOf(key, (byte)0))}");
+        static (key, service) => $"{service.Id} on {Encoding.UTF8.GetString(key[..key.IndexOf((byte)0)])}");
 
     public static readonly SnapshotTable<HealthCheck> Checks = new(
         s_record, ("check", "checks"), static tables => tables.Checks, static (writer, _, check) => HealthCheckCodec.Write(writer, check),

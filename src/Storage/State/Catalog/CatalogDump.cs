@@ -25,18 +25,18 @@ internal static class CatalogDump
         var checks = new List<HealthCheck>();
         AddChecks(tables, ref scope, nodeScope, checks);
         int nodeChecks = checks.Count;
-        foreach ((byte[] key, NodeService service) in tables.Services.WithPrefix(nodeScope))
+        foreach (ByteMapEntry<NodeService> row in tables.Services.WithPrefix(nodeScope))
         {
             CollectionsMarshal.SetCount(checks, nodeChecks);
-            if (key.Length > nodeScope.Length) AddChecks(tables, ref scope, key, checks);
-            var instance = new CheckServiceNode(node, service, checks.ToArray());
-            rows.Add(reusable.TryGetValue(service, out CheckServiceNode? old) && old.HasSameRows(instance) ? old : instance);
+            if (row.Key.Length > nodeScope.Length) AddChecks(tables, ref scope, row.Key, checks);
+            var instance = new CheckServiceNode(node, row.Value, checks.ToArray());
+            rows.Add(reusable.TryGetValue(row.Value, out CheckServiceNode? old) && old.HasSameRows(instance) ? old : instance);
         }
     }
 
     /// <param name="scope">A scratch buffer; its contents are overwritten.</param>
     /// <param name="instance">A key of the services table; omit the service ID to get the node's checks.</param>
-    private static void AddChecks(StateTables tables, ref KeyBuilder scope, byte[] instance, List<HealthCheck> checks)
+    private static void AddChecks(StateTables tables, ref KeyBuilder scope, ReadOnlySpan<byte> instance, List<HealthCheck> checks)
     {
         scope.Clear();
         scope.Add(instance);

@@ -110,7 +110,8 @@ public sealed partial class ClusterState
 
     /// <summary>Returns the node named in a service table key.</summary>
     /// <param name="scopeLength">The number of key bytes before the node name.</param>
-    private Node GetNode(byte[] key, int scopeLength) => Tables.Nodes.Get(key.AsSpan(scopeLength..Array.IndexOf(key, (byte)0, scopeLength)))
+    private Node GetNode(ReadOnlySpan<byte> key, int scopeLength) =>
+        Tables.Nodes.Get(key.Slice(scopeLength, key[scopeLength..].IndexOf((byte)0)))
         ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>

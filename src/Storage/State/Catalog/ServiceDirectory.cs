@@ -97,8 +97,8 @@ public sealed class ServiceDirectory
     private static List<ByteMapChange<NodeService>> ListInstancesOn(StateTables tables, byte[] node)
     {
         var instances = new List<ByteMapChange<NodeService>>();
-        foreach ((byte[] key, NodeService instance) in tables.Services.WithPrefix([.. node, 0]))
-            instances.Add(new([.. RowKey.GetScope(instance.Service), .. key], instance, instance));
+        foreach (ByteMapEntry<NodeService> row in tables.Services.WithPrefix([.. node, 0]))
+            instances.Add(new([.. RowKey.GetScope(row.Value.Service), .. row.Key], row.Value, row.Value));
         return instances;
     }
 
@@ -178,17 +178,18 @@ public sealed class ServiceDirectory
         private Traits _traits;
         private byte[]? _lastSourceKey;
 
-        public void Add(byte[] key, Traits traits, IReadOnlyList<string> tags)
+        public void Add(ReadOnlySpan<byte> key, Traits traits, IReadOnlyList<string> tags)
         {
-            if (_lastSourceKey is null || (traits & ~_traits) != 0) _lastSourceKey = key;
+            if (_lastSourceKey is null || (traits & ~_traits) != 0) _lastSourceKey = key.ToArray();
             _traits |= traits;
             if ((traits & Traits.Listed) == 0) return;
+            int known = _tags.Count;
             for (int i = 0; i < tags.Count; i++)
             {
-                if (!_seen.Add(tags[i])) continue;
-                _tags.Add(tags[i]);
-                _lastSourceKey = key;
+                if (_seen.Add(tags[i])) _tags.Add(tags[i]);
             }
+
+            if (_tags.Count > known) _lastSourceKey = key.ToArray();
         }
 
         public Entry Build(string name) => new(new ServiceTags(name, _tags.ToArray()), _traits, _lastSourceKey!);
@@ -206,11 +207,12 @@ public sealed class ServiceDirectory
             foreach (IGrouping<string, string> spellings in names.GroupBy(static name => name.ToLowerInvariant()))
             {
                 var builders = spellings.ToDictionary(static name => name, static _ => (EntryBuilder?)null, StringComparer.Ordinal);
-                foreach ((byte[] key, NodeService instance) in Instances.WithPrefix(RowKey.GetScope(spellings.Key)))
+                foreach (ByteMapEntry<NodeService> row in Instances.WithPrefix(RowKey.GetScope(spellings.Key)))
                 {
+                    NodeService instance = row.Value;
                     if (!builders.TryGetValue(instance.Service, out EntryBuilder? builder)) continue;
                     if (builder is null) builders[instance.Service] = builder = new EntryBuilder();
-                    builder.Add(key, GetTraits(key, instance), instance.Tags ?? []);
+                    builder.Add(row.Key, GetTraits(row.Key, instance), instance.Tags ?? []);
                 }
 
                 foreach ((string name, EntryBuilder? builder) in builders)
@@ -222,7 +224,7 @@ public sealed class ServiceDirectory
             return entries;
         }
 
-        public Traits GetTraits(byte[] key, NodeService instance)
+        public Traits GetTraits(ReadOnlySpan<byte> key, NodeService instance)
         {
             Traits kind = instance.Kind switch
             {
@@ -237,14 +239,14 @@ public sealed class ServiceDirectory
         }
 
         /// <summary>Measures the other parts of the key instead of searching for separators, because names may contain them.</summary>
-        private Node? FindNode(byte[] key, NodeService instance)
+        private Node? FindNode(ReadOnlySpan<byte> key, NodeService instance)
         {
             var part = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
             part.AddScope(instance.Service);
             int start = part.Span.Length;
             part.Clear();
             part.AddScope(instance.Id);
-            return Nodes.Get(key.AsSpan(start..^part.Span.Length));
+            return Nodes.Get(key[start..^part.Span.Length]);
         }
     }
 }

@@ -33,7 +33,7 @@ internal static class KvHistoryCommands
             IndexGap[] gaps = [.. row.Value.Gaps, gap];
             // Merging two gaps only rejects more indexes.
             if (gaps.Length > GapsMax) gaps = [gaps[1] with { SnapshotIndex = gaps[0].SnapshotIndex }, .. gaps.AsSpan(2)];
-            edit.Set(KvHistoryTables.Rules, row.Key, row.Value with { Gaps = gaps });
+            edit.Set(KvHistoryTables.Rules, row.Key.ToArray(), row.Value with { Gaps = gaps });
         }
     }
 
@@ -79,7 +79,7 @@ internal static class KvHistoryCommands
     {
         foreach (ByteMapEntry<KvHistoryRule> other in rules.WithPrefix(default))
         {
-            if (other.Key.AsSpan().StartsWith(prefix) || prefix.AsSpan().StartsWith(other.Key))
+            if (other.Key.StartsWith(prefix) || prefix.AsSpan().StartsWith(other.Key))
                 return Reject($"prefix {GoText.Quote(prefix)} overlaps the rule for {GoText.Quote(other.Key)}");
         }
 
@@ -102,7 +102,7 @@ internal static class KvHistoryCommands
         int left = PruneBatchMax;
         foreach (ByteMapEntry<KvHistoryRule> row in edit.Rows(KvHistoryTables.Rules).Freeze().All())
         {
-            var writer = new KvHistoryWriter(edit, row.Key, row.Value);
+            var writer = new KvHistoryWriter(edit, row.Key.ToArray(), row.Value);
             int pruned = writer.PruneByAge(now, left);
             if (pruned > 0) writer.Save();
             left -= pruned;

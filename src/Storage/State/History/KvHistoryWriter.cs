@@ -28,7 +28,8 @@ internal sealed class KvHistoryWriter(StateEdit edit, byte[] prefix, KvHistoryRu
             for (int i = first; i < edit.KvChanges.Count; i++)
             {
                 KvChange change = edit.KvChanges[i];
-                if (change.Key.AsSpan().StartsWith(row.Key)) (writer ??= new KvHistoryWriter(edit, row.Key, row.Value)).Append(change);
+                if (!change.Key.AsSpan().StartsWith(row.Key)) continue;
+                (writer ??= new KvHistoryWriter(edit, row.Key.ToArray(), row.Value)).Append(change);
             }
 
             writer?.PruneBySize(index);

@@ -52,7 +52,7 @@ public sealed partial class ClusterState
     {
         if (prefix.IsEmpty) return KvTableIndex;
         ulong latest = 0;
-        foreach (ByteMapEntry<DirEntry> entry in Tables.Kv.WithPrefix(prefix)) latest = Math.Max(latest, entry.Value.ModifyIndex);
+        foreach (DirEntry entry in KvWalk(prefix, watches: null)) latest = Math.Max(latest, entry.ModifyIndex);
         return KvListIndex(prefix, latest);
     }
 
@@ -74,7 +74,7 @@ public ref struct KvRange
 
     internal KvRange(ByteMapRange<DirEntry> range) => _range = range;
 
-    public readonly DirEntry Current => _range.Current.Value;
+    public readonly DirEntry Current => _range.CurrentValue;
 
     public readonly KvRange GetEnumerator() => this;
 

@@ -25,7 +25,7 @@ internal static class KvDeadlines
     /// <summary>The deadlines of the keys whose TTL has been started.</summary>
     public static readonly SavedTable<long> ByKey = new(
         s_record, ("key deadline", "key deadlines"),
-        static (writer, key, deadline) => KvDeadlineCodec.Write(writer, new KvDeadline { Key = key, Nanoseconds = deadline }));
+        static (writer, key, deadline) => KvDeadlineCodec.Write(writer, new KvDeadline { Key = key.ToArray(), Nanoseconds = deadline }));
 
     /// <summary>The TTL clock, in a row with an empty key. The row exists only while a key has a deadline.</summary>
     public static readonly SavedTable<long> Clock = new(

@@ -131,7 +131,8 @@ internal static class KvWriter
     private static DirEntry Replace(
         StateEdit edit, ulong index, in DirEntryView request, DirEntry? existing, string session, ulong lockIndex)
     {
-        byte[] key = existing?.Key ?? request.Key.ToArray();
+        // Reusing the existing entry's key would cost the GC a cache miss; a copy is adjacent to the new entry.
+        byte[] key = request.Key.ToArray();
         DirEntry stored = new DirEntry
         {
             Key = key,
@@ -170,7 +171,7 @@ internal static class KvWriter
         if (to.Length == 0) return;
         lockKey.Clear();
         AddLockKey(ref lockKey, to, key);
-        edit.KvBySession.Set(lockKey.ToArray(), key);
+        edit.KvBySession.Set(lockKey.Span, key);
     }
 
     private static void AddLockKey(ref KeyBuilder lockKey, string session, byte[] key)

@@ -11,7 +11,7 @@ internal static class TombstoneCommands
     public static readonly SnapshotTable<ulong> Table = new(
         new SnapshotRecord<DirEntry>(CommandType.Tombstone, "keys", DirEntryCodec.Write, DirEntryCodec.Read, Restore),
         ("tombstone", "tombstones"), static tables => tables.Tombstones,
-        static (writer, key, index) => DirEntryCodec.Write(writer, new DirEntry { Key = key, ModifyIndex = index }));
+        static (writer, key, index) => DirEntryCodec.Write(writer, new DirEntry { Key = key.ToArray(), ModifyIndex = index }));
 
     public static readonly RaftCommand<TombstoneRequest> Command = new(
         CommandType.Tombstone, TombstoneRequestCodec.Write, TombstoneRequestCodec.Read, Apply)
@@ -32,7 +32,7 @@ internal static class TombstoneCommands
         var reaped = new List<byte[]>();
         foreach (ByteMapEntry<ulong> tombstone in edit.Tombstones.WithPrefix(default))
         {
-            if (tombstone.Value <= request.ReapIndex) reaped.Add(tombstone.Key);
+            if (tombstone.Value <= request.ReapIndex) reaped.Add(tombstone.Key.ToArray());
         }
 
         foreach (byte[] key in reaped) edit.Tombstones.Remove(key);

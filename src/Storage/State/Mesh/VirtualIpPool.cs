@@ -76,7 +76,7 @@ internal static class VirtualIpPool
         foreach (ByteMapEntry<ServiceVirtualIp> entry in edit.Rows(Assigned).WithPrefix([]))
         {
             if (!ReferenceEquals(entry.Value, own) && entry.Value.ManualIps?.Intersect(addresses).Any() == true)
-                others.Add((entry.Key, entry.Value));
+                others.Add((entry.Key.ToArray(), entry.Value));
         }
 
         foreach ((byte[] other, ServiceVirtualIp row) in others)

@@ -93,7 +93,7 @@ internal static class VirtualIps
     private static void Retag(StateEdit edit, ulong index, ByteMapRange<NodeService> rows)
     {
         var instances = new List<(byte[] Key, NodeService Service)>();
-        foreach (ByteMapEntry<NodeService> row in rows) instances.Add((row.Key, row.Value));
+        foreach (ByteMapEntry<NodeService> row in rows) instances.Add((row.Key.ToArray(), row.Value));
         foreach ((byte[] key, NodeService service) in instances)
         {
             NodeService tagged = Tag(edit, index, service);

@@ -14,7 +14,8 @@ internal sealed class SavedTable<TRow> : GenericTable<TRow>, ISnapshotTable
     /// <summary>Declares a table whose rows are its records, and are never rejected.</summary>
     public SavedTable(
         CommandType type, (string One, string Many) noun, MsgPackCollections.ItemWriter<TRow> write,
-        MsgPackCollections.ItemReader<TRow> read, Action<StateEdit, TRow> restore, Func<byte[], TRow, string> name, bool isSecret = false)
+        MsgPackCollections.ItemReader<TRow> read, Action<StateEdit, TRow> restore, Func<ReadOnlySpan<byte>, TRow, string> name,
+        bool isSecret = false)
         : this(new SnapshotRecord<TRow>(type, noun.Many, write, read, restore), noun, (w, _, row) => write(w, row), name, isSecret)
     {
     }
@@ -22,7 +23,7 @@ internal sealed class SavedTable<TRow> : GenericTable<TRow>, ISnapshotTable
     /// <summary>Declares a table whose rows are its records, and may be rejected.</summary>
     public SavedTable(
         CommandType type, (string One, string Many) noun, MsgPackCollections.ItemWriter<TRow> write,
-        MsgPackCollections.ItemReader<TRow> read, Func<StateEdit, TRow, string?> restore, Func<byte[], TRow, string> name,
+        MsgPackCollections.ItemReader<TRow> read, Func<StateEdit, TRow, string?> restore, Func<ReadOnlySpan<byte>, TRow, string> name,
         bool isSecret = false)
         : this(new SnapshotRecord<TRow>(type, noun.Many, write, read, restore), noun, (w, _, row) => write(w, row), name, isSecret)
     {
@@ -30,8 +31,8 @@ internal sealed class SavedTable<TRow> : GenericTable<TRow>, ISnapshotTable
 
     /// <summary>Declares a table whose records differ from its rows, or share their type with another table.</summary>
     public SavedTable(
-        ISnapshotRecord record, (string One, string Many) noun, Action<MsgPackWriter, byte[], TRow> write,
-        Func<byte[], TRow, string>? name = null, bool isSecret = false) =>
+        ISnapshotRecord record, (string One, string Many) noun, Action<MsgPackWriter, ReadOnlySpan<byte>, TRow> write,
+        Func<ReadOnlySpan<byte>, TRow, string>? name = null, bool isSecret = false) =>
         _saved = new(record, noun, tables => tables.Generic.Get(this), write, name, isSecret);
 
     public ISnapshotRecord Record => _saved.Record;

@@ -24,8 +24,9 @@ internal interface ISnapshotTableVisitor
 /// <param name="Name">Returns a row's display name, which is never a secret; null to show the key as text.</param>
 /// <param name="IsSecret">The rows contain secrets or private data.</param>
 internal sealed record SnapshotTable<T>(
-    ISnapshotRecord Record, (string One, string Many) Noun, Func<StateTables, ByteMap<T>> Rows, Action<MsgPackWriter, byte[], T> Write,
-    Func<byte[], T, string>? Name = null, bool IsSecret = false) : ISnapshotTable
+    ISnapshotRecord Record, (string One, string Many) Noun, Func<StateTables, ByteMap<T>> Rows,
+    Action<MsgPackWriter, ReadOnlySpan<byte>, T> Write, Func<ReadOnlySpan<byte>, T, string>? Name = null, bool IsSecret = false)
+    : ISnapshotTable
 {
     public string GetName(ByteMapEntry<T> row) => Name?.Invoke(row.Key, row.Value) ?? Encoding.UTF8.GetString(row.Key);
 
