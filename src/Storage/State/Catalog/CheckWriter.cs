@@ -66,7 +66,7 @@ internal static class CheckWriter
         if (existing is not null) Detach(edit, existing, check);
         if (existing?.Status != check.Status) ReportState(edit, existing);
         ReportState(edit, check);
-        Insert(edit, check);
+        Insert(edit, SharedFields.Share(edit, check));
         edit.SetIndex(IndexNames.Checks, index);
         return null;
     }

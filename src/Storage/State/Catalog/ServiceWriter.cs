@@ -61,7 +61,7 @@ internal static class ServiceWriter
     /// <summary>Stores an instance and raises its indexes. A previous version with other names must have been removed.</summary>
     public static void Store(StateEdit edit, string node, NodeService service)
     {
-        Insert(edit, node, service);
+        Insert(edit, node, SharedFields.Share(edit, service));
         edit.RaiseIndex(IndexNames.Services, service.ModifyIndex);
         edit.RaiseService(service.Service, service.Kind, service.ModifyIndex);
         edit.ReportService(WatchTable.Instances, service.Service);
