@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -20,9 +21,10 @@ internal sealed class ClientGroup : IAsyncDisposable
     public ClientGroup(LoadOptions options)
     {
         var settings = new RpcPoolSettings { Datacenter = SimulatedClient.Datacenter };
-        _pool = new RpcPool(new RpcDialer(new TcpDialer()), settings, _timers, NullLogger.Instance);
+        _pool = new RpcPool(new RpcDialer(new TcpDialer(LoadTls(options))), settings, _timers, NullLogger.Instance);
+        string[]? tokens = options.TokensFile.Length > 0 ? File.ReadAllLines(options.TokensFile) : null;
         IEnumerable<int> numbers = Enumerable.Range(options.FirstClient, options.Connections);
-        Clients = [.. numbers.Select(number => new SimulatedClient(number, _pool, options, _stop.Token))];
+        Clients = [.. numbers.Select(number => new SimulatedClient(number, tokens?[number] ?? "", _pool, options, _stop.Token))];
     }
 
     public SimulatedClient[] Clients { get; }
@@ -60,4 +62,8 @@ internal sealed class ClientGroup : IAsyncDisposable
         _stop.Dispose();
         _timers.Dispose();
     }
+
+    private static TlsContext? LoadTls(LoadOptions options) => options.Tls is { } settings
+        ? TlsContext.TryLoad(settings, NullLogger.Instance, out string? error) ?? throw new InvalidOperationException(error)
+        : null;
 }

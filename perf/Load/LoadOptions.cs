@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Bench;
+using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Perf.Load;
 
@@ -46,12 +47,15 @@ internal sealed record LoadOptions
                     [-token=SECRET] [-pid=N]
                load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
                load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
-               load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0]
+               load -work=client-group [-address=127.0.0.1:8300] [-connections=1] [-first=0] [-tokens=FILE]
+                    [-ca-file=FILE -cert-file=FILE -key-file=FILE]
                load -work=proxies -address=127.0.0.1:8502 [-connections=64]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
           -kill       process id of the server, which is killed in the end; the clients go on with the server at -next
           -first      number of the group's first client
+          -tokens     file with one token per line; client N uses line N, counted from 0
+          -ca-file    enables TLS; the clients verify the server's name and present the certificate in -cert-file
           -streams    calls in flight on each connection
           -value      bytes of a written or read value
           -rounds     changes of the watched key or service; tokens that are made
@@ -78,6 +82,8 @@ internal sealed record LoadOptions
     public int Rounds { get; private set; } = 20;
     public int RpcPort { get; private set; } = 8300;
     public string Token { get; private set; } = "";
+    public string TokensFile { get; private set; } = "";
+    public TlsSettings? Tls { get; private set; }
     public long[] ProcessIds { get; private set; } = [];
 
     /// <summary>Returns the current resource usage of the <c>-pid</c> processes, or null if none were given.</summary>
@@ -127,9 +133,13 @@ internal sealed record LoadOptions
             case "token":
                 Requests.Token = Token = value;
                 return value.Length > 0;
+            case "ca-file" or "cert-file" or "key-file":
+                SetTlsFile(name, value);
+                return File.Exists(value);
             case "seconds":
                 Duration = TimeSpan.FromSeconds(Number(value));
                 return Number(value) > 0;
+            case "tokens": return File.Exists(TokensFile = value);
             case "connections": return (_connections = Number(value)) > 0;
             case "streams": return (_streams = Number(value)) > 0;
             case "first": return (FirstClient = Number(value)) >= 0;
@@ -139,6 +149,17 @@ internal sealed record LoadOptions
             case "rpc": return (RpcPort = Number(value)) > 0;
             default: return false;
         }
+    }
+
+    private void SetTlsFile(string name, string path)
+    {
+        TlsSettings tls = Tls ?? new TlsSettings { VerifyServerHostname = true };
+        Tls = name switch
+        {
+            "ca-file" => tls with { CaFile = path },
+            "cert-file" => tls with { CertFile = path },
+            _ => tls with { KeyFile = path },
+        };
     }
 
     private static int Number(string text) =>

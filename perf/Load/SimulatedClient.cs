@@ -14,7 +14,8 @@ namespace Consul.Fast.Perf.Load;
 /// Simulates a client agent as a server sees it, without gossip: one connection, a node with a service and a TTL check, a renewed session,
 /// and five blocking queries. Every ten clients share a service, and all clients watch the first service.
 /// </summary>
-internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions options, CancellationToken stop)
+/// <param name="token">Sent with every RPC; empty if ACLs are disabled.</param>
+internal sealed class SimulatedClient(int number, string token, RpcPool pool, LoadOptions options, CancellationToken stop)
 {
     public const string Datacenter = "dc1";
     private const int Instances = 10;
@@ -43,6 +44,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         return CallAsync(CatalogMethods.Register.Call, new RegisterRequest
         {
             Datacenter = Datacenter,
+            Token = token,
             Node = _node,
             Address = $"10.0.{number / 256 % 256}.{number % 256}",
             Service = new NodeService { Id = service, Service = service, Port = _version },
@@ -53,7 +55,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     public async Task OpenSessionAsync()
     {
         var session = new Session { Node = _node, Ttl = $"{2 * s_renewal.TotalSeconds}s", NodeChecks = ["ttl"] };
-        var request = new SessionRequest { Datacenter = Datacenter, Op = SessionRequest.Create, Session = session };
+        var request = new SessionRequest { Datacenter = Datacenter, Token = token, Op = SessionRequest.Create, Session = session };
         _session = (await CallAsync(SessionMethods.Apply.Call, request)).Value;
     }
 
@@ -69,7 +71,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     /// <summary>Returns whether the servers still have the session and the last acknowledged registration.</summary>
     public async Task<bool> IsWholeAsync()
     {
-        var request = new NodeSpecificRequest { Datacenter = Datacenter, Node = _node };
+        var request = new NodeSpecificRequest { Datacenter = Datacenter, Token = token, Node = _node };
         return await RenewAsync() && (await CallAsync(HealthMethods.NodeChecks.Call, request)).Value is [var check] && check.Output == $"{_version}";
     }
 
@@ -79,8 +81,11 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     private static RpcServerAddress Server(int number, string host, int port) =>
         new(Datacenter, $"{host}-{number}", new IPEndPoint(IPAddress.Parse(host), port), ProtocolVersion: 2);
 
-    private async Task<bool> RenewAsync() =>
-        (await CallAsync(SessionMethods.Renew.Call, new() { Datacenter = Datacenter, SessionId = _session })).Value is not null;
+    private async Task<bool> RenewAsync()
+    {
+        var request = new SessionSpecificRequest { Datacenter = Datacenter, Token = token, SessionId = _session };
+        return (await CallAsync(SessionMethods.Renew.Call, request)).Value is not null;
+    }
 
     private async Task KeepSessionAsync()
     {
@@ -92,6 +97,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         where TRequest : QueryRequest
     {
         request.Datacenter = Datacenter;
+        request.Token = token;
         while (true)
         {
             ulong index = (await CallAsync(method, request)).Meta.Index;
