@@ -1,8 +1,8 @@
 """A datacenter as it runs in production: three servers and a client agent, with gossip encryption, TLS and default-deny ACLs."""
-import base64, concurrent.futures, contextlib, itertools, json, os, subprocess, tempfile, threading, time, urllib.error, uuid
-from .servers import OURS, Agent, cluster, until
+import base64, concurrent.futures, contextlib, itertools, json, threading, time, urllib.error
+from .secured import SecuredCluster, concurrently
+from .servers import until
 
-HTTPS_PORT = 8501
 NODES, SERVICES, INSTANCES, WEB_INSTANCES = 1000, 200, 3000, 100
 PREFIXES, KEYS_PER_PREFIX = 200, 50
 VALUE, LARGE_VALUE = b"x" * 200, b"x" * 200_000
@@ -67,80 +67,39 @@ def set_key(key, value):
     return {"KV": {"Verb": "set", "Key": key, "Value": base64.b64encode(value).decode()}}
 
 
-def gossip_key():
-    return base64.b64encode(os.urandom(32)).decode()
-
-
-@contextlib.contextmanager
-def certificates():
-    """Yields a directory with a CA, a server certificate and a client certificate."""
-    with tempfile.TemporaryDirectory() as folder:
-        for command in (["ca", "create"], ["cert", "create", "-server"], ["cert", "create", "-client"]):
-            subprocess.run([OURS, "tls", *command], cwd=folder, check=True, capture_output=True)
-        yield folder
-
-
-class Datacenter(contextlib.ExitStack):
-    def __init__(self, program, certificate_folder):
-        super().__init__()
-        self._program, self._certificates = program, certificate_folder
-        self._gossip_key, self._management = gossip_key(), str(uuid.uuid4())
-        self._versions = itertools.count(1)
-        self.ca_file = f"{certificate_folder}/consul-agent-ca.pem"
-
+class Datacenter(SecuredCluster):
     def start(self):
-        servers = self.enter_context(cluster(self._program, 3, {"X-Consul-Token": self._management}, **self._settings("server")))
-        self.leader = servers[0]
-        self.client = self.enter_context(Agent(self._program, f"-retry-join={self.leader.host}", **self._settings("client")))
-        self.agents = [*servers, self.client]
-
-    def _settings(self, role):
-        tokens = {"agent": self._management} | ({"master": self._management} if role == "server" else {})
-        return {
-            "raft_multiplier": 3,
-            "encrypt": self._gossip_key,
-            "ca_file": self.ca_file,
-            "cert_file": f"{self._certificates}/dc1-{role}-consul-0.pem",
-            "key_file": f"{self._certificates}/dc1-{role}-consul-0-key.pem",
-            "verify_incoming_rpc": True,
-            "verify_outgoing": True,
-            "verify_server_hostname": True,
-            "ports": {"https": HTTPS_PORT},
-            "connect": {"enabled": True},
-            "acl": {"enabled": True, "default_policy": "deny", "tokens": tokens},
-        }
-
-    def _write(self, path, body, agent=None, method="PUT"):
-        data = body if isinstance(body, bytes) else json.dumps(body).encode()
-        return json.loads((agent or self.leader).call(path, data, {"X-Consul-Token": self._management}, method) or "true")
+        super().start()
+        self.client = self.add_client()
+        self.agents = [*self.servers, self.client]
+        self._versions = itertools.count(1)
 
     def _create_token(self, name, rules):
-        until("ACLs", lambda: self._write("/v1/acl/policy", {"Name": name, "Rules": rules}))
-        return self._write("/v1/acl/token", {"Policies": [{"Name": name}]})["SecretID"]
+        self.create_policy(name, rules)
+        return self.write("/v1/acl/token", {"Policies": [{"Name": name}]})["SecretID"]
 
     def _register(self, instance):
         host = node(instance)
-        self._write("/v1/catalog/register", {"Node": host["Node"], "Address": host["Address"], "NodeMeta": host["Meta"],
-                                             "Service": service(instance), "Check": check(instance)})
+        self.write("/v1/catalog/register", {"Node": host["Node"], "Address": host["Address"], "NodeMeta": host["Meta"],
+                                            "Service": service(instance), "Check": check(instance)})
 
     def _write_prefix(self, prefix):
-        self._write("/v1/txn", [set_key(f"app/{prefix}/{key}", VALUE) for key in range(KEYS_PER_PREFIX)])
+        self.write("/v1/txn", [set_key(f"app/{prefix}/{key}", VALUE) for key in range(KEYS_PER_PREFIX)])
 
     def fill(self):
         self.token = self._create_token("app", APPLICATION_RULES)
         self.team_tokens = [self._create_token(f"team-{team}", team_rules(team)) for team in range(TEAMS)]
-        with concurrent.futures.ThreadPoolExecutor(8) as pool:
-            list(pool.map(self._register, range(INSTANCES)))
-            list(pool.map(self._write_prefix, range(PREFIXES)))
-        self._write("/v1/kv/big", LARGE_VALUE)
-        self._write("/v1/query", {"Name": "near-web", "Service": {"Service": "web", "OnlyPassing": True}}, method="POST")
+        concurrently(self._register, range(INSTANCES))
+        concurrently(self._write_prefix, range(PREFIXES))
+        self.write("/v1/kv/big", LARGE_VALUE)
+        self.write("/v1/query", {"Name": "near-web", "Service": {"Service": "web", "OnlyPassing": True}}, method="POST")
         sources = [{"Name": f"svc{number}", "Action": "allow"} for number in range(20)]
-        until("intentions", lambda: self._write("/v1/config", {"Kind": "service-intentions", "Name": "web", "Sources": sources}))
-        self.session = self._write("/v1/session/create", {"TTL": "24h", "Node": "n1", "Checks": []})["ID"]
+        until("intentions", lambda: self.write("/v1/config", {"Kind": "service-intentions", "Name": "web", "Sources": sources}))
+        self.session = self.write("/v1/session/create", {"TTL": "24h", "Node": "n1", "Checks": []})["ID"]
 
         # DNS queries use the agent's default token.
-        until("the client agent", lambda: self._write("/v1/agent/token/default", {"Token": self.token}, self.client))
-        self._write("/v1/agent/service/register", {"Name": "local", "Check": {"TTL": "24h", "Status": "passing"}}, self.client)
+        until("the client agent", lambda: self.write("/v1/agent/token/default", {"Token": self.token}, self.client))
+        self.write("/v1/agent/service/register", {"Name": "local", "Check": {"TTL": "24h", "Status": "passing"}}, self.client)
         until("the client agent's service", lambda: json.loads(self.client.call("/v1/catalog/service/local")))
 
     def prefer_follower(self):
@@ -168,7 +127,7 @@ class Datacenter(contextlib.ExitStack):
         version = next(self._versions)
         text = f"version {version}"
         other = WEB_INSTANCES + version * 37 % (INSTANCES - WEB_INSTANCES)
-        self._write("/v1/txn", [
+        self.write("/v1/txn", [
             {"Check": {"Verb": "set", "Check": check(version % WEB_INSTANCES, text)}},
             {"Node": {"Verb": "set", "Node": node(other) | {"Meta": {"rack": text}}}},
             {"Service": {"Verb": "set", "Node": node(other)["Node"], "Service": service(other) | {"Meta": {"v": text}}}},

@@ -1,10 +1,15 @@
-"""Tens of thousands of simulated client agents, spread evenly over three servers. Each server has its own load generator process."""
-import contextlib, json, resource, subprocess, sys, time
+"""Thousands of simulated client agents, each with a mutual TLS connection and its own token. Each server has its own load generator."""
+import contextlib, resource, statistics, subprocess, sys, tempfile, time
 from .isolation import spawn
-from .pages import thousands
-from .servers import ROOT, cluster, cores_used, process_cpu, settle, total_cpu
+from .pages import columns, thousands
+from .secured import METRICS, SecuredCluster
+from .servers import ROOT, cores_used, process_cpu, settle, total_cpu, until
 
 SERVERS, CHANGES = 3, 5
+# The blocking queries of one client in SimulatedClient.cs. A change wakes one of them.
+QUERIES = 5
+# Longer than the interval at which SimulatedClient.cs retries a failed RPC.
+RETRY_SECONDS = 2.5
 # File descriptors that a server or a load generator needs besides the clients' connections.
 RESERVED_FILES = 1000
 
@@ -36,56 +41,111 @@ class LoadProcess(contextlib.AbstractContextManager):
         self._process.wait()
 
 
-def client_group(server, numbers):
-    return LoadProcess("-work=client-group", f"-address={server.host}:8300", f"-first={numbers.start}", f"-connections={len(numbers)}")
+class Fleet(SecuredCluster):
+    def connect(self, servers, tokens):
+        """Spreads one client per token evenly over the servers, and waits until all have started their queries."""
+        file = self.enter_context(tempfile.NamedTemporaryFile("w"))
+        print(*tokens, sep="\n", file=file, flush=True)
+        certificate, key = self.key_pair("client")
+        self.groups, self._version = [], 0
+        for index, server in enumerate(servers):
+            first, end = len(tokens) * index // len(servers), len(tokens) * (index + 1) // len(servers)
+            self.groups.append(self.enter_context(LoadProcess(
+                "-work=client-group", f"-address={server.host}:8300", f"-first={first}", f"-connections={end - first}",
+                f"-tokens={file.name}", f"-ca-file={self.ca_file}", f"-cert-file={certificate}", f"-key-file={key}")))
+        for group in self.groups:
+            group.read()
+
+    def change(self):
+        """Changes the service that all clients watch, and returns the seconds until the last client has received it."""
+        for group in self.groups:
+            group.expect_change()
+        self._version += 1
+        registration = {"Node": "changing", "Address": "10.1.0.1", "Service": {"Service": "service-0", "Port": self._version}}
+        begin = time.monotonic()
+        until("a change", lambda: self.write("/v1/catalog/register", registration))
+        delay = max(float(group.read()) for group in self.groups) - begin
+        settle(self.servers, interval=0.5, timeout=30)
+        return delay
+
+    def count_losses(self):
+        """Stops the clients, and returns how many have lost their session or registration."""
+        for group in self.groups:
+            group.stop()
+        return sum(int(group.read()) for group in self.groups)
 
 
-def clients_allowed():
-    """Each client needs a file descriptor in two processes, and a local port that is unique for its server."""
+def connections_allowed():
+    """Returns the limit for one server. Each connection needs a file descriptor in two processes, and a local port."""
     with open("/proc/sys/net/ipv4/ip_local_port_range") as file:
         first, last = map(int, file.read().split())
-    return SERVERS * (min(resource.getrlimit(resource.RLIMIT_NOFILE)[0], last - first) - RESERVED_FILES)
+    return min(resource.getrlimit(resource.RLIMIT_NOFILE)[0], last - first) - RESERVED_FILES
 
 
-def time_change(leader, groups, version):
-    """Changes the service that all clients watch, and returns the seconds until the last client has received it."""
-    for group in groups:
-        group.expect_change()
-    begin = time.monotonic()
-    leader.call("/v1/catalog/register", {"Node": "changing", "Address": "10.1.0.1", "Service": {"Service": "service-0", "Port": version}})
-    return max(float(group.read()) for group in groups) - begin
-
-
-def section(options, programs):
-    count = min(options.clients, clients_allowed())
-    yield [f"{thousands(count)} clients on three servers", "Consul.Fast"]
-    with cluster(programs[0], SERVERS, raft_multiplier=5) as servers, contextlib.ExitStack() as stack:
-        leader, begin = servers[0], time.monotonic()
-
-        def term():
-            return int(json.loads(leader.call("/v1/agent/self"))["Stats"]["raft"]["term"])
-
-        first_term = term()
-        groups = [stack.enter_context(client_group(server, range(count * index // SERVERS, count * (index + 1) // SERVERS)))
-                  for index, server in enumerate(servers)]
-        for group in groups:
-            group.read()
-        yield ["all have registered, created a session and started their queries", f"{time.monotonic() - begin:.1f} s"]
-        loaded_term = term()
+def measure_fan_out(options, program, count):
+    with Fleet(program, options.level, options.raft_multiplier) as fleet:
+        fleet.start(SERVERS)
+        leader, *followers = servers = fleet.servers
+        tokens = fleet.create_node_tokens(count)
+        first_term, begin = fleet.term(), time.monotonic()
+        fleet.connect(servers, tokens)
+        yield "all have connected, registered, created a session and started their queries", f"{time.monotonic() - begin:.1f} s"
+        loaded_term = fleet.term()
         settle(servers, interval=1, timeout=10)
-        yield ["the leader's CPU while nothing changes", f"{100 * cores_used([leader], options.idle):.1f} % of a core"]
+        yield "the leader's CPU while nothing changes", f"{100 * cores_used([leader], options.idle):.1f} % of a core"
 
-        delays, cpu_before = [], (total_cpu(servers), total_cpu(groups))
-        for version in range(1, CHANGES + 1):
-            delays.append(time_change(leader, groups, version))
-            settle(servers, interval=0.5, timeout=5)
-        yield ["a change has reached all: median; slowest of five", f"{sorted(delays)[CHANGES // 2]:.2f} s; {max(delays):.2f} s"]
-        cpu = [(total_cpu(processes) - before) / CHANGES for processes, before in zip((servers, groups), cpu_before)]
-        yield ["CPU time per change: the servers; the load generators", f"{cpu[0]:.2f} s; {cpu[1]:.2f} s"]
-        yield ["the leader's memory; its peak", f"{thousands(leader.megabytes())} MB; {thousands(leader.megabytes('VmHWM'))} MB"]
-        yield ["the larger follower's memory", f"{thousands(max(server.megabytes() for server in servers[1:]))} MB"]
+        cpu_before = total_cpu(servers), total_cpu(fleet.groups)
+        delays = [fleet.change() for _ in range(CHANGES)]
+        cpu = [(total_cpu(processes) - before) / CHANGES for processes, before in zip((servers, fleet.groups), cpu_before)]
+        yield "a change has reached all: median; slowest of five", f"{statistics.median(delays):.2f} s; {max(delays):.2f} s"
+        yield "CPU time per change: the servers; the load generators", f"{cpu[0]:.2f} s; {cpu[1]:.2f} s"
+        yield "the leader's memory; its peak", f"{thousands(leader.megabytes())} MB; {thousands(leader.megabytes('VmHWM'))} MB"
+        yield "the larger follower's memory", f"{thousands(max(server.megabytes() for server in followers))} MB"
+        yield "sessions or registrations lost", str(fleet.count_losses())
+        yield "elections: while the clients register; afterwards", f"{loaded_term - first_term}; {fleet.term() - loaded_term}"
 
-        for group in groups:
-            group.stop()
-        yield ["sessions or registrations lost", str(sum(int(group.read()) for group in groups))]
-        yield ["elections: while the clients register; afterwards", f"{loaded_term - first_term}; {term() - loaded_term}"]
+
+def fan_out(options, programs, count):
+    count = min(count, SERVERS * connections_allowed())
+    title = f"{thousands(count)} clients with mutual TLS and a token each, `raft_multiplier = {options.raft_multiplier}`"
+    return columns(title, programs, lambda program: measure_fan_out(options, program, count))
+
+
+def large(options, programs):
+    return fan_out(options, programs[:1], options.clients)
+
+
+def compared(options, programs):
+    return fan_out(options, programs, options.compared_clients)
+
+
+def measure_allocation(options, program, count):
+    with Fleet(program, options.level, options.raft_multiplier, **METRICS) as fleet:
+        fleet.start(SERVERS)
+        leader, *followers = fleet.servers
+        fleet.connect(followers, fleet.create_node_tokens(count))
+        # The first change fills caches and pools.
+        fleet.change()
+        term, before = fleet.term(), fleet.allocated(fleet.servers)
+        for _ in range(CHANGES):
+            fleet.change()
+        allocated = (fleet.allocated(fleet.servers) - before) / CHANGES
+        yield "a small change: allocated by all servers, per woken query", f"{allocated / count / 1000:.1f} KB"
+        if fleet.term() != term or fleet.current_leader() is not leader:
+            sys.exit("the leader changed before the failover; lower --compared-clients")
+
+        before, cpu_before = fleet.allocated(followers), total_cpu(followers)
+        fleet.kill_leader()
+        time.sleep(RETRY_SECONDS)
+        settle(followers, interval=1, timeout=60)
+        allocated, cpu = fleet.allocated(followers) - before, total_cpu(followers) - cpu_before
+        yield "the leader is killed: allocated by the other servers, per blocking query", f"{allocated / (count * QUERIES) / 1000:.1f} KB"
+        yield "their CPU time for the failover", f"{cpu:.2f} s"
+        yield "the next change has reached all", f"{fleet.change():.2f} s"
+        yield "sessions or registrations lost", str(fleet.count_losses())
+
+
+def allocation(options, programs):
+    count = min(options.compared_clients, (SERVERS - 1) * connections_allowed())
+    title = f"{thousands(count)} clients on two followers, `raft_multiplier = {options.raft_multiplier}`"
+    return columns(title, programs, lambda program: measure_allocation(options, program, count))

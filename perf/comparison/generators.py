@@ -1,7 +1,7 @@
 """The kinds of workload, by load generator. Each kind verifies responses and measures the CPU time of all agents."""
 import dataclasses, gzip, http.client, json, pathlib, re, signal, ssl, subprocess, tempfile, time, typing
-from .datacenter import HTTPS_PORT
 from .isolation import spawn
+from .secured import HTTPS_PORT
 from .servers import total_cpu
 
 SAMPLES = 8
@@ -15,6 +15,8 @@ class Measurement(typing.NamedTuple):
     requests: int
     seconds: float
     cpu_seconds: float
+    # Includes the requests before and after the measured window. None if they are not counted.
+    all_requests: int | None = None
 
 
 @dataclasses.dataclass
@@ -119,7 +121,7 @@ class Http:
         total, size, errors = find(r"total (\d+) (\d+) (\d+)", output)
         if errors:
             raise WrongResponse(f"{errors:.0f} of {total:.0f} requests failed:\n{output}")
-        measurement = Measurement(*find(r"window (\S+) (\S+) (\S+)", output))
+        measurement = Measurement(*find(r"window (\S+) (\S+) (\S+)", output), total)
         check_size(size / total, smallest)
         return measurement
 

@@ -3,8 +3,8 @@
 Membership is read from the agents' logs, because polling hundreds of member lists would cost more CPU time than the gossip itself.
 """
 import contextlib, datetime, json, math, pathlib, re, statistics, sys, time
-from .datacenter import gossip_key
 from .pages import thousands
+from .secured import gossip_key
 from .servers import Agent, cluster, cores_used, until
 
 SERVERS, BATCH = 3, 10

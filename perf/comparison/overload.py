@@ -1,6 +1,6 @@
 """The latency of other clients while one client floods an agent with expensive lists."""
 import concurrent.futures, contextlib, http.client, json, os, re, signal, subprocess, sys, threading, time
-from .datacenter import KEYS_PER_PREFIX, PREFIXES, Datacenter, certificates
+from .datacenter import KEYS_PER_PREFIX, PREFIXES, Datacenter
 from .isolation import spawn
 
 FLOOD_CONNECTIONS = 64
@@ -64,19 +64,16 @@ def holding_session(datacenter):
     def call(path, body=None):
         return json.loads(datacenter.client.call(path, body, {"X-Consul-Token": datacenter.token}))
 
-    def term():
-        return json.loads(datacenter.leader.call("/v1/agent/self", headers={"X-Consul-Token": datacenter.token}))["Stats"]["raft"]["term"]
-
     def renew():
         while not stopped.wait(5):
             with contextlib.suppress(OSError):
                 call(f"/v1/session/renew/{session}", b"")
 
     def losses():
-        lost = {"session": not call(f"/v1/session/info/{session}"), "leader": term() != first_term}
+        lost = {"session": not call(f"/v1/session/info/{session}"), "leader": datacenter.term() != first_term}
         return ", ".join(name for name in lost if lost[name]) or "none"
 
-    session, first_term = call("/v1/session/create", {"TTL": "10s", "Node": "n1", "Checks": []})["ID"], term()
+    session, first_term = call("/v1/session/create", {"TTL": "10s", "Node": "n1", "Checks": []})["ID"], datacenter.term()
     stopped = threading.Event()
     threading.Thread(target=renew, daemon=True).start()
     try:
@@ -105,11 +102,11 @@ def measure(datacenter, name):
                    f"{flood['rate']:,.0f}", losses()]
 
 
-def section(_, programs):
+def section(options, programs):
     yield [f"{FLOOD_CONNECTIONS} connections list {PREFIXES * KEYS_PER_PREFIX:,} keys", "other clients' p99 before", "during the flood",
            "factor", "lists per second", "lost"]
     for program, name in zip(programs, ("Consul.Fast", "Consul")):
-        with certificates() as folder, Datacenter(program, folder) as datacenter:
+        with Datacenter(program, options.level) as datacenter:
             datacenter.start()
             datacenter.fill()
             yield from measure(datacenter, name)

@@ -1,5 +1,5 @@
 """Markdown tables, and the marked blocks of the documentation that hold them."""
-import re
+import re, sys
 from .servers import ROOT
 
 PAGES = [ROOT / "README.md", ROOT / "docs/reference/performance.md", ROOT / "docs/internals/benchmarks.md"]
@@ -20,6 +20,17 @@ def table(rows):
     yield line(header)
     yield "|---" * len(header) + "|"
     yield from map(line, rows)
+
+
+def columns(title, programs, measure):
+    """Yields the rows of a table with a column for each program. `measure` yields a program's cells, each with the label of its row."""
+    names, rows = ["Consul.Fast", "Consul"][:len(programs)], {}
+    for name, program in zip(names, programs):
+        for label, cell in measure(program):
+            print(f"{name}: {label}: {cell}", file=sys.stderr, flush=True)
+            rows.setdefault(label, [label]).append(cell)
+    yield [title, *names]
+    yield from rows.values()
 
 
 def replace_block(name, lines):

@@ -29,6 +29,17 @@ def merge(results):
     return None
 
 
+def describe_consul(conditions):
+    return f"Consul {conditions['consul']}" + (f" built with Go {conditions['go']}" if "go" in conditions else "")
+
+
+def describe_method(conditions):
+    level = f"Consul.Fast ran at state level {conditions['level']}. " if "level" in conditions else ""
+    if conditions["rounds"] == 1:
+        return f"{level}Each workload ran once for {conditions['seconds']:g} s."
+    return f"{level}Each figure is from the median of {conditions['rounds']} rounds of {conditions['seconds']:g} s."
+
+
 def duration(measurement):
     microseconds = measurement["microseconds"]
     return f"{thousands(microseconds)} µs" if microseconds < 10_000 else f"{microseconds / 1000:.1f} ms"
@@ -59,18 +70,27 @@ def summary_rows(results):
 
 def summary(results):
     conditions = results["conditions"]
-    rounds = "once" if conditions["rounds"] == 1 else f"{conditions['rounds']} times"
     return [f"![{CHART_TEXT}](../images/{CHART.name})", "", *table(summary_rows(results)), "",
-            f"Measured beside Consul {conditions['consul']} on {conditions['cores']} cores. "
-            f"Each workload ran {rounds} for {conditions['seconds']:g} s."]
+            f"Measured beside {describe_consul(conditions)} on {conditions['cores']} cores. {describe_method(conditions)}"]
+
+
+def losses(results):
+    """Yields the description and the result of each workload that costs more than in Consul."""
+    for name, groups in SETS.items():
+        for workloads in groups.values():
+            for key, workload in workloads.items():
+                if (result := results["workloads"].get(key)) and result["ratio"] < 1:
+                    yield workload.description + ("" if name == "production" else f" ({TITLES[name]})"), result
 
 
 def headline_rows(results):
-    yield ["Workload", "Consul.Fast", f"Consul {results['conditions']['consul']}", "times cheaper", "with varied, changing data"]
+    yield ["Workload", "Consul.Fast", describe_consul(results["conditions"]), "times cheaper", "with varied, changing data"]
     for description, production, varied in HEADLINE:
         if (result := results["workloads"].get(production)) and (counterpart := results["workloads"].get(varied)):
             yield [description, duration(result["ours"]), duration(result["consul"]),
                    f"{result['ratio']:.1f}", f"{counterpart['ratio']:.1f}"]
+    for description, result in losses(results):
+        yield [description, duration(result["ours"]), duration(result["consul"]), f"{result['ratio']:.1f}"]
     medians = [ratios(results, SETS[name].values()) for name in ("production", "varied")]
     if all(medians):
         yield [f"median of {len(medians[0])} workloads ({len(medians[1])} varied)", "", "",
@@ -79,7 +99,7 @@ def headline_rows(results):
 
 def headline(results):
     return ["CPU time per request, summed over a client agent and three servers, with TLS, gossip encryption and ACLs:", "",
-            *table(headline_rows(results)), "", f"![{CHART_TEXT}]({CHART.relative_to(ROOT)})"]
+            *table(headline_rows(results)), "", describe_method(results["conditions"]), "", f"![{CHART_TEXT}]({CHART.relative_to(ROOT)})"]
 
 
 def blocks(results):

@@ -128,6 +128,13 @@ def cluster(program, size, headers=None, **settings):
         yield sorted(servers, key=lambda server: server.host != leader)
 
 
+def identify_consul(program):
+    """Returns the version of a Consul binary and of the Go compiler that built it, which changes Consul's speed considerably."""
+    with Agent(program) as agent:
+        report = json.loads(until("Consul's version", lambda: agent.call("/v1/agent/self")))
+    return {"consul": report["Config"]["Version"], "go": report["Stats"]["runtime"]["version"].removeprefix("go")}
+
+
 class Nginx(Process):
     """Baseline for the cost of HTTP alone: returns a constant body of the same size as a KV response."""
 

@@ -1,8 +1,8 @@
 """Runs the sets of workloads against two secured datacenters, one of Consul.Fast and one of Consul, which take turns."""
-import concurrent.futures, contextlib, http.client, os, re, subprocess, sys
+import concurrent.futures, contextlib, http.client, os, sys
 from . import datacenter as data
 from .generators import Request, WrongResponse
-from .servers import settle
+from .servers import identify_consul, settle
 from .workloads import SETS, WEB
 
 
@@ -22,12 +22,12 @@ def verify_changes_and_denials(datacenter):
 def measure(workload, datacenter, seconds, smallest, varied):
     datacenter.prefer_follower()
     with datacenter.changing() if varied else contextlib.nullcontext():
-        requests, elapsed, cpu = workload.measure(datacenter, seconds, smallest)
+        result = workload.measure(datacenter, seconds, smallest)
     # Abandoned requests must not slow down the next measurement.
     settle(datacenter.agents, interval=0.05, timeout=3)
     if varied:
         verify_changes_and_denials(datacenter)
-    return {"microseconds": round(cpu * 1e6 / requests, 1), "per_second": round(requests / elapsed)}
+    return {"microseconds": round(result.cpu_seconds * 1e6 / result.requests, 1), "per_second": round(result.requests / result.seconds)}
 
 
 def compare(workload, datacenters, options, varied):
@@ -61,20 +61,18 @@ def resolve_tokens(datacenter):
         Request("/v1/kv/app/1/1", bool, team=team).verify(datacenter, datacenter.client)
 
 
-def describe_conditions(options):
-    version = subprocess.run([options.consul, "version"], capture_output=True, text=True, check=True).stdout
-    return {"consul": re.search(r"v(\S+)", version)[1], "cores": len(os.sched_getaffinity(0)),
-            "seconds": options.seconds, "rounds": options.rounds}
+def describe_conditions(options, level):
+    return identify_consul(options.consul) | {"level": level, "cores": len(os.sched_getaffinity(0)),
+                                              "seconds": options.seconds, "rounds": options.rounds}
 
 
 def run(names, options, programs):
     """Returns the conditions, each workload's result (None if it failed), and the agents' memory after the whole production set."""
-    results = {"conditions": describe_conditions(options), "workloads": {}}
     with contextlib.ExitStack() as stack:
-        certificates = stack.enter_context(data.certificates())
-        datacenters = [stack.enter_context(data.Datacenter(program, certificates)) for program in programs]
+        datacenters = [stack.enter_context(data.Datacenter(program, options.level)) for program in programs]
         for datacenter in datacenters:
             datacenter.start()
+        results = {"conditions": describe_conditions(options, datacenters[0].level), "workloads": {}}
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(data.Datacenter.fill, datacenters))
         settle([agent for datacenter in datacenters for agent in datacenter.agents], interval=1, timeout=5)

@@ -3,6 +3,7 @@
 Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows.
 """
 import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
+from .pages import thousands
 from .servers import OURS, ROOT, Agent, Etcd, Nginx, Sender, cluster, until
 
 CPU = "ServerCpuMicrosecondsPerRequest"
@@ -243,28 +244,30 @@ def pauses(options, programs):
 
 
 def gc(options, programs):
-    """Rewrites a million keys on three servers with the shortest Raft timeouts, while reading from the leader's own state."""
-    keys, batch, value = 1_000_000, 64, base64.b64encode(bytes(100)).decode()
+    """Rewrites many keys on three servers with the shortest Raft timeouts, while reading from the leader's own state."""
+    keys, batch = options.keys, 64
 
     def term():
         return int(json.loads(leader.call("/v1/agent/self"))["Stats"]["raft"]["term"])
 
     def write(first):
+        # Each pass has its own value, because a write that changes nothing replaces no entry.
+        value = base64.b64encode(bytes([first // keys % 256]) * 100).decode()
         # A stride that is coprime with the number of keys scatters each transaction over the whole tree.
         names = (f"key/{number * 7919 % keys:07}" for number in range(first, first + batch))
         body = json.dumps([{"KV": {"Verb": "set", "Key": name, "Value": value}} for name in names]).encode()
         until("a transaction", lambda: leader.call("/v1/txn", body))
 
-    yield ["1.5 min, three servers, a million keys", "Consul.Fast"]
+    yield [f"1.5 min, three servers, {thousands(keys)} keys", "Consul.Fast"]
     with cluster(programs[0], 3, raft_multiplier=1) as (leader, *_), concurrent.futures.ThreadPoolExecutor(3) as pool:
         before = term()
         list(pool.map(write, range(0, keys, batch)))
         reading = pool.submit(bench, [leader], 90, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000")
         written = 0
         while not reading.done():
-            write(written)
+            write(keys + written)
             written += batch
-        yield ["keys rewritten", f"{written:,}".replace(",", " ")]
+        yield ["keys rewritten", thousands(written)]
         yield ["1 000 reads a second at the leader: p99; longest", f"{latency(reading.result(), 'P99')}; {latency(reading.result(), 'Max')}"]
         yield ["elections, including those during the initial load", str(term() - before)]
 
