@@ -59,7 +59,8 @@ internal sealed class KvListClient : IDisposable
 
     private async ValueTask<RpcResult<KvListChanges>> SendChangesAsync(KvListChangesRequest request)
     {
-        RpcResult<KvListChanges> reply = await Intercept(await SendAsync(KvsMethods.ListChanges, request));
+        RpcResult<KvListChanges> reply = await SendAsync(KvsMethods.ListChanges, request);
+        reply = await Intercept(reply);
         Replies.Enqueue(reply switch
         {
             { Error: not null } => "error",
