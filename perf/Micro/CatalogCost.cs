@@ -31,11 +31,11 @@ internal sealed class CatalogCost(StateStore store)
         Console.WriteLine($"{"change, then list",-44} {"first list",12} {"median",10} {"allocated",12}");
         Measure("a port, no list", ChangePort, static _ => { });
         Measure("a port, the service list", ChangePort, static state => state.Services(null));
+        Measure("a port, the usage counts", ChangePort, static state => state.Usage(null));
         Measure("a tag, the service list", ChangeTag, static state => state.Services(null));
         ServiceDirectory? filtered = null;
         Measure("a tag, a filtered service list", ChangeTag, state =>
             filtered = state.MatchingServices(static (node, _) => (node.Name[^1] != '0', false), filtered, null).Value);
-        Measure("a port, the usage counts", ChangePort, static state => state.Usage(null));
         Measure($"a check, the critical checks {Watchers} times", ChangeCheck, static state =>
         {
             for (int i = 0; i < Watchers; i++) state.ChecksInState(CheckStatus.Critical, null);
