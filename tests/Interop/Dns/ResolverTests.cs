@@ -141,7 +141,16 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
     {
         if (!File.Exists(path)) return "";
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+        }
+        catch (SocketException ex) when (ex.SocketErrorCode == SocketError.ConnectionRefused)
+        {
+            // HAProxy creates the socket's file before it listens.
+            return "";
+        }
+
         await using var stream = new NetworkStream(socket);
         await stream.WriteAsync("show servers state web\n"u8.ToArray());
         using var reader = new StreamReader(stream, Encoding.UTF8);
