@@ -7,7 +7,7 @@ using ListResult = Consul.Fast.Net.Rpc.RpcResult<System.Collections.Generic.IRea
 namespace Consul.Fast.Daemon.Tests.Changes;
 
 /// <summary>Which RPCs a client agent sends for blocking queries of a prefix, and what it holds.</summary>
-public sealed class KvListReaderTests : IAsyncLifetime
+public sealed class KvListReaderTests : IAsyncLifetime, IDisposable
 {
     private const int Limit = 16 * 1024, ListingBytes = 3500;
 
@@ -24,11 +24,9 @@ public sealed class KvListReaderTests : IAsyncLifetime
         _index = _server.Store.Current.LastIndex;
     }
 
-    public async Task DisposeAsync()
-    {
-        _client.Dispose();
-        await _server.DisposeAsync();
-    }
+    public async Task DisposeAsync() => await _server.DisposeAsync();
+
+    public void Dispose() => _client.Dispose();
 
     [Fact]
     public async Task Watchers_share_two_replies_and_one_list()
