@@ -76,7 +76,7 @@ def bytes_from_servers(agents):
 
 def measure_prefix(options, program):
     def change(version):
-        value = f"version {version}".encode().ljust(len(VALUE))
+        value = f"version {version} for {len(watchers)}".encode().ljust(len(VALUE))
         cluster.write(f"/v1/kv/{PREFIX}{version * 37 % PREFIX_KEYS}", value)
         wake(watchers, base64.b64encode(value).decode())
 
@@ -85,8 +85,12 @@ def measure_prefix(options, program):
         cluster.start()
         transact(cluster, [set_key(f"{PREFIX}{number}", VALUE) for number in range(PREFIX_KEYS)])
         agents = [cluster.add_client() for _ in range(count)]
-        watchers = [cluster.enter_context(Reader(agent, f"/v1/kv/{PREFIX}?recurse", token))
-                    for agent, token in zip(agents, cluster.create_node_tokens(count))]
+        readers = [cluster.enter_context(Reader(agent, f"/v1/kv/{PREFIX}?recurse", token))
+                   for agent, token in zip(agents, cluster.create_node_tokens(count))]
+        watchers = []
+        settle([*cluster.servers, *agents], interval=1, timeout=30)
+        write_cpu, _ = median_cpu(change, MEASURED, cluster.servers, agents)
+        watchers = readers
         for watcher in watchers:
             watcher.block()
         median_cpu(change, WARM_UP, cluster.servers, agents)
@@ -94,7 +98,7 @@ def measure_prefix(options, program):
         before = bytes_from_servers(agents)
         server_cpu, agent_cpu = median_cpu(change, MEASURED, cluster.servers, agents)
         yield "sent by the servers, per agent", f"{(bytes_from_servers(agents) - before) / len(MEASURED) / count / 1000:.1f} KB"
-        yield "the servers' CPU time, per agent", f"{server_cpu / count:.2f} ms"
+        yield "the servers' CPU time per agent, without the write", f"{(server_cpu - write_cpu) / count:.2f} ms"
         yield "the agent's own CPU time, with its response", f"{agent_cpu / count:.2f} ms"
 
 

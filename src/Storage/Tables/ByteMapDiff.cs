@@ -13,16 +13,17 @@ internal static class ByteMapDiff
         where T : class
     {
         (List<ByteMapNode> oldLeaves, List<ByteMapNode> newLeaves) = FindUnsharedLeaves(before.Root, after.Root);
-        using IEnumerator<ByteMapEntry<T>> olds = GetEntries<T>(oldLeaves).GetEnumerator(), news = GetEntries<T>(newLeaves).GetEnumerator();
-        bool hasOld = olds.MoveNext(), hasNew = news.MoveNext();
+        using IEnumerator<ByteMapEntry<T>> oldRows = GetEntries<T>(oldLeaves).GetEnumerator();
+        using IEnumerator<ByteMapEntry<T>> newRows = GetEntries<T>(newLeaves).GetEnumerator();
+        bool hasOld = oldRows.MoveNext(), hasNew = newRows.MoveNext();
         while (hasOld || hasNew)
         {
-            int order = !hasOld ? 1 : !hasNew ? -1 : olds.Current.Key.SequenceCompareTo(news.Current.Key);
-            T? oldValue = order <= 0 ? olds.Current.Value : null, newValue = order >= 0 ? news.Current.Value : null;
+            int order = !hasOld ? 1 : !hasNew ? -1 : oldRows.Current.Key.SequenceCompareTo(newRows.Current.Key);
+            T? oldValue = order <= 0 ? oldRows.Current.Value : null, newValue = order >= 0 ? newRows.Current.Value : null;
             if (!ReferenceEquals(oldValue, newValue))
-                yield return new((order <= 0 ? olds : news).Current.Key.ToArray(), oldValue, newValue);
-            if (order <= 0) hasOld = olds.MoveNext();
-            if (order >= 0) hasNew = news.MoveNext();
+                yield return new((order <= 0 ? oldRows : newRows).Current.Key.ToArray(), oldValue, newValue);
+            if (order <= 0) hasOld = oldRows.MoveNext();
+            if (order >= 0) hasNew = newRows.MoveNext();
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
@@ -19,6 +20,8 @@ namespace Consul.Fast.Daemon.Tests.Http;
 public sealed class KvReadAllocationTests
 {
     private const int Requests = 10_000;
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<DirEntry>> s_writeOrdinary = JsonLists.Writer<DirEntry>(RecordJson.Write);
 
     [Theory]
     [InlineData("/v1/kv/service/leader", 512)]
@@ -76,18 +79,18 @@ public sealed class KvReadAllocationTests
             };
             var exact = new byte[KvEntryJson.Length(entry)];
             KvEntryJson.Write(entry, exact);
-            using var stream = new MemoryStream();
-            using (var writer = new System.Text.Json.Utf8JsonWriter(stream, JsonLayout.Compact)) KvEntryJson.WriteList(writer, [entry]);
-            Assert.Equal(Encoding.UTF8.GetString(stream.ToArray()), Encoding.UTF8.GetString(exact));
+            Assert.Equal(Encode([entry], s_writeOrdinary), Encoding.UTF8.GetString(exact));
 
             entries.Add(entry);
             Assert.True(KvEntryJson.TryMeasure(entries, out int listLength));
             var list = new byte[listLength];
             KvEntryJson.Write(entries, list);
-            stream.SetLength(0);
-            using (var writer = new System.Text.Json.Utf8JsonWriter(stream, JsonLayout.Compact)) KvEntryJson.WriteList(writer, entries);
-            Assert.Equal(Encoding.UTF8.GetString(stream.ToArray()), Encoding.UTF8.GetString(list));
+            Assert.Equal(Encode(entries, s_writeOrdinary), Encoding.UTF8.GetString(list));
         }
+
+        entries.Insert(10, new DirEntry { Key = "needs <escaping>"u8.ToArray() });
+        for (int length = 1400; length < 1600; length++) entries.Add(new DirEntry { Key = "long"u8.ToArray(), Value = new byte[length] });
+        Assert.Equal(Encode(entries, s_writeOrdinary), Encode(entries, KvEntryJson.WriteList));
     }
 
     [Theory]
@@ -97,6 +100,13 @@ public sealed class KvReadAllocationTests
     [InlineData("a\tb")]
     public void Key_that_needs_escaping_is_not_written_directly(string key) =>
         Assert.False(KvEntryJson.IsDirect(new DirEntry { Key = Encoding.UTF8.GetBytes(key) }));
+
+    private static string Encode(IReadOnlyList<DirEntry> entries, Action<Utf8JsonWriter, IReadOnlyList<DirEntry>> write)
+    {
+        using var stream = new MemoryStream();
+        using (var writer = new Utf8JsonWriter(stream, JsonLayout.Compact)) write(writer, entries);
+        return Encoding.UTF8.GetString(stream.ToArray());
+    }
 
     private static void Run(HttpApplication application, InMemoryFeatures features, int count)
     {

@@ -31,7 +31,10 @@ public sealed class ConsulViewTests
         AgentResponse cached = (await client.Api.Get("/v1/health/service/web?cached")).Expect(200);
         Assert.Equal(("HIT", "0", "streaming"), (cached.Headers["X-Cache"], cached.Headers["Age"], cached.Headers["X-Consul-Query-Backend"]));
         Assert.Equal((await server.Api.Get("/v1/health/service/web?cached")).Expect(200).Text, cached.Text);
-        // Consul servers do not compute the service summaries for the web UI.
+        // Consul servers do not compute the service and node summaries for the web UI.
+        Assert.Contains(
+            (await client.Api.Get("/v1/internal/ui/nodes?summary")).Expect(200).Json.EnumerateArray(),
+            static node => node.GetProperty("Node").GetString() == "n1" && node.GetProperty("ServiceCount").GetInt32() == 1);
         Assert.Equal(
             (await server.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()),
             (await client.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()));

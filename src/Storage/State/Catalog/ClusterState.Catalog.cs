@@ -37,7 +37,7 @@ public sealed partial class ClusterState
 
     /// <summary>Returns service names and tags, built only from the instances that a filter lists.</summary>
     /// <param name="earlier">A result for an equivalent filter in any state, from which the new result is derived; may be null.</param>
-    public QueryResult<ServiceDirectory> MatchingServices(InstanceFilter filter, ServiceDirectory? earlier, WatchSet? watches)
+    public QueryResult<ServiceDirectory> MatchingServices(DirectoryFilter filter, ServiceDirectory? earlier, WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
         WatchRow(watches, "", IndexNames.Nodes);

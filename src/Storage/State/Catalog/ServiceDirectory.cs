@@ -77,7 +77,7 @@ public sealed class ServiceDirectory
 
     /// <summary>Returns the directory of other tables, which may be older, newer or from another lineage.</summary>
     /// <param name="filter">Must be equivalent to the filter that this directory was built with; null lists all instances.</param>
-    internal ServiceDirectory Update(StateTables tables, InstanceFilter? filter)
+    internal ServiceDirectory Update(StateTables tables, DirectoryFilter? filter)
     {
         ByteMap<Node> nodes = filter is null ? ByteMap<Node>.Empty : tables.Nodes;
         if (IsCurrent(tables) && ReferenceEquals(_nodes, nodes)) return this;
@@ -197,7 +197,7 @@ public sealed class ServiceDirectory
 
     /// <summary>One version of the tables, as a filter sees it.</summary>
     /// <param name="Instances">By service name, node and service ID.</param>
-    private readonly record struct Source(ByteMap<Node> Nodes, ByteMap<NodeService> Instances, InstanceFilter? Filter)
+    private readonly record struct Source(ByteMap<Node> Nodes, ByteMap<NodeService> Instances, DirectoryFilter? Filter)
     {
         /// <summary>Builds the entries of the names that have instances.</summary>
         public Dictionary<string, Entry> Scan(HashSet<string> names)
@@ -255,4 +255,4 @@ public sealed class ServiceDirectory
 /// Decides whether an instance contributes to a service list, and whether ACLs hide anything about it. The result must depend only on the
 /// arguments.
 /// </summary>
-public delegate (bool IsListed, bool IsHidden) InstanceFilter(Node node, NodeService instance);
+public delegate (bool IsListed, bool IsHidden) DirectoryFilter(Node node, NodeService instance);

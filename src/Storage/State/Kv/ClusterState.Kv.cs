@@ -19,7 +19,7 @@ public sealed partial class ClusterState
     /// <summary>Returns the entries with a prefix, in byte order of their keys.</summary>
     public QueryResult<IReadOnlyList<DirEntry>> KvList(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
-        var entries = new List<DirEntry>();
+        var entries = new List<DirEntry>(Tables.Kv.WithPrefix(prefix).CountRest());
         ulong latest = 0;
         foreach (DirEntry entry in KvWalk(prefix, watches))
         {

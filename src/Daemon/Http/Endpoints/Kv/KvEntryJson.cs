@@ -14,6 +14,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal static class KvEntryJson
 {
     private const int MaxDirectValue = 256 * 1024;
+    private const int ShortEntryBytes = 2048;
 
     // Characters that need no JSON escaping in keys and session IDs.
     private static readonly SearchValues<byte> Plain = SearchValues.Create(
@@ -68,10 +69,26 @@ internal static class KvEntryJson
         writer.EndList();
     }
 
+    /// <summary>Writes a list of any length and content. Its short entries are encoded directly, unless the output is indented.</summary>
     public static void WriteList(Utf8JsonWriter writer, IReadOnlyList<DirEntry> entries)
     {
+        Span<byte> scratch = stackalloc byte[ShortEntryBytes];
         writer.WriteStartArray();
-        for (int i = 0; i < entries.Count; i++) RecordJson.Write(writer, entries[i]);
+        for (int i = 0; i < entries.Count; i++)
+        {
+            DirEntry entry = entries[i];
+            if (!writer.Options.Indented && IsDirect(entry) && Length(entry) is <= ShortEntryBytes and int length)
+            {
+                Write(entry, scratch[..length]);
+                // Without the brackets around the entry.
+                writer.WriteRawValue(scratch[1..(length - 1)], skipInputValidation: true);
+            }
+            else
+            {
+                RecordJson.Write(writer, entry);
+            }
+        }
+
         writer.WriteEndArray();
     }
 
