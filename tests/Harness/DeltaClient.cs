@@ -26,6 +26,9 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
     /// <summary>The Envoy version to report; null for a client that is not Envoy.</summary>
     public Version? Envoy { get; init; } = new(1, 35, 0);
 
+    /// <summary>Supplies the agent's log for the message of a timeout.</summary>
+    public Func<string>? ReadAgentLog { get; init; }
+
     /// <summary>The responses that the current stream has received.</summary>
     public List<DeltaUpdate> Updates { get; } = [];
 
@@ -93,8 +96,17 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
     public async Task FollowAsync(Func<bool>? until = null)
     {
         if (!_subscribed.ContainsKey(Clusters)) Send(Clusters);
-        while (!IsComplete || until?.Invoke() == false)
-            Accept(await ReceiveAsync() ?? throw new InvalidOperationException($"The stream of {proxyId} ended with status {Status}"));
+        try
+        {
+            while (!IsComplete || until?.Invoke() == false)
+                Accept(await ReceiveAsync() ?? throw new InvalidOperationException($"The stream of {proxyId} ended with status {Status}"));
+        }
+        catch (OperationCanceledException ex)
+        {
+            IEnumerable<string> received = Updates.Select(static update =>
+                $"{update.Type}: {string.Join(' ', update.Resources.Select(static resource => resource.Name))}");
+            throw new TimeoutException($"{proxyId} received no response after:\n{string.Join('\n', received)}\n{ReadAgentLog?.Invoke()}", ex);
+        }
     }
 
     /// <summary>Subscribes and accepts responses until the stream ends, and returns its status.</summary>

@@ -44,6 +44,7 @@ public sealed class SecuredMesh : IAsyncLifetime, IDisposable
         new(new AdsTarget(GrpcPort) { Token = token, Tls = new SslClientAuthenticationOptions { CertificateChainPolicy = _trust.Clone() } }, $"{service}-proxy")
         {
             Envoy = envoy ?? new Version(1, 35, 0),
+            ReadAgentLog = () => Client.Output.Text,
         };
 
     /// <summary>Creates a token with the identity of a service, and returns its secret.</summary>
