@@ -33,8 +33,8 @@ internal sealed class LeaderFallbackResolver(
 
     private async Task<ResolvedToken> QueryAsync(string secret)
     {
-        // The token is present but expired, so the leader has nothing to add.
-        if (store.Current.AclTokenBySecret(secret, null).Value is not null) return ResolvedToken.NotFound;
+        // A stored token has expired or has just arrived, so the leader has nothing to add.
+        if (store.Current.AclTokenBySecret(secret, null).Value is not null) return stored.Resolve(secret);
         try
         {
             if (Interlocked.Increment(ref _lookupsInFlight) <= LookupsMax && await IsKnownAsync(secret)) await ArriveAsync(secret);

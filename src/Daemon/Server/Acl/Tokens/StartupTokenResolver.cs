@@ -55,9 +55,10 @@ internal sealed class StartupTokenResolver(
 
     private async ValueTask<ResolvedToken> ResolveFromIncompleteStateAsync(string secret)
     {
+        // A token that was already stored is unknown because it has expired.
+        bool wasStored = Contains(store.Current, secret);
         ResolvedToken found = await inner.ResolveAsync(secret);
-        // A stored token is unknown because it has expired.
-        return found.IsUnknown && !Contains(store.Current, secret) ? s_unavailable : found;
+        return found.IsUnknown && !wasStored ? s_unavailable : found;
     }
 
     private async ValueTask<ResolvedToken> ResolveFromLogAsync(string secret)
