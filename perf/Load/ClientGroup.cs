@@ -29,8 +29,8 @@ internal sealed class ClientGroup : IAsyncDisposable
 
     public SimulatedClient[] Clients { get; }
 
-    public Task EachAsync(Func<SimulatedClient, Task> work) => Parallel.ForEachAsync(
-        Clients, new ParallelOptions { MaxDegreeOfParallelism = Concurrency }, (client, _) => new ValueTask(work(client)));
+    public Task EachAsync(Func<SimulatedClient, Task> work, int concurrency = Concurrency) => Parallel.ForEachAsync(
+        Clients, new ParallelOptions { MaxDegreeOfParallelism = concurrency }, (client, _) => new ValueTask(work(client)));
 
     /// <summary>Creates the sessions and starts the blocking queries of the registered clients.</summary>
     public Task StartAsync() => EachAsync(async client =>

@@ -12,10 +12,13 @@ namespace Consul.Fast.Perf.Load;
 /// </remarks>
 internal static class ClientGroupRun
 {
+    /// <summary>Few enough that no TLS handshake times out while the servers and the load generators saturate the machine.</summary>
+    private const int ConcurrentDials = 32;
+
     public static async Task ExecuteAsync(LoadOptions options)
     {
         await using var group = new ClientGroup(options);
-        await group.EachAsync(static client => client.RegisterAsync());
+        await group.EachAsync(static client => client.RegisterAsync(), ConcurrentDials);
         await group.StartAsync();
         Console.WriteLine("ready");
 

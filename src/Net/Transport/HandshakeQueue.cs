@@ -7,16 +7,22 @@ namespace Consul.Fast.Net.Transport;
 /// socket threads nor the thread pool. A handshake holds a thread only while it computes, never while it waits for its peer. Thread safe.
 /// </summary>
 /// <remarks>
-/// Admitted handshakes go first, in order of arrival. New handshakes are admitted newest first: in an overload, the oldest peers are about
-/// to give up, so serving them first would complete almost no handshake.
+/// Admitted handshakes go first, and then new ones, each in order of arrival. A handshake that has waited for <see cref="OverdueAfter"/>
+/// yields to all others: in an overload, the oldest peers are about to give up, so serving them first would complete almost no handshake.
 /// </remarks>
 /// <param name="waitingMax">The maximum number of handshakes that wait for admission. Beyond it, the oldest is rejected.</param>
-internal sealed class HandshakeQueue(int maxThreads, int waitingMax)
+internal sealed class HandshakeQueue(int maxThreads, int waitingMax, TimeProvider time)
 {
+    /// <summary>Half of the time after which an agent abandons its handshake.</summary>
+    internal static readonly TimeSpan OverdueAfter = TimeSpan.FromSeconds(5);
+
     private readonly WorkQueue _threads = new("rpc-handshakes", maxThreads);
     private readonly Lock _gate = new();
     private readonly Queue<Turn> _admitted = new();
-    private readonly LinkedList<Turn> _waiting = new();
+    private readonly Queue<(Turn Turn, long ArrivedAt)> _waiting = new();
+
+    /// <summary>In order of arrival. The newest is admitted first.</summary>
+    private readonly LinkedList<Turn> _overdue = new();
 
     /// <summary>Whether the calling thread belongs to this queue.</summary>
     public bool IsCurrent => _threads.IsCurrent;
@@ -26,7 +32,7 @@ internal sealed class HandshakeQueue(int maxThreads, int waitingMax)
     {
         get
         {
-            lock (_gate) return _admitted.Count + _waiting.Count;
+            lock (_gate) return _admitted.Count + _waiting.Count + _overdue.Count;
         }
     }
 
@@ -40,11 +46,11 @@ internal sealed class HandshakeQueue(int maxThreads, int waitingMax)
     {
         lock (_gate)
         {
-            if (turn.IsNew) _waiting.AddLast(turn);
+            if (turn.IsNew) _waiting.Enqueue((turn, time.GetTimestamp()));
             else _admitted.Enqueue(turn);
-            if (_waiting.Count > waitingMax)
+            if (_waiting.Count + _overdue.Count > waitingMax)
             {
-                Turn oldest = Take(_waiting.First!);
+                Turn oldest = _overdue.First is { } first ? TakeOverdue(first) : _waiting.Dequeue().Turn;
                 oldest.IsRejected = true;
                 _admitted.Enqueue(oldest);
             }
@@ -58,15 +64,26 @@ internal sealed class HandshakeQueue(int maxThreads, int waitingMax)
         Turn? turn;
         lock (_gate)
         {
-            if (!_admitted.TryDequeue(out turn)) turn = Take(_waiting.Last!);
+            if (!_admitted.TryDequeue(out turn)) turn = TakeNew();
         }
 
         turn.Run();
     }
 
-    private Turn Take(LinkedListNode<Turn> node)
+    private Turn TakeNew()
     {
-        _waiting.Remove(node);
+        while (_waiting.TryDequeue(out (Turn Turn, long ArrivedAt) next))
+        {
+            if (time.GetElapsedTime(next.ArrivedAt) < OverdueAfter) return next.Turn;
+            _overdue.AddLast(next.Turn);
+        }
+
+        return TakeOverdue(_overdue.Last!);
+    }
+
+    private Turn TakeOverdue(LinkedListNode<Turn> node)
+    {
+        _overdue.Remove(node);
         return node.Value;
     }
 

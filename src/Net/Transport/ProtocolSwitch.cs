@@ -49,7 +49,7 @@ public sealed class ProtocolSwitch(
     public Func<IPAddress, bool> IsServerAddress { get; init; } = static _ => false;
 
     /// <summary>Runs the handshakes without priority. They leave half of the cores to requests.</summary>
-    internal HandshakeQueue Handshakes { get; init; } = new(Math.Max(1, Environment.ProcessorCount / 2), WaitingHandshakesMax);
+    internal HandshakeQueue Handshakes { get; init; } = new(Math.Max(1, Environment.ProcessorCount / 2), WaitingHandshakesMax, timers.Time);
 
     /// <summary>Decides whether enough file descriptors are left to serve clients. Raft is always served.</summary>
     internal OpenFiles Files { get; init; } = OpenFiles.OfProcess;

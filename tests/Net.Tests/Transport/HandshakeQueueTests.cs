@@ -6,11 +6,12 @@ namespace Consul.Fast.Net.Tests.Transport;
 public sealed class HandshakeQueueTests
 {
     private readonly ConcurrentQueue<string> _order = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
-    public async Task Admitted_handshakes_go_first_and_then_the_newest()
+    public async Task Admitted_handshakes_go_first_and_then_new_ones_in_order()
     {
-        var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 10);
+        var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 10, _time);
         Task[] turns;
         using (await OccupiedThread.TakeAsync(queue))
         {
@@ -22,13 +23,29 @@ public sealed class HandshakeQueueTests
         }
 
         await Task.WhenAll(turns).WaitAsync(Until.Deadline);
-        Assert.Equal(["first", "second", "new", "old"], _order);
+        Assert.Equal(["first", "second", "old", "new"], _order);
+    }
+
+    [Fact]
+    public async Task Overdue_handshakes_go_last_and_newest_first()
+    {
+        var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 10, _time);
+        List<Task> turns = [];
+        using (await OccupiedThread.TakeAsync(queue))
+        {
+            turns.AddRange("ab".Select(name => RecordAsync(queue.AdmitAsync(), name.ToString())));
+            _time.Advance(HandshakeQueue.OverdueAfter);
+            turns.AddRange("cd".Select(name => RecordAsync(queue.AdmitAsync(), name.ToString())));
+        }
+
+        await Task.WhenAll(turns).WaitAsync(Until.Deadline);
+        Assert.Equal(["c", "d", "b", "a"], _order);
     }
 
     [Fact]
     public async Task A_full_queue_rejects_the_oldest_handshake()
     {
-        var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 2);
+        var queue = new HandshakeQueue(maxThreads: 1, waitingMax: 2, _time);
         Task[] turns;
         using (await OccupiedThread.TakeAsync(queue))
         {
@@ -36,13 +53,13 @@ public sealed class HandshakeQueueTests
         }
 
         await Task.WhenAll(turns).WaitAsync(Until.Deadline);
-        Assert.Equal(["a rejected", "c", "b"], _order);
+        Assert.Equal(["a rejected", "b", "c"], _order);
     }
 
     [Fact]
     public async Task No_more_handshakes_compute_than_there_are_threads()
     {
-        var queue = new HandshakeQueue(maxThreads: 2, waitingMax: 10);
+        var queue = new HandshakeQueue(maxThreads: 2, waitingMax: 10, _time);
         using OccupiedThread first = await OccupiedThread.TakeAsync(queue);
         Task third;
         using (await OccupiedThread.TakeAsync(queue))

@@ -23,7 +23,7 @@ internal sealed class TestPort : IAsyncDisposable
             HandshakeTimeout = handshake ?? Until.Deadline,
             Files = files ?? OpenFiles.OfProcess,
             IsServerAddress = address => address.Equals(serverAddress),
-            Handshakes = new HandshakeQueue(maxThreads: 1, waitingMax: 1000),
+            Handshakes = new HandshakeQueue(maxThreads: 1, waitingMax: 1000, TimeProvider.System),
         };
         Acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), Switch, Limiter, Logger, files: files);
     }
