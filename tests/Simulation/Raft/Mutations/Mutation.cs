@@ -6,7 +6,8 @@ namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 /// <param name="Old">The source text to replace. Must occur exactly once in the file.</param>
 /// <param name="New">The replacement text.</param>
 /// <param name="Shapes">The cluster shapes that expose the bug.</param>
-internal sealed record Mutation(string Name, string File, string Old, string New, string Shapes = "3+0")
+/// <param name="FirstSeed">Where the search starts, for a bug that only one run in thousands exposes.</param>
+internal sealed record Mutation(string Name, string File, string Old, string New, string Shapes = "3+0", ulong FirstSeed = 1)
 {
     public override string ToString() => Name;
 }

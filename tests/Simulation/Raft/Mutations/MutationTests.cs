@@ -18,7 +18,7 @@ public class MutationTests(ITestOutputHelper output)
     {
         Mutation mutation = Defects.All.Single(d => d.Name == name);
         using Mutant mutant = new(s_compiler.Value.Compile(mutation));
-        for (ulong seed = 1; seed <= SeedsMax; seed++)
+        for (ulong seed = mutation.FirstSeed; seed < mutation.FirstSeed + SeedsMax; seed++)
         {
             foreach (string shape in mutation.Shapes.Split(','))
             {
