@@ -79,6 +79,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = await EvaluateAsync(request, state, argument, watches, run);
             if (watches is null || outcome.Error is not null) return Result(outcome);
+            // A change can lower the index: deleting a tree leaves its tombstone outside the prefixes within that tree.
+            if (outcome.Index < before?.Index) return Result(outcome);
             // A table-wide index advances with every write, but the result is unchanged while the object stays missing.
             if (outcome.NotFound && wasNotFound) minimum = Math.Max(minimum, outcome.Index);
             wasNotFound = outcome.NotFound;

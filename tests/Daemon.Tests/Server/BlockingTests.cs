@@ -65,6 +65,22 @@ public sealed class BlockingTests : IAsyncLifetime
         Assert.Equal(2, (await watch.WaitAsync(Until.Deadline)).Json.GetArrayLength());
     }
 
+    [Theory]
+    [InlineData("recurse")]
+    [InlineData("keys")]
+    public async Task Prefix_query_wakes_when_the_deletion_of_a_parent_lowers_its_index(string mode)
+    {
+        await _server.PutAsync("/v1/kv/parent/dir/a", "1");
+        await _server.DeleteAsync("/v1/kv/parent/dir/a");
+        await _server.PutAsync("/v1/kv/parent/dir/b", "1");
+        ulong index = (await _server.GetAsync($"/v1/kv/parent/dir/?{mode}")).Index;
+        Task<Reply> watch = _server.GetAsync($"/v1/kv/parent/dir/?{mode}&index={index}&wait=60s");
+        await AsleepAsync(1);
+        await _server.DeleteAsync("/v1/kv/parent/?recurse");
+        Reply woken = await watch.WaitAsync(Until.Deadline);
+        Assert.Equal((404, index - 1), (woken.Status, woken.Index));
+    }
+
     [Fact]
     public async Task Timeout_returns_the_same_result_and_index()
     {
