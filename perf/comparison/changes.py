@@ -85,12 +85,10 @@ def measure_prefix(options, program):
         cluster.start()
         transact(cluster, [set_key(f"{PREFIX}{number}", VALUE) for number in range(PREFIX_KEYS)])
         agents = [cluster.add_client() for _ in range(count)]
-        readers = [cluster.enter_context(Reader(agent, f"/v1/kv/{PREFIX}?recurse", token))
-                   for agent, token in zip(agents, cluster.create_node_tokens(count))]
-        watchers = []
+        tokens, watchers = cluster.create_node_tokens(count), []
         settle([*cluster.servers, *agents], interval=1, timeout=30)
         write_cpu, _ = median_cpu(change, MEASURED, cluster.servers, agents)
-        watchers = readers
+        watchers += [cluster.enter_context(Reader(agent, f"/v1/kv/{PREFIX}?recurse", token)) for agent, token in zip(agents, tokens)]
         for watcher in watchers:
             watcher.block()
         median_cpu(change, WARM_UP, cluster.servers, agents)
