@@ -59,6 +59,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
                 return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
                 {
                     FilteredByAcls = a.IsReported && shown.Count < found.Value.Count,
+                    ChangeMayLowerIndex = true,
                 };
             },
             static (state, a) => state.HasFewKeys(a.Request.Key.Span));
@@ -73,7 +74,11 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
             static (state, a, watches) =>
             {
                 QueryResult<KeyNames> found = KvKeys.List(state, a.Request, a.Authorizer, watches, out bool hasHidden);
-                return new QueryOutcome<KeyNames>(found.Index, found.Value) { FilteredByAcls = a.IsReported && hasHidden };
+                return new QueryOutcome<KeyNames>(found.Index, found.Value)
+                {
+                    FilteredByAcls = a.IsReported && hasHidden,
+                    ChangeMayLowerIndex = true,
+                };
             },
             static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
     }
