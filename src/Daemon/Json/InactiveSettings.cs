@@ -18,6 +18,7 @@ internal static class InactiveSettings
         "RequestTimeout", "Targets", "CaseInsensitive", "Contains", "IgnoreCase", "IdleTimeout", "RetryOn",
         "RequestHeaders", "ResponseHeaders", "Defaults", "SDS", "TLSMinVersion", "TLSMaxVersion", "CipherSuites",
         "MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests", "PassiveHealthCheck", "DisableAutoHostRewrite",
+        "AccessLogs", "MutualTLSMode",
     ];
 
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
@@ -38,9 +39,7 @@ internal static class InactiveSettings
     public static string? DescribeProxy(string owner, ServiceProxy proxy)
     {
         List<string> fields = [];
-        if (proxy.AccessLogs is not null) fields.Add(nameof(proxy.AccessLogs));
         if (proxy.EnvoyExtensions is not null) fields.Add(nameof(proxy.EnvoyExtensions));
-        if (proxy.MutualTlsMode.Length > 0) fields.Add("MutualTLSMode");
         if (proxy.Upstreams?.Any(static upstream => upstream.DestinationPeer.Length > 0) == true) fields.Add("DestinationPeer");
         return DescribeFields(owner, fields);
     }

@@ -178,12 +178,14 @@ internal sealed class ConnectEnvoyCommand : ClientCommand
     {
         if (!ServiceKinds.IsProxy(service.Text("Kind"))) throw new CommandException("service is not a Connect proxy or gateway");
         string destination = service.Field("Proxy").Text("DestinationServiceName");
-        JsonElement config = service.Field("Proxy").Field("Config");
+        JsonElement config = service.Field("Proxy").Field("Config"), logs = service.Field("Proxy").Field("AccessLogs");
         return settings with
         {
             Cluster = destination.Length > 0 ? destination : settings.Cluster,
             Service = destination.Length > 0 ? destination : service.Text("Service"),
             Config = config.ValueKind == JsonValueKind.Object && !_noCentralConfig.Value ? JsonFreeMap.Read(config) : null,
+            AccessLogs = logs.ValueKind == JsonValueKind.Object && !_noCentralConfig.Value
+                ? RecordInput.ServiceProxy(new JsonFields(service.Field("Proxy"), "Proxy")).AccessLogs : null,
         };
     }
 }

@@ -29,6 +29,9 @@ internal sealed record BootstrapSettings
 
     public string AdminAccessLog { get; init; } = NoAccessLog;
 
+    /// <summary>The proxy's <c>Proxy.AccessLogs</c>, which also apply to the admin API.</summary>
+    public AccessLogsConfig? AccessLogs { get; init; }
+
     /// <summary>The address on which to serve <c>/ready</c>, if any.</summary>
     public ServiceAddress? Ready { get; init; }
 

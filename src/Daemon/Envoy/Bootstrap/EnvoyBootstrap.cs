@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Json;
@@ -26,7 +27,7 @@ internal static class EnvoyBootstrap
         var config = new BootstrapConfig(settings.Config, warn);
         JsonObject bootstrap = WithoutNulls(new()
         {
-            ["admin"] = CreateAdmin(settings),
+            ["admin"] = CreateAdmin(settings, warn),
             ["node"] = new JsonObject
             {
                 ["cluster"] = settings.Cluster,
@@ -70,16 +71,22 @@ internal static class EnvoyBootstrap
         return json;
     }
 
-    private static JsonObject CreateAdmin(BootstrapSettings settings) => WithoutNulls(new()
+    private static JsonObject CreateAdmin(BootstrapSettings settings, Action<string> warn)
     {
-        ["access_log"] = settings.AdminAccessLog == BootstrapSettings.NoAccessLog ? null : new JsonArray(new JsonObject
+        JsonArray loggers = AccessLogs.CreateAdminLoggers(settings.AccessLogs, warn);
+        if (settings.AdminAccessLog != BootstrapSettings.NoAccessLog)
         {
-            ["name"] = "envoy.access_loggers.file",
-            ["typed_config"] = ProtoJson.Any(
-                "envoy.extensions.access_loggers.file.v3.FileAccessLog", new() { ["path"] = settings.AdminAccessLog }),
-        }),
-        ["address"] = StaticResources.Socket(settings.Admin),
-    });
+            JsonObject file = ProtoJson.Any(
+                "envoy.extensions.access_loggers.file.v3.FileAccessLog", new() { ["path"] = settings.AdminAccessLog });
+            loggers.Add((JsonNode)new JsonObject { ["name"] = "envoy.access_loggers.file", ["typed_config"] = file });
+        }
+
+        return WithoutNulls(new()
+        {
+            ["access_log"] = loggers.Count > 0 ? loggers : null,
+            ["address"] = StaticResources.Socket(settings.Admin),
+        });
+    }
 
     /// <summary>States that the number of connections is unlimited. Envoy logs a warning unless a limit is configured.</summary>
     private static JsonObject? CreateOverloadManager(string? envoyVersion)

@@ -35,6 +35,9 @@ internal static class Listeners
         ["typed_config"] = ProtoJson.Any($"envoy.extensions.filters.{name}.v3.{message}", fields),
     };
 
+    /// <summary>Builds the listener filter that restores the destination of a connection that iptables has redirected.</summary>
+    public static JsonObject OriginalDestinationFilter() => Filter("listener.original_dst", "OriginalDst");
+
     public static JsonObject TcpProxy(string statPrefix, string cluster) =>
         Filter("network.tcp_proxy", "TcpProxy", new JsonObject { ["stat_prefix"] = CleanStatPrefix(statPrefix), ["cluster"] = cluster });
 

@@ -21,7 +21,6 @@ internal static class GatewayResources
             _ => throw new ResourceException($"service {gateway.Id} is not a proxy or a gateway"),
         };
         if (ProxyContext.Load(snapshot, gateway, version) is not { } proxy || generate(proxy) is not { } layout) return null;
-        if (gateway.Proxy.AccessLogs is { Enabled: true }) proxy.Warn("ignoring AccessLogs, which are not supported");
         if (FindExtension(proxy) is not { } extension) return layout;
 
         // The extension might restrict traffic. An error would not fail closed, because a running Envoy keeps its last listeners.

@@ -63,7 +63,7 @@ internal sealed class IngressGateway(ProxyContext proxy, IngressGatewayConfigEnt
         {
             JsonObject json = Listeners.Create(
                 isHttp ? listener.Protocol : backends[0].Service.Name, address, listener.Port, Listeners.Outbound,
-                chains.Select(static chain => chain.DeepClone().AsObject()));
+                chains.Select(static chain => chain.DeepClone().AsObject())).WithAccessLogs(proxy);
             _layout.AddListener(backends.Any(static backend => backend.HasCertificate) ? json.WithTlsInspector() : json);
         }
     }

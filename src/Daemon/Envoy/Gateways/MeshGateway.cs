@@ -85,7 +85,7 @@ internal sealed class MeshGateway(ProxyContext proxy)
         JsonObject local = Listeners.FilterChain(
             Listeners.Filter("network.sni_cluster", "SniCluster"), Listeners.TcpProxy($"mesh_gateway_local.{name}", cluster: ""));
         JsonObject listener = Listeners.Create(name, address.Address, address.Port, direction: null, chains.Append(local));
-        _layout.AddListener(listener.WithTlsInspector());
+        _layout.AddListener(listener.WithTlsInspector().WithAccessLogs(proxy));
     }
 
     private string NameServers(string datacenter) => $"server.{datacenter}.{proxy.Snapshot.Agent.Domain.TrimEnd('.')}";

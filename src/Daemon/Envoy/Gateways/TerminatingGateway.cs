@@ -114,6 +114,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         // by SNI here, which would reach that cluster without a client certificate or intentions.
         IEnumerable<JsonObject> chains = _chains.Values.Select(static chain => chain.DeepClone().AsObject())
             .Append(Listeners.FilterChain(Listeners.TcpProxy($"terminating_gateway.{name}", cluster: "")));
-        _layout.AddListener(Listeners.Create(name, address.Address, address.Port, Listeners.Inbound, chains).WithTlsInspector());
+        JsonObject listener = Listeners.Create(name, address.Address, address.Port, Listeners.Inbound, chains);
+        _layout.AddListener(listener.WithTlsInspector().WithAccessLogs(proxy));
     }
 }

@@ -15,14 +15,14 @@ internal sealed record DynamicResources(XdsResource? Roots, XdsResource? Leaf, D
 /// <summary>A public listener, and the resource from which it loads its RBAC rules.</summary>
 /// <param name="Type">The type of the rules: a route configuration for HTTP, and an extension config for TCP.</param>
 /// <param name="DenyAll">Replaces <paramref name="Rules"/> if Envoy rejects them.</param>
-/// <param name="Listener">The listener's JSON text, without the name of its only filter chain.</param>
+/// <param name="Listener">The listener's JSON text, without the name of its first filter chain, which enforces the rules.</param>
 internal sealed record DynamicIntentions(ResourceType Type, RuleSet Rules, RuleSet DenyAll, string Listener)
 {
     /// <summary>Encodes the listener. Envoy drains the filter chain when its name, which contains the generation, changes.</summary>
     public XdsResource CreateListener(ulong generation)
     {
         JsonObject listener = JsonNode.Parse(Listener)!.AsObject();
-        ListenerJson.GetFilterChains(listener).Single()["name"] = $"intentions-{generation}";
+        ListenerJson.GetFilterChains(listener).First()["name"] = $"intentions-{generation}";
         return XdsResource.Create(ResourceType.Listener, listener).WithGeneration(generation);
     }
 }

@@ -46,7 +46,9 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
         string name = $"exposed_path_filter_{letters}_{path.ListenerPort}";
         JsonObject chain = Listeners.FilterChain(ConnectionManagers.WithRoute(name, protocol, name, name, route));
         if (path.ParsedFromCheck) chain["filter_chain_match"] = new JsonObject { ["source_prefix_ranges"] = CreateAgentRanges() };
-        layout.AddListener(Listeners.Create($"exposed_path_{letters}", GetBindAddress(proxy), path.ListenerPort, Listeners.Inbound, chain));
+        JsonObject listener = Listeners.Create(
+            $"exposed_path_{letters}", GetBindAddress(proxy), path.ListenerPort, Listeners.Inbound, chain);
+        layout.AddListener(listener.WithAccessLogs(proxy));
     }
 
     /// <summary>Returns the addresses from which the agent runs checks.</summary>

@@ -69,8 +69,8 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
         if (chains.Count == 0) return;
         long port = proxy.Service.Proxy.TransparentProxy.OutboundListenerPort is > 0 and long configured ? configured : DefaultPort;
         JsonObject listener = Listeners.Create("outbound_listener", Addresses.Loopback, port, Listeners.Outbound, chains);
-        listener["listener_filters"] = new JsonArray(Listeners.Filter("listener.original_dst", "OriginalDst"));
-        layout.AddListener(listener);
+        listener["listener_filters"] = new JsonArray(Listeners.OriginalDestinationFilter());
+        layout.AddListener(listener.WithAccessLogs(proxy));
     }
 
     private void AddPassthrough(ProxyLayoutBuilder layout, DiscoveryTarget target, IEnumerable<string> addresses)

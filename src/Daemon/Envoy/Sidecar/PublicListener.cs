@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Envoy.Sidecar;
 
@@ -19,11 +20,17 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadO
 
     private bool IsHttp => AppProtocols.IsHttp(_protocol);
 
+    private bool IsPermissive => proxy.Service.Proxy.MutualTlsMode == "permissive";
+
     /// <summary>Creates a listener that contains its certificates and rules.</summary>
     public JsonObject CreateInline()
     {
         if (proxy.Config.Text(EscapeHatch.PublicListenerKey) is { Length: > 0 } json)
+        {
+            if (IsPermissive) WarnOfStrictMode($"the proxy has {EscapeHatch.PublicListenerKey}");
             return EscapeHatch.PublicListener(json, TlsContexts.MeshDownstream(proxy, leaf, _protocol), _enforcer, IsHttp);
+        }
+
         JsonObject chain = CreateChain(IsHttp ? ConnectionManagers.WithRoute(Name, _protocol, Name, Name, CreateRoute()) : null);
         _enforcer.Protect(chain, IsHttp);
         return CreateListener(chain);
@@ -64,8 +71,31 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadO
         long port = proxy.Config.Number("bind_port", ushort.MaxValue) is > 0 and long bindPort ? bindPort : proxy.Service.Port;
         JsonObject listener = Listeners.Create(Name, InboundResources.GetBindAddress(proxy), port, Listeners.Inbound, chain);
         Listeners.SetBalancing(listener, proxy.Config.Text("balance_inbound_connections"));
-        return listener;
+        if (IsPermissive) AcceptPlaintext(listener, port);
+        return listener.WithAccessLogs(proxy);
     }
+
+    /// <summary>Passes the connections that were redirected from the application's port through, without TLS or intentions.</summary>
+    private void AcceptPlaintext(JsonObject listener, long listenerPort)
+    {
+        ServiceProxy settings = proxy.Service.Proxy;
+        string? blocker = settings.Mode != "transparent" ? "the proxy is not transparent"
+            : settings.LocalServicePort is <= 0 or > ushort.MaxValue ? "the proxy has no LocalServicePort"
+            : settings.LocalServicePort == listenerPort ? "the proxy and the application have the same port number"
+            : null;
+        if (blocker is not null)
+        {
+            WarnOfStrictMode(blocker);
+            return;
+        }
+
+        JsonObject chain = Listeners.FilterChain(Listeners.TcpProxy($"permissive_{Name}", InboundResources.LocalCluster));
+        chain["filter_chain_match"] = new JsonObject { ["destination_port"] = settings.LocalServicePort };
+        listener["filter_chains"]!.AsArray().Add((JsonNode)chain);
+        listener["listener_filters"] = new JsonArray(Listeners.OriginalDestinationFilter());
+    }
+
+    private void WarnOfStrictMode(string reason) => proxy.Warn($"requiring mutual TLS despite MutualTLSMode permissive, because {reason}");
 
     private JsonObject? CreateConnectionLimit() => proxy.Config.Number("max_inbound_connections") is > 0 and long limit
         ? Listeners.Filter(

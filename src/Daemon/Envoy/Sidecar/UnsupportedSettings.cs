@@ -12,12 +12,8 @@ internal static class UnsupportedSettings
     /// </summary>
     public static (bool Inbound, bool Outbound) Check(ProxyContext proxy)
     {
-        ServiceProxy settings = proxy.Service.Proxy;
-        if (settings.MutualTlsMode == "permissive") proxy.Warn("ignoring MutualTLSMode permissive; inbound connections require mutual TLS");
-        if (settings.AccessLogs is { Enabled: true }) proxy.Warn("ignoring AccessLogs, which are not supported");
-
         bool inbound = false, outbound = false;
-        foreach (EnvoyExtension extension in settings.EnvoyExtensions ?? [])
+        foreach (EnvoyExtension extension in proxy.Service.Proxy.EnvoyExtensions ?? [])
         {
             var arguments = new OpaqueConfig(extension.Arguments, proxy.Warn, $"{extension.Name}.Arguments");
             if (arguments.Text("ProxyType").EndsWith("-gateway", StringComparison.Ordinal)) continue;

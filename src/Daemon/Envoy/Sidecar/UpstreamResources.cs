@@ -96,7 +96,7 @@ internal sealed class UpstreamResources(ProxyContext proxy, IssuedCert leaf, Ups
                 $"{upstream.Id}:{bind.LocalBindSocketPath}",
                 Addresses.Pipe(bind.LocalBindSocketPath, ParseSocketMode(bind.LocalBindSocketMode)), Listeners.Outbound, chain);
         Listeners.SetBalancing(listener, _config.BalanceOutboundConnections);
-        return listener;
+        return listener.WithAccessLogs(proxy);
     }
 
     /// <summary>As in Go, the mode is octal if it starts with <c>0</c> or <c>0o</c>, and decimal otherwise.</summary>

@@ -29,6 +29,7 @@ internal static class EnvoyEntryRules
         ServiceResolverConfigEntry resolver => EnvoyValues.FindProblems(resolver.LoadBalancer?.RingHashConfig),
         IngressGatewayConfigEntry ingress => (ingress.Listeners ?? []).SelectMany(static listener => listener.Services ?? [])
             .SelectMany(static service => FindProblems(service.RequestHeaders, service.ResponseHeaders)),
+        ProxyConfigEntry proxies => AccessLogFormats.FindProblems(proxies.AccessLogs).Select(static problem => $"AccessLogs: {problem}"),
         _ => [],
     };
 

@@ -48,13 +48,15 @@ internal static class EnvoyValues
     }
 
     /// <summary>Returns whether each percent sign of a value is doubled, or belongs to a command such as <c>%REQ(x):9%</c>.</summary>
-    public static bool IsValidFormat(ReadOnlySpan<char> value)
+    /// <param name="commands">Receives the names of the commands.</param>
+    public static bool IsValidFormat(ReadOnlySpan<char> value, List<string>? commands = null)
     {
         while (value.IndexOf('%') is >= 0 and int start)
         {
             value = value[(start + 1)..];
             int end = value.StartsWith('%') ? 0 : MeasureCommand(value);
             if (!value[end..].StartsWith('%')) return false;
+            if (end > 0) commands?.Add(value[..value.IndexOfAny('(', ':', '%')].ToString());
             value = value[(end + 1)..];
         }
 
