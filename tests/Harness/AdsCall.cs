@@ -19,6 +19,12 @@ internal sealed record AdsTarget(EndPoint Address)
 
     /// <summary>Null for plaintext.</summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
+
+    /// <summary>Opens the connection instead of a socket to <see cref="Address"/>, for a simulated network.</summary>
+    public Func<CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    /// <summary>Ends the wait for a response instead of a deadline in real time, for a simulated clock.</summary>
+    public CancellationToken? Cancellation { get; init; }
 }
 
 /// <summary>One bidirectional call of the aggregated discovery service, on its own connection of .NET's HTTP/2 stack.</summary>
@@ -27,15 +33,18 @@ internal sealed class AdsCall : IDisposable
     private readonly Channel<byte[]> _requests = Channel.CreateUnbounded<byte[]>();
     private readonly HttpClient _http;
     private readonly Task<HttpResponseMessage> _response;
+    private readonly CancellationToken? _cancellation;
 
     public AdsCall(AdsTarget target, string method = "DeltaAggregatedResources")
     {
+        _cancellation = target.Cancellation;
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
             SslOptions = target.Tls,
             ConnectCallback = async (_, cancellation) =>
             {
+                if (target.Connect is { } connect) return await connect(cancellation);
                 var socket = new Socket(target.Address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
                 await socket.ConnectAsync(target.Address, cancellation);
                 return new NetworkStream(socket, ownsSocket: true);
@@ -69,7 +78,8 @@ internal sealed class AdsCall : IDisposable
     /// <summary>Returns the next message, or null at the end of the call.</summary>
     public async Task<byte[]?> ReceiveAsync()
     {
-        using var deadline = new CancellationTokenSource(Until.Deadline);
+        using CancellationTokenSource deadline = _cancellation is { } cancellation
+            ? CancellationTokenSource.CreateLinkedTokenSource(cancellation) : new CancellationTokenSource(Until.Deadline);
         HttpResponseMessage response = await _response.WaitAsync(deadline.Token);
         Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
         byte[] header = new byte[5];

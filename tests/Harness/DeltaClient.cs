@@ -26,6 +26,9 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
     /// <summary>The Envoy version to report; null for a client that is not Envoy.</summary>
     public Version? Envoy { get; init; } = new(1, 35, 0);
 
+    /// <summary>The proxy's node in the catalog, as consul-dataplane reports it; empty for a proxy of the local agent.</summary>
+    public string NodeName { get; init; } = "";
+
     /// <summary>Supplies the agent's log for the message of a timeout.</summary>
     public Func<string>? ReadAgentLog { get; init; }
 
@@ -51,7 +54,7 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
         string type, IEnumerable<string>? subscribe = null, IEnumerable<string>? unsubscribe = null, string nonce = "", string? error = null)
     {
         List<byte[]> fields = [Proto.Field(2, type), Proto.Field(6, nonce)];
-        if (!_hasSentNode) fields.Add(Proto.Field(1, EncodeNode()));
+        if (!_hasSentNode) fields.Add(Proto.Field(1, [.. EncodeNode(), .. EncodeMetadata()]));
         _hasSentNode = true;
         if (_subscribed.TryAdd(type, []) && _held.TryGetValue(type, out Dictionary<string, DeltaResource>? held))
             fields.AddRange(held.Values.Select(static one => Proto.Field(5, [.. Proto.Field(1, one.Name), .. Proto.Field(2, one.Version)])));
@@ -133,6 +136,9 @@ internal sealed class DeltaClient(AdsTarget target, string proxyId) : IDisposabl
         .. Proto.Field(1, proxyId), .. Proto.Field(6, "envoy"),
         .. Proto.Field(8, Proto.Field(1, [.. Proto.Field(1, Envoy.Major), .. Proto.Field(2, Envoy.Minor), .. Proto.Field(3, Envoy.Build)])),
     ];
+
+    private byte[] EncodeMetadata() => NodeName.Length == 0
+        ? [] : Proto.Field(3, Proto.Field(1, [.. Proto.Field(1, "node_name"), .. Proto.Field(2, Proto.Field(3, NodeName))]));
 
     private void SubscribeToChildren(string parent)
     {
