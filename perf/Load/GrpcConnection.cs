@@ -1,113 +1,212 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.Http2;
 
 namespace Consul.Fast.Perf.Load;
 
+/// <summary>Handles one message of a call, and returns the framed requests to send, which may be none.</summary>
+internal delegate byte[] GrpcReceiver(ReadOnlySpan<byte> message);
+
 /// <summary>
-/// One gRPC call on a dedicated HTTP/2 connection, with as little of the protocol as possible, so that the load generator uses little of
-/// the machine under test. It ignores the server's flow control, so a call must send less than 64 KiB.
+/// An HTTP/2 connection for gRPC calls, with as little of the protocol as possible, so that the load generator uses little of the machine
+/// under test. It has no flow control, so a call must send less than 64 KiB, and a connection must receive less than 1 GiB. Thread safe.
 /// </summary>
-internal abstract class GrpcConnection : IDisposable
+internal sealed class GrpcConnection : IDisposable
 {
-    private const int FrameHead = 9;
-    private const byte DataFrame = 0;
-    private const byte HeadersFrame = 1;
-    private const byte SettingsFrame = 4;
-    private const byte PingFrame = 6;
-    private const byte WindowUpdateFrame = 8;
+    private const int FrameHead = 9, PayloadMax = 16 * 1024;
+    private const byte DataFrame = 0, HeadersFrame = 1, ResetFrame = 3, SettingsFrame = 4, PingFrame = 6, WindowUpdateFrame = 8;
 
     /// <summary>END_STREAM on DATA and HEADERS frames, ACK on SETTINGS and PING frames.</summary>
     private const byte LastFlag = 1;
     private const byte EndHeadersFlag = 4;
+    private const byte InitialWindowSetting = 4, CancelError = 8;
 
-    private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly byte[] _buffer = new byte[32 * 1024];
-    private int _end;
-    private int _unread;
+    private static readonly byte[] s_window = [0x40, 0, 0, 0];
 
-    public void Dispose() => _socket.Dispose();
+    private readonly Stream _stream;
+    private readonly SemaphoreSlim _writing = new(1, 1);
+    private readonly ConcurrentDictionary<int, Call> _calls = new(concurrencyLevel: 1, capacity: 4);
+    private readonly HeaderDecoder _headers = new();
+    private readonly TaskCompletionSource<GrpcStatus> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _lastStreamId = -1;
+
+    private GrpcConnection(Stream stream) => _stream = stream;
 
     /// <param name="prefix">The bytes that select the protocol on a server's RPC port.</param>
-    /// <param name="isLast">Whether <paramref name="request"/> is the only request.</param>
-    protected async Task StartAsync(string host, int port, byte[] prefix, string path, byte[] request, bool isLast)
+    /// <param name="tls">Null for plaintext.</param>
+    public static async Task<GrpcConnection> OpenAsync(string host, int port, byte[] prefix, SslClientAuthenticationOptions? tls = null)
     {
-        await _socket.ConnectAsync(host, port);
-        await _socket.SendAsync((byte[])
-        [
-            .. prefix, .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(SettingsFrame, 0, 0, []),
-            .. Frame(HeadersFrame, EndHeadersFlag, 1, Headers(path)), .. Frame(DataFrame, isLast ? LastFlag : default, 1, request),
-        ]);
-        _ = ReadAsync();
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(host, port);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (tls is not null) await ((SslStream)(stream = new SslStream(stream))).AuthenticateAsClientAsync(tls);
+            await stream.WriteAsync((byte[])
+            [
+                .. prefix, .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. Frame(SettingsFrame, 0, 0, [0, InitialWindowSetting, .. s_window]),
+                .. Frame(WindowUpdateFrame, 0, 0, s_window),
+            ]);
+            var connection = new GrpcConnection(stream);
+            _ = connection.ReadAsync();
+            return connection;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
-    /// <summary>Handles the next bytes of the response, whose messages may be split at any point.</summary>
-    /// <returns>The requests to send, which may be none.</returns>
-    protected abstract byte[] Receive(ReadOnlySpan<byte> data);
+    /// <summary>Runs a call until it ends. If the connection is lost, the status is <see cref="GrpcCode.Unavailable"/>.</summary>
+    /// <param name="request">The first framed requests.</param>
+    /// <param name="isLast">Whether no further request follows.</param>
+    public async Task<GrpcStatus> CallAsync(
+        string path, string token, byte[] request, bool isLast, GrpcReceiver receive, CancellationToken cancellation = default)
+    {
+        var call = new Call(receive);
+        // Stream IDs must reach the server in ascending order, so the ID is assigned under the write lock.
+        await _writing.WaitAsync(CancellationToken.None);
+        int id = _lastStreamId += 2;
+        _calls[id] = call;
+        byte[] headers = Frame(HeadersFrame, EndHeadersFlag, id, Headers(path, token));
+        await WriteAndReleaseAsync([.. headers, .. Frame(DataFrame, isLast ? LastFlag : default, id, request)]);
 
-    protected abstract void Fail(Exception exception);
+        Task<Task<GrpcStatus>> ended = Task.WhenAny(call.Ended.Task, _lost.Task).WaitAsync(cancellation);
+        await ((Task)ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _calls.TryRemove(id, out _);
+        if (!ended.IsCanceled) return await await ended;
+        await WriteAsync(Frame(ResetFrame, 0, id, [0, 0, 0, CancelError]));
+        return new GrpcStatus(GrpcCode.Canceled, "the client cancelled the call");
+    }
+
+    public void Dispose() => _stream.Dispose();
 
     /// <summary>Builds the HPACK headers for a POST, using literals and no dynamic table.</summary>
-    private static byte[] Headers(string path) =>
+    private static byte[] Headers(string path, string token) =>
     [
-        0x83, 0x86, .. Literal([0x04], path), .. Literal([0x01], "server.dc1"),
-        .. Literal([0x0f, 0x10], "application/grpc"), .. Literal([0x00, 2, (byte)'t', (byte)'e'], "trailers"),
+        0x83, 0x86, 0x04, .. Literal(path), 0x01, .. Literal("server.dc1"), 0x0f, 0x10, .. Literal("application/grpc"),
+        0x00, .. Literal("te"), .. Literal("trailers"),
+        .. token.Length == 0 ? [] : (byte[])[0x00, .. Literal(GrpcRouter.TokenHeader), .. Literal(token)],
     ];
 
-    private static byte[] Literal(byte[] name, string value) => [.. name, (byte)value.Length, .. Encoding.ASCII.GetBytes(value)];
+    private static byte[] Literal(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
 
-    private static byte[] Frame(byte type, byte flags, int stream, byte[] payload)
+    private static byte[] Frame(byte type, byte flags, int stream, ReadOnlySpan<byte> payload)
     {
         byte[] frame = new byte[FrameHead + payload.Length];
         BinaryPrimitives.WriteInt32BigEndian(frame, payload.Length << 8);
         (frame[3], frame[4]) = (type, flags);
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(5), stream);
-        payload.CopyTo(frame, FrameHead);
+        payload.CopyTo(frame.AsSpan(FrameHead));
         return frame;
+    }
+
+    private static int GetFrameLength(ReadOnlySpan<byte> frame) => FrameHead + (int)(BinaryPrimitives.ReadUInt32BigEndian(frame) >> 8);
+
+    private async Task WriteAsync(byte[] frames)
+    {
+        await _writing.WaitAsync();
+        await WriteAndReleaseAsync(frames);
+    }
+
+    private async Task WriteAndReleaseAsync(byte[] frames)
+    {
+        try
+        {
+            await _stream.WriteAsync(frames);
+        }
+        catch (Exception ex) when (ex is IOException or ObjectDisposedException)
+        {
+            _lost.TrySetResult(new GrpcStatus(GrpcCode.Unavailable, ex.Message));
+        }
+        finally
+        {
+            _writing.Release();
+        }
     }
 
     private async Task ReadAsync()
     {
+        byte[] buffer = new byte[FrameHead + PayloadMax];
         try
         {
-            while (await _socket.ReceiveAsync(_buffer.AsMemory(_end)) is > 0 and var count)
+            int end = 0;
+            while (await _stream.ReadAsync(buffer.AsMemory(end)) is > 0 and var count)
             {
-                _end += count;
+                end += count;
                 int start = 0;
-                while (_end - start >= FrameHead && Length(start) <= _end - start)
+                while (end - start >= FrameHead && GetFrameLength(buffer.AsSpan(start)) is var length && length <= end - start)
                 {
-                    if (Take(_buffer.AsSpan(start, Length(start))) is { Length: > 0 } response) await _socket.SendAsync(response);
-                    start += Length(start);
+                    if (Take(buffer.AsSpan(start, length)) is { Length: > 0 } response) await WriteAsync(response);
+                    start += length;
                 }
 
-                _buffer.AsSpan(start, _end - start).CopyTo(_buffer);
-                _end -= start;
+                buffer.AsSpan(start, end - start).CopyTo(buffer);
+                end -= start;
             }
 
-            throw new IOException("The server closed the connection.");
+            throw new IOException("the server closed the connection");
         }
-        catch (Exception exception) when (exception is IOException or SocketException or ObjectDisposedException)
+        catch (Exception ex) when (ex is IOException or ObjectDisposedException)
         {
-            Fail(exception);
+            _lost.TrySetResult(new GrpcStatus(GrpcCode.Unavailable, ex.Message));
+        }
+        catch (Exception ex)
+        {
+            _lost.TrySetException(ex);
         }
     }
-
-    private int Length(int start) => FrameHead + (int)(BinaryPrimitives.ReadUInt32BigEndian(_buffer.AsSpan(start)) >> 8);
 
     /// <returns>The frames to send in response, which may be none.</returns>
     private byte[] Take(ReadOnlySpan<byte> frame)
     {
-        (byte type, byte flags) = (frame[3], frame[4]);
+        (byte type, byte flags, int id) = (frame[3], frame[4], BinaryPrimitives.ReadInt32BigEndian(frame[5..]));
+        ReadOnlySpan<byte> payload = frame[FrameHead..];
         if (type == SettingsFrame && flags == 0) return Frame(SettingsFrame, LastFlag, 0, []);
-        if (type == PingFrame && flags == 0) return Frame(PingFrame, LastFlag, 0, frame[FrameHead..].ToArray());
-        if (type == HeadersFrame && (flags & LastFlag) != 0) throw new IOException("The server ended the call.");
-        if (type != DataFrame) return [];
-        byte[] response = Receive(frame[FrameHead..]) is { Length: > 0 } requests ? Frame(DataFrame, 0, 1, requests) : [];
-        _unread += frame.Length - FrameHead;
-        if (_unread < _buffer.Length / 2) return response;
-        byte[] more = new byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(more, _unread);
-        _unread = 0;
-        return [.. response, .. Frame(WindowUpdateFrame, 0, 0, more), .. Frame(WindowUpdateFrame, 0, 1, more)];
+        if (type == PingFrame && flags == 0) return Frame(PingFrame, LastFlag, 0, payload);
+        Call? call = _calls.GetValueOrDefault(id);
+        if (type == HeadersFrame && DecodeStatus(payload) is { } status) call?.Ended.TrySetResult(status);
+        if (type == ResetFrame) call?.Ended.TrySetResult(new GrpcStatus(GrpcCode.Internal, "the server reset the stream"));
+        return type == DataFrame && call?.Receive(payload) is { Length: > 0 } requests ? Frame(DataFrame, 0, id, requests) : [];
+    }
+
+    /// <returns>Null if the headers are not the trailers.</returns>
+    private GrpcStatus? DecodeStatus(ReadOnlySpan<byte> block)
+    {
+        List<HeaderField> fields = [];
+        if (_headers.Decode(block, fields) != HeaderBlockResult.Decoded) throw new InvalidDataException("the headers are malformed");
+        return Find(GrpcStatus.CodeTrailer) is { } code
+            ? new GrpcStatus((GrpcCode)int.Parse(code, CultureInfo.InvariantCulture), Find(GrpcStatus.MessageTrailer) ?? "") : null;
+
+        string? Find(string name) => fields.Find(field => field.Name == name).Value;
+    }
+
+    private sealed class Call(GrpcReceiver receive)
+    {
+        private byte[] _partial = [];
+
+        public TaskCompletionSource<GrpcStatus> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Handles the next bytes of the response, whose messages may be split at any point.</summary>
+        public byte[] Receive(ReadOnlySpan<byte> data)
+        {
+            if (_partial.Length > 0) data = (byte[])[.. _partial, .. data];
+            byte[] requests = [];
+            while (GrpcFrame.Peek(data, int.MaxValue, out uint length) == GrpcFrameStatus.Message)
+            {
+                requests = [.. requests, .. receive(data.Slice(GrpcFrame.HeaderBytes, (int)length))];
+                data = data[(GrpcFrame.HeaderBytes + (int)length)..];
+            }
+
+            _partial = data.ToArray();
+            return requests;
+        }
     }
 }

@@ -7,15 +7,14 @@ if (!LoadOptions.TryParse(args, out LoadOptions options, out string error))
 }
 
 if (options.Work == Work.Stall) return await StallRun.ExecuteAsync(options) ? 0 : 1;
-if (options.Work == Work.ClientGroup)
+if (options.Work is Work.ClientGroup or Work.Proxies or Work.Dataplanes)
 {
-    await ClientGroupRun.ExecuteAsync(options);
-    return 0;
-}
-
-if (options.Work == Work.Proxies)
-{
-    await ProxiesRun.ExecuteAsync(options);
+    await (options.Work switch
+    {
+        Work.ClientGroup => ClientGroupRun.ExecuteAsync(options),
+        Work.Proxies => ProxiesRun.ExecuteAsync(options),
+        _ => DataplanesRun.ExecuteAsync(options),
+    });
     return 0;
 }
 

@@ -1,31 +1,22 @@
-using System.Diagnostics;
-
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Runs simulated sidecars for <c>perf/compare</c>, which registers them as <c>proxy-0</c>, <c>proxy-1</c> and so on.</summary>
-/// <remarks>
-/// The process prints <c>ready</c> when all proxies are configured. Each input line is an IP address. The process then prints
-/// <c>waiting</c>, and the time on the system's monotonic clock, in seconds, at which the address reached the last proxy.
-/// </remarks>
+/// <summary>
+/// Runs simulated sidecars for <c>perf/compare</c>, which registers them as <c>proxy-0</c>, <c>proxy-1</c> and so on.
+/// <see cref="ProxyGroup"/> describes the input and the output.
+/// </summary>
 internal static class ProxiesRun
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
-
     public static async Task ExecuteAsync(LoadOptions options)
     {
-        SimulatedProxy[] proxies = [.. Enumerable.Range(0, options.Connections).Select(static _ => new SimulatedProxy())];
-        for (int i = 0; i < proxies.Length; i++) await proxies[i].ConnectAsync(options.Host, options.Port, $"proxy-{i}");
-        await Task.WhenAll(proxies.Select(static proxy => proxy.Configured)).WaitAsync(s_timeout);
-        Console.WriteLine("ready");
+        SimulatedProxy[] proxies = [.. Enumerable.Range(0, options.Connections).Select(static i => new SimulatedProxy($"proxy-{i}"))];
+        List<Task> streams = [];
+        foreach (SimulatedProxy proxy in proxies)
+            streams.Add(FollowAsync(proxy, await GrpcConnection.OpenAsync(options.Host, options.Port, prefix: [])));
+        await new ProxyGroup(proxies, Task.WhenAny(streams).Unwrap()).ReportChangesAsync();
+    }
 
-        while (await ClientGroupRun.ReadLineAsync() is { } address)
-        {
-            Task<long[]> arrivals = Task.WhenAll([.. proxies.Select(proxy => proxy.ExpectAsync(address))]);
-            Console.WriteLine("waiting");
-            long last = (await arrivals.WaitAsync(s_timeout)).Max();
-            Console.WriteLine(FormattableString.Invariant($"{(double)last / Stopwatch.Frequency:F6}"));
-        }
-
-        foreach (SimulatedProxy proxy in proxies) proxy.Dispose();
+    private static async Task FollowAsync(SimulatedProxy proxy, GrpcConnection connection)
+    {
+        using (connection) throw new IOException($"An xDS stream has ended: {await proxy.FollowAsync(connection)}");
     }
 }

@@ -15,7 +15,7 @@ RESERVED_FILES = 1000
 
 
 class LoadProcess(contextlib.AbstractContextManager):
-    """A `perf/Load` process; ClientGroupRun.cs and ProxiesRun.cs describe its input and output."""
+    """A `perf/Load` process; ClientGroupRun.cs, ProxyGroup.cs and DataplanesRun.cs describe its input and output."""
 
     def __init__(self, *flags):
         assembly = next(ROOT.glob("perf/Load/bin/Release/*/Consul.Fast.Perf.Load.dll"), None)
@@ -31,6 +31,11 @@ class LoadProcess(contextlib.AbstractContextManager):
 
     def expect_change(self, text=""):
         self._process.stdin.write(text + "\n")
+        self.read()
+
+    def start_proxies(self):
+        """Lets simulated dataplanes open their xDS streams, and waits until all proxies are configured."""
+        self._process.stdin.write("\n")
         self.read()
 
     def stop(self):

@@ -7,6 +7,8 @@ INTERVAL = 0.01
 
 
 class WriteDelays(typing.NamedTuple):
+    median_seconds: float
+    p99_seconds: float
     longest_seconds: float
     # The most CPU time that the server used while one write was in flight.
     most_cpu_seconds: float
@@ -36,15 +38,17 @@ def main(host, pid, token):
     connection = http.client.HTTPConnection(host, 8500, timeout=120)
     connection.connect()
     print("ready", flush=True)
-    longest = most_cpu = failures = 0
+    delays, most_cpu, failures = [], 0, 0
     while True:
         begin, cpu_before = time.monotonic(), process_cpu(int(pid))
         connection.request("PUT", "/v1/kv/probe", str(begin), {"X-Consul-Token": token})
         failures += connection.getresponse().read().strip() != b"true"
-        longest, most_cpu = max(longest, time.monotonic() - begin), max(most_cpu, process_cpu(int(pid)) - cpu_before)
+        delays.append(time.monotonic() - begin)
+        most_cpu = max(most_cpu, process_cpu(int(pid)) - cpu_before)
         if select.select([sys.stdin], [], [], INTERVAL)[0]:
             break
-    print(json.dumps(WriteDelays(longest, most_cpu, failures)))
+    delays.sort()
+    print(json.dumps(WriteDelays(delays[len(delays) // 2], delays[len(delays) * 99 // 100], delays[-1], most_cpu, failures)))
 
 
 if __name__ == "__main__":

@@ -11,16 +11,21 @@ SERVICES, UPSTREAMS, INSTANCES, CHANGES = 100, 10, 10, 5
 GRPC_PORT = 8502
 
 
-def register_instance(server, service, number, address):
+def instance(service, number, address):
+    """Returns the registration of one instance of an upstream."""
     proxy = {"Kind": "connect-proxy", "ID": f"upstream-{service}-proxy", "Service": f"upstream-{service}-proxy", "Address": address,
              "Port": 21000, "Proxy": {"DestinationServiceName": f"upstream-{service}"}}
-    server.call("/v1/catalog/register", {"Node": f"node-{service}-{number}", "Address": "10.0.0.1", "Service": proxy,
-                                         "Check": {"Name": "alive", "Status": "passing", "ServiceID": proxy["ID"]}})
+    return {"Node": f"node-{service}-{number}", "Address": "10.0.0.1", "Service": proxy,
+            "Check": {"Name": "alive", "Status": "passing", "ServiceID": proxy["ID"]}}
+
+
+def upstream_services(number):
+    return [0] + [1 + (number + index) % (SERVICES - 1) for index in range(UPSTREAMS - 1)]
 
 
 def sidecar(number):
-    services = [0] + [1 + (number + index) % (SERVICES - 1) for index in range(UPSTREAMS - 1)]
-    upstreams = [{"destination_name": f"upstream-{service}", "local_bind_port": 9000 + index} for index, service in enumerate(services)]
+    upstreams = [{"destination_name": f"upstream-{service}", "local_bind_port": 9000 + index}
+                 for index, service in enumerate(upstream_services(number))]
     return {"kind": "connect-proxy", "name": f"proxy-{number}", "port": 20000 + number,
             "proxy": {"destination_service_name": f"app-{number}", "local_service_port": 8080, "upstreams": upstreams}}
 
@@ -30,7 +35,7 @@ def time_change(server, agent, proxies, version):
     address = f"10.200.{version}.1"
     proxies.expect_change(address)
     begin, cpu = time.monotonic(), agent.cpu()
-    register_instance(server, 0, 0, address)
+    server.call("/v1/catalog/register", instance(0, 0, address))
     delay = float(proxies.read()) - begin
     settle([agent], interval=0.25, timeout=5)
     return delay, agent.cpu() - cpu
@@ -41,7 +46,7 @@ def measure(program, count):
     with cluster(program, 1, connect={"enabled": True, "ca_config": {"csr_max_per_second": 0}}) as (server,):
         for service in range(SERVICES):
             for number in range(INSTANCES):
-                register_instance(server, service, number, f"10.1.{service}.{number}")
+                server.call("/v1/catalog/register", instance(service, number, f"10.1.{service}.{number}"))
         settings = {"connect": {"enabled": True}, "ports": {"grpc": GRPC_PORT}, "services": [sidecar(number) for number in range(count)]}
         with Agent(program, f"-retry-join={server.host}", "-retry-interval=1s", **settings) as agent:
             until("the agent", lambda: json.loads(agent.call("/v1/status/leader")))
