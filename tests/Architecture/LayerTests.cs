@@ -12,7 +12,7 @@ public sealed class LayerTests
     private static readonly string[] s_layers =
     [
         "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Pki", "Rpc", "Audit", "Streaming", "Json", "Envoy", "Pools",
-        "Grpc", "Role", "Outbound", "Login", "Compatibility", "Checks", "AutoJoin", "Client", "Cache", "Datacenters", "Server", "Agent",
+        "Grpc", "Role", "Outbound", "AutoJoin", "Login", "Compatibility", "Checks", "Client", "Cache", "Datacenters", "Server", "Agent",
         "Xds", "Dns", "Http", "Cli", "Watch",
         "Host",
     ];

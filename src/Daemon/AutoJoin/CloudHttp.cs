@@ -77,7 +77,7 @@ internal sealed class CloudHttp(DiscoveryEnvironment environment)
             throw new DiscoveryException($"{name}: HTTP {status} {code}".TrimEnd())
             {
                 Status = status,
-                IsTransient = status is 429 or >= 500 || s_throttlingCodes.Contains(code),
+                IsTransient = IsTransient(status, code),
             };
         }
         catch (Exception ex) when (ex is IOException or InvalidDataException or OperationCanceledException)
@@ -105,8 +105,11 @@ internal sealed class CloudHttp(DiscoveryEnvironment environment)
         return content.ToArray();
     }
 
+    /// <summary>Returns whether a request that failed with the status and error code may succeed when it is retried.</summary>
+    public static bool IsTransient(int status, string code) => status is 429 or >= 500 || s_throttlingCodes.Contains(code);
+
     /// <summary>Returns the error code in any provider's error response. Error messages are ignored: some quote the request.</summary>
-    private static string FindErrorCode(byte[] body)
+    public static string FindErrorCode(byte[] body)
     {
         if ((JsonTree.Parse(body) ?? XmlTree.Parse(body)) is not { } root) return "";
         DataNode[] candidates =

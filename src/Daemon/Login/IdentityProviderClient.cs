@@ -16,20 +16,18 @@ internal sealed class IdentityProviderClient(ProbeClient client, X509Certificate
 
     public Task<IdentityProviderResponse> PostAsync(string url, string bearer, byte[] json) => SendAsync("POST", url, bearer, json);
 
-    private async Task<IdentityProviderResponse> SendAsync(string method, string url, string bearer, ReadOnlyMemory<byte> json)
+    public async Task<IdentityProviderResponse> SendAsync(ProbeRequest request, bool followsRedirects)
     {
-        if (!ProbeUrl.TryParse(url, out ProbeUrl target, out string error)) return new IdentityProviderResponse { Error = error };
-        var request = new ProbeRequest(method, target) { Headers = [.. GetHeaders(bearer, json)], Body = json };
         using var end = new CancellationTokenSource(TimeMax);
         var deadline = new Deadline(TimeMax, end.Token);
         var tls = new ProbeTls("", SkipVerify: false) { CaCertificates = caCertificates };
         try
         {
-            using ProbeExchange exchange = await client.SendAsync(request, tls, followsRedirects: true, deadline);
+            using ProbeExchange exchange = await client.SendAsync(request, tls, followsRedirects, deadline);
             ProbeResponse response = exchange.Response;
             byte[]? body = await ReadAsync(response.Body, end.Token);
             return body is null
-                ? new IdentityProviderResponse { Error = $"the response from {url} is longer than {BodyBytesMax} bytes" }
+                ? new IdentityProviderResponse { Error = $"the response from {request.Url} is longer than {BodyBytesMax} bytes" }
                 : new IdentityProviderResponse
                 {
                     Code = response.Code,
@@ -50,6 +48,11 @@ internal sealed class IdentityProviderClient(ProbeClient client, X509Certificate
             };
         }
     }
+
+    private Task<IdentityProviderResponse> SendAsync(string method, string url, string bearer, ReadOnlyMemory<byte> json) =>
+        ProbeUrl.TryParse(url, out ProbeUrl target, out string error)
+            ? SendAsync(new ProbeRequest(method, target) { Headers = [.. GetHeaders(bearer, json)], Body = json }, followsRedirects: true)
+            : Task.FromResult(new IdentityProviderResponse { Error = error });
 
     private static IEnumerable<KeyValuePair<string, string>> GetHeaders(string bearer, ReadOnlyMemory<byte> json)
     {

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Login;
 /// <summary>The verified identity of a login, as seen by binding rules. Immutable.</summary>
 internal sealed record LoginIdentity
 {
-    /// <summary>The fields that selectors see under <c>value</c>. Contains only the values that the provider supplied.</summary>
+    /// <summary>The fields that selectors see under <c>value</c> or <c>entity_tags</c>. A claim that a JWT lacks has no entry.</summary>
     public SortedMap<string> Values { get; init; } = SortedMap<string>.Empty;
 
     /// <summary>The fields that selectors see under <c>list</c>.</summary>
@@ -14,6 +14,9 @@ internal sealed record LoginIdentity
 
     /// <summary>The variables for bind name templates, keyed by full name. Values that the provider did not supply are empty.</summary>
     public SortedMap<string> Variables { get; init; } = SortedMap<string>.Empty;
+
+    /// <summary>Returns an empty string for an unknown variable.</summary>
+    public string GetVariable(string name) => Variables.TryGetValue(name, out string? value) ? value : "";
 }
 
 /// <summary>The variables and selector fields available to an auth method's binding rules.</summary>

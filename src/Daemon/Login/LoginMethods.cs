@@ -1,7 +1,7 @@
+using Consul.Fast.Daemon.Login.Aws;
 using Consul.Fast.Daemon.Login.Jwt;
 using Consul.Fast.Daemon.Login.Kubernetes;
 using Consul.Fast.Daemon.Outbound;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Login;
@@ -22,9 +22,8 @@ internal sealed class LoginMethods(TimeProvider time)
     /// <summary>Returns an error message if the type is not supported, otherwise null.</summary>
     public static string? CheckType(string type) => type switch
     {
-        JwtType or KubernetesType => null,
-        "aws-iam" => "Invalid Auth Method: " + Unsupported.AwsIam,
-        _ => $"Invalid Auth Method: Type should be one of: [{JwtType} {KubernetesType}]",
+        AclAuthMethod.AwsIamType or JwtType or KubernetesType => null,
+        _ => $"Invalid Auth Method: Type should be one of: [{AclAuthMethod.AwsIamType} {JwtType} {KubernetesType}]",
     };
 
     /// <summary>
@@ -34,6 +33,7 @@ internal sealed class LoginMethods(TimeProvider time)
     {
         error = "";
         if (method.Type == JwtType) return JwtSettings.Read(method.Config, out error)?.Terms;
+        if (method.Type == AclAuthMethod.AwsIamType) return AwsIamSettings.Read(method.Config, out error)?.Terms;
         return method.Type == KubernetesType ? KubernetesSettings.Terms : null;
     }
 
@@ -46,6 +46,12 @@ internal sealed class LoginMethods(TimeProvider time)
         {
             return JwtSettings.Read(method.Config, out error) is { } jwt
                 ? await JwtValidator.CreateAsync(jwt, _web, time) : RpcResult<ILoginValidator>.Fail(error);
+        }
+
+        if (method.Type == AclAuthMethod.AwsIamType)
+        {
+            return AwsIamSettings.Read(method.Config, out error) is { } aws
+                ? AwsIamValidator.Create(aws, _web, time) : RpcResult<ILoginValidator>.Fail(error);
         }
 
         return KubernetesSettings.Read(method.Config, out error) is { } kubernetes

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
@@ -35,6 +36,24 @@ internal sealed class MethodSettings(FreeMap? config)
                 _errors.Add($"'{name}' expected a map, got '{GetKind(other)}'");
                 return SortedMap<string>.Empty;
         }
+    }
+
+    /// <summary>Reads a boolean, which may also be given as a string or as 0 or 1. Returns false if the key is missing.</summary>
+    public bool Flag(string name)
+    {
+        string text = Text(name);
+        if (FlagParsers.TryParseBool(text, out bool flag)) return flag;
+        if (text.Length > 0) _errors.Add($"cannot parse '{name}' as bool: {GoText.Quote(text)}");
+        return false;
+    }
+
+    /// <summary>Reads an integer, which may also be given as a string. Returns 0 if the key is missing.</summary>
+    public long Number(string name)
+    {
+        string text = Text(name);
+        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number)) return number;
+        if (text.Length > 0) _errors.Add($"cannot parse '{name}' as int: {GoText.Quote(text)}");
+        return 0;
     }
 
     /// <summary>Reads a duration given as a number of nanoseconds or as a string such as <c>30s</c>.</summary>

@@ -11,7 +11,6 @@ internal static class Unsupported
     public const string Partitions = "Partitions are a Consul Enterprise feature";
     public const string OsService = "os_service checks work on Windows only";
     public const string SeveralPorts = "several ports need Consul 1.22; register one service per port";
-    public const string AwsIam = "the auth method type aws-iam is not supported; use jwt or kubernetes";
 
     /// <summary>Returns the error for a partition name, or null if the name is empty or <c>default</c>.</summary>
     public static string? CheckPartition(string? name) =>

@@ -73,8 +73,9 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
             Reply reply = await _server.SendAsync(
                 new HttpMethod(recorded.Method), recorded.Target, body, recorded.Token.Length == 0 ? [] : [("X-Consul-Token", recorded.Token)]);
             string location = $"{file} {recorded.Title}: ";
-            Assert.Equal(
-                location + recorded.Status + " " + Shown(Here(recorded.Response)), location + reply.Status + " " + Shown(reply.Body));
+            // The recorded server is older than the type aws-iam.
+            string expected = Here(recorded.Response).Replace("[jwt kubernetes]", "[aws-iam jwt kubernetes]", StringComparison.Ordinal);
+            Assert.Equal(location + recorded.Status + " " + Shown(expected), location + reply.Status + " " + Shown(reply.Body));
             foreach ((string name, string value) in recorded.Headers)
             {
                 string? actual = name == "Content-Type" ? reply.ContentHeaders.ContentType?.ToString() : reply.Header(name);

@@ -201,10 +201,6 @@ public sealed class TemplatedPolicyTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task Aws_iam_is_rejected_by_name() => Assert.Contains(
-        "aws-iam is not supported", (await _acl.SendAsync("PUT", "acl/auth-method", "{'Name':'m','Type':'aws-iam'}")).Body, StringComparison.Ordinal);
-
     private static int GetLevel(Action<LevelBuffer> encode)
     {
         var output = new LevelBuffer();

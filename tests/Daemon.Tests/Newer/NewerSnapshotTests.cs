@@ -15,7 +15,7 @@ public sealed class NewerSnapshotTests
 
     private static readonly string[] s_unsupported =
     [
-        "auth method \"iam\" will fail, because its type aws-iam", "API gateway \"edge\"", "destination \"outside\"",
+        "API gateway \"edge\"", "destination \"outside\"",
         "callers of service \"secured\"", "prepared query \"targets\"", "cluster peerings", "exported-services/default", "AccessLogs",
     ];
 
@@ -50,7 +50,7 @@ public sealed class NewerSnapshotTests
     }
 
     [Theory]
-    [InlineData("full.snap", "aws-iam")]
+    [InlineData("full.snap", "cluster peers")]
     [InlineData("vault-ca.snap", CaError)]
     public async Task Restore_into_a_running_cluster_warns(string name, string warning)
     {
@@ -65,10 +65,20 @@ public sealed class NewerSnapshotTests
     {
         var compatibility = new SnapshotCompatibility();
         compatibility.Observe(new CAConfiguration { Provider = "vault" });
-        compatibility.Observe(new AclAuthMethod { Name = "iam", Type = "aws-iam" });
+        compatibility.Observe(new AclAuthMethod { Name = "sso", Type = "oidc" });
         compatibility.Observe(new SystemMetadataEntry(SystemMetadataEntry.ClusterId, "a"));
         Assert.Null(compatibility.Error);
         Assert.StartsWith(CaError, Assert.Single(compatibility.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("aws-iam")]
+    [InlineData("oidc", "logins with auth method \"m\" will fail, because its type oidc is not supported")]
+    public void Only_an_auth_method_of_an_unsupported_type_is_named(string type, params string[] warnings)
+    {
+        var compatibility = new SnapshotCompatibility();
+        compatibility.Observe(new AclAuthMethod { Name = "m", Type = type });
+        Assert.Equal(warnings, compatibility.Warnings);
     }
 
     private static void AssertNamesAll(string report) =>

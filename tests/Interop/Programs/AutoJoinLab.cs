@@ -31,6 +31,9 @@ internal sealed class AutoJoinLab : IDisposable
         };
     }
 
+    /// <summary>The API's address in the isolated network.</summary>
+    public string ApiUrl => _api.OriginalString;
+
     /// <summary>The API's address for the test process.</summary>
     public string RelayUrl { get; }
 
@@ -43,23 +46,29 @@ internal sealed class AutoJoinLab : IDisposable
         _programs.AddProgram(name).Start([PeerProgram.Locate(name), .. arguments]);
 
     /// <summary>Starts an agent with the default ports on its own loopback address.</summary>
-    public RunningProgram StartAgent(string name, string address, params string[] flags)
-    {
-        RunningProgram agent = _programs.AddProgram(name);
-        Dictionary<string, string> variables = CloudFixture.CreateOverrides(_api.OriginalString, agent.Folder);
-        agent.Start(
+    public RunningProgram StartAgent(string name, string address, params string[] flags) => StartCommand(
+        name,
         [
-            "env", .. variables.Select(static variable => $"{variable.Key}={variable.Value}"), ProgramFile.FullPath, "agent",
-            $"-node={name}", $"-bind={address}", $"-client={address}", "-data-dir=data", "-retry-interval=500ms",
+            "agent", $"-node={name}", $"-bind={address}", $"-client={address}", "-data-dir=data", "-retry-interval=500ms",
             "-retry-interval-wan=500ms", .. flags,
         ]);
-        return agent;
+
+    /// <summary>Starts a command of the binary under test.</summary>
+    public RunningProgram StartCommand(string name, string[] arguments)
+    {
+        RunningProgram program = _programs.AddProgram(name);
+        Dictionary<string, string> variables = CloudFixture.CreateOverrides(ApiUrl, program.Folder);
+        program.Start(["env", .. variables.Select(static variable => $"{variable.Key}={variable.Value}"), ProgramFile.FullPath, .. arguments]);
+        return program;
     }
+
+    /// <summary>Returns a client for the HTTP API of an agent.</summary>
+    public IsolatedApi CreateApi(string address) => _programs.CreateApi($"http://{address}:8500");
 
     /// <summary>Waits until an agent lists exactly the given members.</summary>
     public Task WaitForMembersAsync(string address, string query, string names)
     {
-        IsolatedApi api = _programs.CreateApi($"http://{address}:8500");
+        IsolatedApi api = CreateApi(address);
         return _programs.WaitAsync(
             async () => string.Join(' ', (await api.ReadAsync($"/v1/agent/members?{query}")).EnumerateArray()
                 .Select(static member => member.GetProperty("Name").GetString()).Order(StringComparer.Ordinal)),

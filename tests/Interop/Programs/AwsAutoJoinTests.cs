@@ -6,7 +6,7 @@ using Consul.Fast.EndToEnd.Tests;
 
 namespace Consul.Fast.Interop.Tests.Programs;
 
-/// <summary>Runs cloud auto-join against moto, which simulates AWS.</summary>
+/// <summary>Runs cloud auto-join and the <c>aws-iam</c> auth method against moto, which simulates AWS.</summary>
 public sealed class AwsAutoJoinTests : IDisposable
 {
     private const string Entry = "provider=aws region=us-east-1 tag_key=role tag_value=\"consul server\"";
@@ -20,7 +20,7 @@ public sealed class AwsAutoJoinTests : IDisposable
 
     /// <summary>One test, because moto takes several seconds to start and to load its EC2 data.</summary>
     [PeerFact(PeerProgram.Moto)]
-    public async Task Instances_and_tasks_are_discovered_and_agents_join()
+    public async Task Instances_and_tasks_are_discovered_and_agents_join_and_logins_succeed()
     {
         await _lab.StartNetworkAsync();
         _lab.StartProgram(PeerProgram.Moto, "-H", "127.0.0.1", "-p", "5000");
@@ -41,11 +41,14 @@ public sealed class AwsAutoJoinTests : IDisposable
         Fixture.Variables["AWS_ROLE_ARN"] = "arn:aws:iam::123456789012:role/consul";
         Assert.Equal([Server], await Fixture.DiscoverAsync(Entry));
 
+        var login = new AwsLoginScenario(_lab, CallAsync);
+        await login.PrepareAsync();
         string keys = await RequireSignaturesAsync();
         Assert.Equal([task], await Fixture.DiscoverAsync($"{Entry} {keys} service=ecs"));
         Assert.Equal([task], await Fixture.DiscoverAsync($"{Entry} {keys} service=ecs ecs_cluster=c1 ecs_family=consul"));
         Assert.Matches("HTTP 40[13] (AuthFailure|SignatureDoesNotMatch)$", await Fixture.FailAsync($"{Entry} {keys[..^1]}wrong\""));
         await JoinAsync($"{Entry} {keys}", secret: keys.Split('"')[1]);
+        await login.RunAsync();
     }
 
     /// <summary>Clients without a certificate find the server through <c>auto_encrypt</c> and <c>auto_config</c>.</summary>
@@ -111,7 +114,8 @@ public sealed class AwsAutoJoinTests : IDisposable
 
     private async Task<XDocument> CallAsync(string service, string action) => XDocument.Parse(await _lab.SendAsync(
         HttpMethod.Post, "/", "application/x-www-form-urlencoded",
-        $"Action={action}&Version={(service == "iam" ? "2010-05-08" : "2016-11-15")}", SelectService(service)));
+        $"Action={action}&Version={service switch { "iam" => "2010-05-08", "sts" => "2011-06-15", _ => "2016-11-15" }}",
+        SelectService(service)));
 
     private async Task<JsonNode> CallEcsAsync(string operation, string body) => JsonNode.Parse(await _lab.SendAsync(
         HttpMethod.Post, "/", "application/x-amz-json-1.1", body, SelectService("ecs"),

@@ -11,7 +11,8 @@ internal static class XmlTree
     private const string CharacterData = "<![CDATA[";
 
     /// <summary>Returns the root element, or null if the text is malformed or truncated.</summary>
-    public static DataNode? Parse(ReadOnlySpan<byte> utf8)
+    /// <param name="trimsText">Whether to remove the whitespace around an element's text.</param>
+    public static DataNode? Parse(ReadOnlySpan<byte> utf8, bool trimsText = true)
     {
         var document = new DataNode("");
         var open = new Stack<DataNode>([document]);
@@ -26,7 +27,7 @@ internal static class XmlTree
             int end = rest.IndexOf(terminator, StringComparison.Ordinal);
             if (end < 0) return null;
             if (terminator == "]]>") text.Append(rest[CharacterData.Length..end]);
-            else if (terminator == ">" && !ReadTag(rest[1..end], open, text)) return null;
+            else if (terminator == ">" && !ReadTag(rest[1..end], open, text, trimsText)) return null;
             rest = rest[(end + terminator.Length)..];
         }
 
@@ -35,13 +36,13 @@ internal static class XmlTree
 
     /// <param name="tag">The text between the angle brackets.</param>
     /// <param name="text">The text since the previous tag.</param>
-    private static bool ReadTag(ReadOnlySpan<char> tag, Stack<DataNode> open, StringBuilder text)
+    private static bool ReadTag(ReadOnlySpan<char> tag, Stack<DataNode> open, StringBuilder text, bool trimsText)
     {
         if (tag is [] or ['!', ..]) return false;
         if (tag[0] == '/')
         {
             if (open.Count == 1 || !tag[1..].TrimEnd().SequenceEqual(open.Peek().Name)) return false;
-            open.Pop().Text = text.ToString().Trim();
+            open.Pop().Text = trimsText ? text.ToString().Trim() : text.ToString();
         }
         else if (tag[0] != '?')
         {

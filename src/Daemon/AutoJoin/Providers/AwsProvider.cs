@@ -19,17 +19,22 @@ internal sealed class AwsProvider(CloudLookup lookup, string endpoint, AwsSigner
         if (service is not ("ec2" or "ecs")) throw new DiscoveryException("service must be ec2 or ecs");
         var metadata = new AwsMetadata(lookup);
         string region = lookup.GetSetting("region", "AWS_REGION") ?? await metadata.GetRegionAsync().ConfigureAwait(false);
-        // The region becomes part of a host name.
-        if (region.Length == 0 || !region.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'))
-            throw new DiscoveryException("the region is not valid; set region to a name such as us-east-1");
+        if (!IsValidRegion(region)) throw new DiscoveryException("the region is not valid; set region to a name such as us-east-1");
         string endpoint = lookup.GetEndpoint() ?? GetServiceUrl(lookup, service, region);
         AwsKeys keys = await new AwsCredentials(lookup, metadata, region).FindAsync().ConfigureAwait(false);
         var provider = new AwsProvider(lookup, endpoint, new AwsSigner(keys, region, service));
         return await (service == "ecs" ? provider.FindTasksAsync() : provider.FindInstancesAsync()).ConfigureAwait(false);
     }
 
+    /// <summary>Returns whether the name can be part of a host name.</summary>
+    public static bool IsValidRegion(string name) => name.Length > 0 && name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-');
+
+    /// <summary>Returns the service's URL from the environment, or null.</summary>
+    public static string? GetServiceOverride(CloudLookup lookup, string service) =>
+        lookup.GetOverride($"AWS_ENDPOINT_URL_{service.ToUpperInvariant()}") ?? lookup.GetOverride("AWS_ENDPOINT_URL");
+
     public static string GetServiceUrl(CloudLookup lookup, string service, string region) =>
-        lookup.GetOverride($"AWS_ENDPOINT_URL_{service.ToUpperInvariant()}") ?? lookup.GetOverride("AWS_ENDPOINT_URL")
+        GetServiceOverride(lookup, service)
         ?? $"https://{service}.{region}.amazonaws.com{(region.StartsWith("cn-", StringComparison.Ordinal) ? ".cn" : "")}";
 
     private Task<List<string>> FindInstancesAsync() => CloudLookup.ReadPagesAsync(

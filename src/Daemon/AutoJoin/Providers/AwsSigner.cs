@@ -16,7 +16,8 @@ internal sealed class AwsSigner(AwsKeys keys, string region, string service)
         request = request.WithHeader("X-Amz-Date", timestamp).WithHeader("X-Amz-Security-Token", keys.SessionToken);
         ProbeUrl url = CloudLookup.ParseUrl("endpoint", request.Url);
         var headers = new Dictionary<string, string>(StringComparer.Ordinal) { ["host"] = url.Host };
-        foreach ((string name, string value) in request.Headers) headers[name.ToLowerInvariant()] = value.Trim();
+        foreach ((string name, string value) in request.Headers)
+            headers[name.ToLowerInvariant()] = string.Join(' ', value.Trim().Split(' ', StringSplitOptions.RemoveEmptyEntries));
         string[] names = [.. headers.Keys.Order(StringComparer.Ordinal)];
         string signedHeaders = string.Join(';', names);
         string canonical = string.Join(

@@ -15,7 +15,7 @@ internal sealed class AuthMethodCreateCommand : AclCommand
     public AuthMethodCreateCommand()
         : base(AclKind.AuthMethod, "create")
     {
-        _type = Flags.String("type", "Type of the auth method: `jwt|kubernetes`. Required.");
+        _type = Flags.String("type", "Type of the auth method: `aws-iam|jwt|kubernetes`. Required.");
         _name = Flags.String("name", "Name of the auth method. Required.");
         _method = new AuthMethodFlags(Flags);
         AddOutputFlags();

@@ -1,10 +1,10 @@
 using System.Text;
+using Consul.Fast.Daemon.AutoJoin;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
@@ -16,21 +16,25 @@ namespace Consul.Fast.Daemon.Cli.Login;
 /// </summary>
 internal sealed class LoginCommand : ClientCommand
 {
+    /// <summary>How long AWS or a source of credentials may send nothing.</summary>
+    private static readonly TimeSpan s_awsTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Flag<string> _method;
     private readonly Flag<string> _bearerFile;
     private readonly Flag<string> _sinkFile;
     private readonly Flag<SortedDictionary<string, string>> _meta;
-    private readonly Flag<bool> _awsBearer;
+    private readonly AwsLoginFlags _aws;
 
     public LoginCommand()
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
         _method = Flags.String("method", "Name of the auth method to log in to. Required.");
         Flags.String("type", "Type of the auth method. Ignored, because the auth method determines the type.");
-        _bearerFile = Flags.String("bearer-token-file", "File containing the identity provider's bearer token. Required.");
+        _bearerFile = Flags.String(
+            "bearer-token-file", "File containing the identity provider's bearer token. Required without -aws-auto-bearer-token.");
         _sinkFile = Flags.String("token-sink-file", "File to write the new token's secret ID to. Required.");
         _meta = Flags.Map("meta", "Metadata to add to the token's description, formatted as `key=value`. May be repeated.");
-        _awsBearer = Flags.Bool("aws-auto-bearer-token", "Rejected, because the auth method type aws-iam is not supported.");
+        _aws = new AwsLoginFlags(Flags);
     }
 
     public override string Name => "login";
@@ -47,9 +51,32 @@ internal sealed class LoginCommand : ClientCommand
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (arguments.Length > 0) return context.Fail("Should have no non-flag arguments.");
-        if (_awsBearer.Value) return context.Fail("Error logging in: " + Unsupported.AwsIam);
         if (_method.Value.Length == 0) return context.Fail("Missing required '-method' flag");
         if (_sinkFile.Value.Length == 0) return context.Fail("Missing required '-token-sink-file' flag");
+        if (_aws.Check() is { } invalid) return context.Fail(invalid);
+        return await (_aws.IsEnabled ? LogInWithAwsAsync(context) : LogInWithFileAsync(context));
+    }
+
+    private async Task<int> LogInWithAwsAsync(CommandContext context)
+    {
+        if (_bearerFile.Value.Length > 0) return context.Fail("Cannot use '-bearer-token-file' flag with '-aws-auto-bearer-token'");
+        DiscoveryEnvironment environment =
+            DiscoveryEnvironment.ForProcess(TimeProvider.System) with { Variable = context.Environment, StallTimeout = s_awsTimeout };
+        string bearer;
+        try
+        {
+            bearer = await _aws.CreateLogin().CreateTokenAsync(environment, context.Cancellation);
+        }
+        catch (DiscoveryException ex)
+        {
+            return context.Fail($"Error with aws-iam auth method: {ex.Message}");
+        }
+
+        return await LogInAsync(bearer, context);
+    }
+
+    private async Task<int> LogInWithFileAsync(CommandContext context)
+    {
         if (_bearerFile.Value.Length == 0) return context.Fail("Missing required '-bearer-token-file' flag");
         string bearer;
         try
@@ -61,7 +88,11 @@ internal sealed class LoginCommand : ClientCommand
             return context.Fail(GoErrors.File("open", _bearerFile.Value, ex));
         }
 
-        if (bearer.Length == 0) return context.Fail($"No bearer token found in {_bearerFile.Value}");
+        return bearer.Length == 0 ? context.Fail($"No bearer token found in {_bearerFile.Value}") : await LogInAsync(bearer, context);
+    }
+
+    private async Task<int> LogInAsync(string bearer, CommandContext context)
+    {
         // Ignore any configured token. The caller has none yet, and the configured token file is often the sink that this login will
         // create.
         ClientSettings settings = Shared.Resolve(context) with { Token = "", TokenFile = "" };

@@ -17,9 +17,9 @@ internal sealed record KubernetesSettings(string Host, string CaCertificates, st
         "serviceaccount",
         static identity => identity,
         new RecordSelectable<LoginIdentity>()
-            .Text("namespace", static identity => GetText(identity, Namespace))
-            .Text("name", static identity => GetText(identity, Name))
-            .Text("uid", static identity => GetText(identity, Uid))));
+            .Text("namespace", static identity => identity.GetVariable(Namespace))
+            .Text("name", static identity => identity.GetVariable(Name))
+            .Text("uid", static identity => identity.GetVariable(Uid))));
 
     /// <summary>The base URL of the API server.</summary>
     public string Url
@@ -39,7 +39,4 @@ internal sealed record KubernetesSettings(string Host, string CaCertificates, st
         error = settings.Finish() ?? "";
         return error.Length == 0 ? read : null;
     }
-
-    private static string GetText(LoginIdentity identity, string variable) =>
-        identity.Variables.TryGetValue(variable, out string? value) ? value : "";
 }

@@ -2,8 +2,13 @@ namespace Consul.Fast.Storage.Records;
 
 /// <summary>An external identity provider that is trusted for logins. Immutable.</summary>
 [ConsulStruct("ACLAuthMethod")]
-public sealed record AclAuthMethod
+public sealed record AclAuthMethod : ILeveled
 {
+    public const string AwsIamType = "aws-iam";
+
+    /// <summary>Consul before 1.12 stores these methods, but fails their logins.</summary>
+    public static readonly StateFeature AwsIamFeature = new(1, "auth methods of the type aws-iam") { IsStoredByOlderServers = true };
+
     /// <summary>The locality of tokens that are valid in all datacenters.</summary>
     public const string Global = "global";
 
@@ -14,7 +19,7 @@ public sealed record AclAuthMethod
     /// <summary>Unique (case-insensitive).</summary>
     public string Name { get; init; } = "";
 
-    /// <summary><c>jwt</c>, <c>kubernetes</c>.</summary>
+    /// <summary><c>aws-iam</c>, <c>jwt</c> or <c>kubernetes</c>.</summary>
     public string Type { get; init; } = "";
 
     [Field(OmitEmpty = true)]
@@ -32,6 +37,8 @@ public sealed record AclAuthMethod
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
+
+    StateFeature? ILeveled.RequiredFeature => Type == AwsIamType ? AwsIamFeature : null;
 }
 
 /// <summary>The role, identity or policy that a login gets when it matches a selector. Immutable.</summary>

@@ -14,7 +14,7 @@ public static class ConsulVersionTable
     {
         (new(1, 11, 0), ["conditional deletes", "virtual IPs", .. Fields("SDS", "RequestHeaders", "ResponseHeaders")]),
         (new(1, 11, 2), Fields("TLSMinVersion", "TLSMaxVersion", "CipherSuites")),
-        (new(1, 12, 0), Fields("TLS")),
+        (new(1, 12, 0), [AclAuthMethod.AwsIamFeature.Name, .. Fields("TLS")]),
         (new(1, 13, 0),
         [
             "intentions of cluster peers",

@@ -95,7 +95,7 @@ public sealed class MigrateCommandTests : IDisposable
         CliRun run = await CheckAsync(Server + " connect { enabled = true }", copyTo: null, hasMetadata ? null : "full.snap");
         Assert.Equal(0, run.Exit);
         Assert.Contains("start the new ones with -restore", run.Out, StringComparison.Ordinal);
-        Assert.Contains(hasMetadata ? "was not inspected" : "aws-iam", run.Out, StringComparison.Ordinal);
+        Assert.Contains(hasMetadata ? "was not inspected" : "cluster peers", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("consul leave", run.Out, StringComparison.Ordinal);
     }
 
