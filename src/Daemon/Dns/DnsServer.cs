@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns.Listeners;
+using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
@@ -26,6 +27,9 @@ internal sealed class DnsServer : IAsyncDisposable
         _streams = new StreamListener(_late, timers, logger);
         _logger = logger;
     }
+
+    /// <summary>Also serves the queries that arrive over gRPC.</summary>
+    public void AddTo(GrpcRouter router) => new DnsGrpcService(_late).AddTo(router);
 
     /// <summary>Starts listening on all addresses.</summary>
     /// <exception cref="IOException">An address cannot be bound; the message gives the address and the cause.</exception>

@@ -5,7 +5,8 @@ namespace Consul.Fast.Daemon.Dns;
 
 /// <summary>The client and transport of a DNS message.</summary>
 /// <param name="IsStream">Whether the message arrived over TCP.</param>
-internal readonly record struct DnsRequest(PeerAddress Client, bool IsStream);
+/// <param name="Token">The client's own ACL token; empty for the agent's DNS token.</param>
+internal readonly record struct DnsRequest(PeerAddress Client, bool IsStream, string Token = "");
 
 /// <summary>A DNS query whose lookup is pending.</summary>
 /// <param name="start">The arrival time, in <see cref="System.Diagnostics.Stopwatch"/> ticks.</param>

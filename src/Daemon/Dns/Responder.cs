@@ -85,7 +85,10 @@ internal sealed class Responder
         question = question[..WriteKey(query, question)];
         ulong version = _version(settings.Config.AllowStale);
         long now = _time.GetTickCount();
-        bool isKnown = _store.TryFind(question, version, settings, now, out EncodedResponse? response, out object? rows) && version != 0;
+        EncodedResponse? response = null;
+        object? rows = null;
+        // The cached responses belong to the agent's DNS token.
+        bool isKnown = request.Token is "" && _store.TryFind(question, version, settings, now, out response, out rows) && version != 0;
         if (!isKnown)
         {
             var pending = new PendingQuery(request, settings, start);
@@ -136,6 +139,7 @@ internal sealed class Responder
         var lookup = new DnsLookup(pending.Settings, key[..query.NameLength], query.Type)
         {
             Client = GetClient(query, pending.Request),
+            Token = pending.Request.Token,
             HasEdns = query.Edns.IsThere,
             Cancellation = pending.Stop.Token,
             Known = old,
@@ -155,7 +159,7 @@ internal sealed class Responder
     {
         long now = _time.GetTickCount();
         EncodedResponse? response = await _finder.FindAsync(lookup);
-        if (response is not null && lookup.IsStorable && (lookup.IsLocal || lookup.Rows is not null))
+        if (response is not null && lookup is { IsStorable: true, Token: "" } && (lookup.IsLocal || lookup.Rows is not null))
             _store.Keep(key, lookup.IsLocal ? version : 0, lookup.Settings, now, response, lookup.Rows);
         return response;
     }

@@ -16,7 +16,7 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
     private readonly OpenCount _connections = new(metrics, "grpc.server.connections", "grpc.server.connection.count");
     private readonly OpenCount _streams = new(metrics, "grpc.server.streams", "grpc.server.stream.count");
 
-    /// <summary>The methods that a server offers on the public ports, apart from xDS.</summary>
+    /// <summary>The methods that a server offers on the public ports, even where it does not serve xDS.</summary>
     public GrpcRouter Public => field ??= CreateRouter();
 
     public GrpcRouter CreateRouter() => new(_streams, metrics, logger);
@@ -31,7 +31,11 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
         if (greeting != Greeting.Accepted) return;
         _connections.Opened();
         IHttp2Service service = config.Audit is not null ? AuditOrigin.Track(methods, connection.RemoteEndPoint) : methods;
-        using var served = new Http2Connection(connection.Stream, connection.Input, service, timers) { StreamsMax = streamsMax };
+        using var served = new Http2Connection(connection.Stream, connection.Input, service, timers)
+        {
+            StreamsMax = streamsMax,
+            RemoteEndPoint = connection.RemoteEndPoint,
+        };
         string? error = await served.RunAsync();
         _connections.Closed();
         if (error is not null) GrpcLog.BadPeer(logger, connection.RemoteEndPoint, error);

@@ -36,6 +36,8 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>The methods of both ports. They include those that <see cref="GrpcHost.Public"/> has at construction.</summary>
     public GrpcRouter Methods { get; } = host.Public.Copy();
 
+    public INetwork Network { get; init; } = SystemNetwork.Instance;
+
     public OpenGrpcPorts Open { get; private set; } = OpenGrpcPorts.None;
 
     /// <summary>The gossip tags with which a server announces its open TCP ports.</summary>
@@ -97,7 +99,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         {
             if (address.UnixPath is not { } path)
             {
-                acceptor = TcpAcceptor.Listen(address.EndPoint!, server, _limiter, logger, ConnectionUse.Client);
+                acceptor = TcpAcceptor.Listen(address.EndPoint!, server, _limiter, logger, ConnectionUse.Client, Network);
             }
             else
             {

@@ -53,6 +53,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly IAgentRole _role;
     private readonly AgentCaches _caches;
     private readonly LocalAgentHost _local;
+    private readonly AgentXds _xds;
     private readonly GrpcPorts _grpc;
     private readonly AgentHistory? _history;
     private readonly HttpServer _http;
@@ -94,8 +95,8 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
-        Mesh = CreateMeshWatcher();
-        _grpc = CreateGrpcPorts(callers);
+        var server = _role as ServerNode;
+        _xds = new AgentXds(context, _caches, _local.Agent, _tokens, server?.Dataplanes.Catalog);
         _poolMetrics = new PoolMetrics(context.Metrics, context.Time);
         ListenToPools();
         if (!config.Node.DisableRemoteExec)
@@ -108,7 +109,6 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
             config.Node.Name, _local.Agent.State.Services, _execution is null ? null : _execution.Take, _logger);
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CreateCoordinateSender(services, callers);
-        var server = _role as ServerNode;
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress, ServerOutages.CreateTracker(server, context.Time)) : null;
         Routes = ApiRoutes.Create(
             services, _caches, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, server?.Sampler,
@@ -117,6 +117,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _http = new HttpServer(
             Routes, CreateHttpOptions(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
         _dns = CreateDnsServer(services);
+        _grpc = CreateGrpcPorts(callers);
         _watches = new AgentWatches(_local.Scripts, context.Logging, context.Time);
     }
 
@@ -126,7 +127,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     public HttpApplication Api => _http.Application;
 
-    public MeshWatcher Mesh { get; }
+    public MeshWatcher Mesh => _xds.Mesh;
 
     public IMembership Lan => _pools.Lan;
 
@@ -281,15 +282,14 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools, _config, () => _role is ServerNode { Consensus.Status.LeaderAddress.Length: > 0 }, _discovery, _context.Time,
         _context.Logging, () => _ended.TrySetResult(Cli.ExitCode.Error));
 
-    private MeshWatcher CreateMeshWatcher() => new(
-        MeshAgents.From(_config), new MeshSources(_caches.Cache, _caches.Views, _caches.Leaves, _local.Agent, _tokens), _context.Time,
-        _context.Logging.CreateLogger("agent.proxycfg"));
-
     private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {
         ILogger logger = _context.Logging.CreateLogger(IsServer ? "agent.server.grpc" : "agent.grpc");
-        var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger);
-        AgentXds.AddTo(ports.Methods, Mesh, callers, _tokens, _caches, _timers, _context);
+        var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger) { Network = _context.Network };
+        _xds.AddTo(ports.Methods, callers, _timers);
+        if (_role is not ServerNode server) return ports;
+        server.Dataplanes.AddTo(ports.Methods);
+        _dns.AddTo(ports.Methods);
         return ports;
     }
 
@@ -366,7 +366,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         await _dns.DisposeAsync();
         if (_coordinates is not null) await _coordinates.DisposeAsync();
         if (_execution is not null) await _execution.DisposeAsync();
-        Mesh.Dispose();
+        _xds.Dispose();
         await _local.DisposeAsync();
         if (_certificate is not null) await _certificate.DisposeAsync();
         if (_trust is not null) await _trust.DisposeAsync();

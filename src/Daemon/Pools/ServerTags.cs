@@ -28,6 +28,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
     public const string RestoreTag = "cf_restore";
 
+    /// <summary>The state level of the first release that serves consul-dataplane.</summary>
+    private const int DataplaneLevel = 3;
+
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
 
@@ -89,6 +92,12 @@ internal sealed record ServerTags
     /// <summary>Whether the server is configured never to vote.</summary>
     public bool ReadReplica { get; init; }
 
+    /// <summary>Whether the server has opened a public gRPC port.</summary>
+    public bool HasGrpcPort { get; init; }
+
+    /// <summary>Whether consul-dataplane can use the server.</summary>
+    public bool ServesDataplanes => HasGrpcPort && Level >= DataplaneLevel;
+
     /// <summary>Whether the server supports intentions as config entries.</summary>
     public bool KnowsIntentionEntries { get; init; }
 
@@ -145,6 +154,7 @@ internal sealed record ServerTags
             LevelCap = TryNumber(member, LevelCapTag, out int levelCap) ? levelCap : null,
             Product = member.Tag(LocalMember.ProductTag),
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
+            HasGrpcPort = Has(member, GrpcPortTag) || Has(member, GrpcTlsPortTag),
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),
             RestoreChecksum = member.Tag(RestoreTag),

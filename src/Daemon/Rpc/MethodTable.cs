@@ -17,6 +17,9 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly Dictionary<ServiceMethod, Delegate> _handlers = [];
 
+    /// <summary>The handlers of the methods that have ACL checks, without those checks.</summary>
+    private readonly Dictionary<ServiceMethod, Delegate> _unguarded = [];
+
     public IReadOnlyCollection<ServiceMethod> Methods => _handlers.Keys;
 
     public MethodTable Serve<TRequest, TReply>(
@@ -73,12 +76,19 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
             ? (Func<TRequest, ValueTask<RpcResult<TReply>>>)reply
             : throw new InvalidOperationException($"{method.Name} is not served here.");
 
+    /// <summary>Returns a method's handler, whose ACL checks get the caller from <paramref name="callers"/> instead.</summary>
+    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, ITokenResolver callers) =>
+        _unguarded.GetValueOrDefault(method) is Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> handler
+            ? new GuardedMethod<TRequest, TReply>(method, handler, callers, _logger).CallAsync : Bind(method);
+
     private MethodTable Guard<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> handler)
     {
         Func<TRequest, ValueTask<RpcResult<TReply>>> guarded =
             new GuardedMethod<TRequest, TReply>(method, handler, _tokens, _logger).CallAsync;
         _handlers.Add(method, guarded);
+        _unguarded.Add(method, handler);
         return this;
     }
 }

@@ -12,6 +12,7 @@ using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Backup;
 using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Dataplanes;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
@@ -105,6 +106,7 @@ internal sealed class ServerNode : IAgentRole
 
         (_server, _acl, _mesh, _leadership, _keyrings, _coordinates) = (server, acl, mesh, leadership, keyrings, coordinates);
         (_snapshots, _schedule, _routes, _grpc) = (snapshots, schedule, routed, grpc);
+        Dataplanes = ServerDataplanes.Create(rpc, methods, routed);
         Overload = OverloadGuard.Create(config, server.Tokens, time, metrics, loggers);
         RpcRegistry registry = methods.OnWire(routed.Others, time, Sampler, Overload);
         _port = new RpcPort(
@@ -140,6 +142,8 @@ internal sealed class ServerNode : IAgentRole
     public OverloadGuard Overload { get; }
 
     public GrpcHost Grpc => _grpc.Host;
+
+    public ServerDataplanes Dataplanes { get; }
 
     private AgentConfig Config => _server.Agent.Config;
 
@@ -336,7 +340,7 @@ internal sealed class ServerNode : IAgentRole
             server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
         new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens, routes.Requests).AddTo(grpc.Internal);
         new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Host.Public);
-        new DiscoveryGrpcService(server, network.Servers, routes.Requests).AddTo(grpc.Host.Public);
+        new DiscoveryGrpcService(server, new ReadyServers(server, network.Servers), routes.Requests).AddTo(grpc.Host.Public);
         return grpc;
     }
 

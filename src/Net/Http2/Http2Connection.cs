@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
@@ -42,6 +43,9 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         _timers = timers;
         _control = new BlockBuffer(PinnedBlockPool.Small);
     }
+
+    /// <summary>The peer's address; null if it is unknown.</summary>
+    public IPEndPoint? RemoteEndPoint { get; init; }
 
     /// <summary>Maximum concurrent streams.</summary>
     public int StreamsMax { get; init; } = 64 * 1024;

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Threading.Tasks.Sources;
 
 namespace Consul.Fast.Net.Http2;
@@ -21,6 +22,9 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     }
 
     public string Path { get; }
+
+    /// <inheritdoc cref="Http2Connection.RemoteEndPoint"/>
+    public IPEndPoint? RemoteEndPoint => _connection.RemoteEndPoint;
 
     /// <summary>Response headers that replace the service's own; empty for those. Must be set before the first write.</summary>
     public ReadOnlyMemory<byte> ResponseHead { get; set; }

@@ -65,14 +65,14 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
             peering { enabled = true }
             cloud { client_secret = "secret" }
             raft_logstore { backend = "wal" }
-            xds { update_max_per_second = 1 }
+            raft_boltdb { NoFreelistSync = true }
             """);
         CommandResult result = await CommandResult.Create(["validate", file]);
         Assert.Equal(
             """
             peering.enabled has no effect: cluster peering is not supported
             cloud has no effect: this binary does not connect to HCP
-            these keys have no effect here: raft_logstore, xds
+            these keys have no effect here: raft_boltdb, raft_logstore
 
             """,
             result.Error);

@@ -10,7 +10,7 @@ public sealed class DoctorTests
     [Fact]
     public async Task Healthy_server_passes_and_a_critical_service_is_reported()
     {
-        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"xds":{"update_max_per_second":5}}""" });
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"raft_logstore":{"backend":"wal"}}""" });
         await Until.True(
             async () => (await agent.Api.Get("/v1/health/node/n1")).Text.Contains("passing", StringComparison.Ordinal), "the node is registered");
         CommandResult first = await agent.Run("doctor", "-format=json");
@@ -20,7 +20,7 @@ public sealed class DoctorTests
             Assert.True(found.GetProperty("Unseen").GetArrayLength() == 0, first.Out);
             JsonElement only = Assert.Single(
                 found.GetProperty("Findings").EnumerateArray(), static each => each.GetProperty("Severity").GetString() != "advisory");
-            Assert.Contains("xds", only.GetProperty("Message").GetString(), StringComparison.Ordinal);
+            Assert.Contains("raft_logstore", only.GetProperty("Message").GetString(), StringComparison.Ordinal);
             Assert.Equal(
                 ["acls", "certificates", "clocks", "disks", "dns", "gossip keys", "membership", "quorum", "services", "settings", "versions"],
                 found.GetProperty("Seen").EnumerateArray().Select(static each => each.GetString()));

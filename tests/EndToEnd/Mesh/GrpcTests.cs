@@ -41,7 +41,7 @@ public sealed class GrpcTests
         (string status, byte[]? login) = await grpc.CallAsync(Login, [.. GrpcClient.Field(1, "m"), .. GrpcClient.Field(2, Sign(key))]);
         Assert.Equal("0", status);
         string secret = Encoding.ASCII.GetString(login![^36..]);
-        Assert.Equal("0A04080110010A0208020A0208030A020804", Convert.ToHexString((await grpc.CallAsync(Features, [], secret)).Reply!));
+        Assert.Equal("0A04080110010A04080210010A04080310010A020804", Convert.ToHexString((await grpc.CallAsync(Features, [], secret)).Reply!));
         using HttpResponseMessage watch = await grpc.StartAsync(WatchServers, [], ("x-consul-token", secret));
         Assert.Equal(1, await CountServersAsync(watch));
 

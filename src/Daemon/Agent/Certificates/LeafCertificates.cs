@@ -18,14 +18,17 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 {
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long a certificate stays cached after its last request.</summary>
-    private static readonly TimeSpan s_retention = TimeSpan.FromHours(72);
-
     private static readonly TimeSpan s_errorBackoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Entry> _leaves = new(StringComparer.Ordinal);
     private DateTimeOffset _cleanedAt = time.GetUtcNow();
+
+    /// <summary>How long a certificate stays cached after its last request.</summary>
+    public TimeSpan Retention { get; init; } = TimeSpan.FromHours(72);
+
+    /// <summary>Limits the signing requests in flight; null for no limit.</summary>
+    public SemaphoreSlim? SigningSlots { get; init; }
 
     /// <summary>Returns the certificate with its private key.</summary>
     public async ValueTask<CacheResult<IssuedCert>> GetAsync(LeafRequest request)
@@ -148,6 +151,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         string requested = request.Datacenter.Length > 0 ? request.Datacenter : datacenter;
         SpiffeId id = request.Node.Length > 0
             ? new SpiffeAgent(trustDomain, requested, request.Node) : new SpiffeService(trustDomain, requested, request.Service);
+        if (SigningSlots is not null) await SigningSlots.WaitAsync();
         try
         {
             using SigningKey key = SigningKey.Create();
@@ -176,6 +180,10 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         {
             return RpcResult<IssuedCert>.Fail(ex.Message);
         }
+        finally
+        {
+            SigningSlots?.Release();
+        }
     }
 
     private static string GetCaId(IssuedCert issued)
@@ -192,7 +200,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         {
             if (now - _cleanedAt > TimeSpan.FromHours(1))
             {
-                foreach ((string old, _) in _leaves.Where(one => now - one.Value.RequestedAt > s_retention).ToArray()) _leaves.Remove(old);
+                foreach ((string old, _) in _leaves.Where(one => now - one.Value.RequestedAt > Retention).ToArray()) _leaves.Remove(old);
                 _cleanedAt = now;
             }
 

@@ -52,6 +52,8 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         RejoinAgeMax = LaterSettings.ReadDuration(reader, "server_rejoin_age_max") ?? version.DefaultRejoinAgeMax,
         RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),
         LeaveDrainTime = reader.Duration("performance.leave_drain_time"),
+        BalancesXdsStreams = reader.Flag("performance.enable_xds_load_balancing"),
+        XdsUpdatesPerSecond = reader.Float("xds.update_max_per_second"),
         DefaultQueryTime = reader.Duration("default_query_time"),
         MaxQueryTime = reader.Duration("max_query_time"),
         EnableStreaming = reader.Flag("rpc.enable_streaming"),

@@ -35,6 +35,12 @@ internal sealed record ServerConfig
     /// <summary>How long a leaving server keeps serving RPCs.</summary>
     public TimeSpan LeaveDrainTime { get; init; } = KeyDefaults.Duration("performance.leave_drain_time");
 
+    /// <summary>Whether the server takes no more than its share of the xDS streams of catalog proxies.</summary>
+    public bool BalancesXdsStreams { get; init; } = KeyDefaults.Flag("performance.enable_xds_load_balancing");
+
+    /// <summary>The rate limit for updates over all xDS streams of catalog proxies; zero or less for none.</summary>
+    public double XdsUpdatesPerSecond { get; init; }
+
     /// <summary>The wait time of a blocking query that specifies none.</summary>
     public TimeSpan DefaultQueryTime { get; init; } = KeyDefaults.Duration("default_query_time");
 

@@ -34,7 +34,8 @@ internal static partial class KeyTable
         new("partition", KeyType.String, KeyEffect.Ignored, Description: "A value other than `default` causes a warning."),
         new("peering", KeyType.Block, KeyEffect.NotYet),
         new("peering.enabled", KeyType.Bool, KeyEffect.NotYet),
-        new("performance.enable_xds_load_balancing", KeyType.Bool, KeyEffect.NotYet),
+        new("performance.enable_xds_load_balancing", KeyType.Bool, Default: true,
+            Description: "Limits a server to its share of the dataplanes' xDS streams. Disable it for servers behind a load balancer."),
         new("performance.grpc_keepalive_interval", KeyType.Duration, KeyEffect.NotYet),
         new("performance.grpc_keepalive_timeout", KeyType.Duration, KeyEffect.NotYet),
         new("raft_boltdb", KeyType.FreeMap, KeyEffect.NotYet),
@@ -58,7 +59,8 @@ internal static partial class KeyTable
         new("telemetry.enable_host_metrics", KeyType.Bool, Default: false,
             Description: "Reports the host's CPU, memory and disk usage as `consul.host.*`."),
         new("telemetry.retry_failed_connection", KeyType.Bool, KeyEffect.NotYet),
-        new("xds", KeyType.Block, KeyEffect.NotYet),
-        new("xds.update_max_per_second", KeyType.Float, KeyEffect.NotYet),
+        new("xds", KeyType.Block, Description: "Settings for the xDS streams of dataplanes."),
+        new("xds.update_max_per_second", KeyType.Float, ComputedDefault: "no limit",
+            Description: "Updates per second over all dataplanes of this server, at least 1. Zero or less means no limit."),
     ];
 }

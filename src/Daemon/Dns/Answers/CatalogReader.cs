@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 
 /// <summary>Reads the catalog data for DNS responses from the servers, with the configured staleness. Thread safe.</summary>
 /// <param name="cache">The agent cache; null on servers, where the local state store is just as fast.</param>
-/// <param name="token">Returns the ACL token for DNS lookups.</param>
+/// <param name="token">Returns the ACL token for lookups that have none of their own.</param>
 internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Func<string> token, IMetrics metrics, ILogger logger)
 {
     /// <summary>Results staler than this are counted in the metrics.</summary>
@@ -41,7 +41,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     {
         DnsConfig config = lookup.Settings.Config;
         if (request.Datacenter.Length == 0) request.Datacenter = lookup.Settings.Datacenter;
-        request.Token = token();
+        request.Token = lookup.Token.Length > 0 ? lookup.Token : token();
         request.AllowStale = config.AllowStale;
         request.Cancellation = lookup.Cancellation;
         request.IsUrgent = true;

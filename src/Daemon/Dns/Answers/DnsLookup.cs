@@ -16,6 +16,9 @@ internal sealed record DnsLookup(DnsSettings Settings, byte[] Name, RecordType T
     /// <summary>The client's address: the EDNS client subnet if present, otherwise the source address.</summary>
     public IPAddress Client { get; init; } = IPAddress.None;
 
+    /// <inheritdoc cref="DnsRequest.Token"/>
+    public string Token { get; init; } = "";
+
     public bool HasEdns { get; init; }
 
     /// <summary>How many more CNAMEs within the local domains may be followed.</summary>

@@ -137,6 +137,7 @@ internal sealed class ZoneSearch : IAliases
         var inner = new DnsLookup(settings, lower, type)
         {
             Client = lookup.Client,
+            Token = lookup.Token,
             HasEdns = lookup.HasEdns,
             Level = lookup.Level - 1,
             Cancellation = lookup.Cancellation,

@@ -9,6 +9,19 @@ public sealed record DataplaneFeatures([property: Field(Number = 1)] IReadOnlyLi
 [ConsulStruct]
 public sealed record DataplaneFeature([property: Field(Number = 1)] int Feature, [property: Field(Number = 2)] bool Supported);
 
+/// <param name="ProxyId">Replaces <paramref name="ServiceId"/> in later versions of consul-dataplane, which send both.</param>
+[ConsulStruct]
+public sealed record BootstrapParamsRequest(
+    [property: Field(Number = 1)] string NodeId,
+    [property: Field(Number = 2)] string NodeName,
+    [property: Field(Number = 3)] string ServiceId,
+    [property: Field(Number = 4)] string Partition,
+    [property: Field(Number = 5)] string Namespace,
+    [property: Field(Number = 6)] string ProxyId);
+
+[ConsulStruct]
+public sealed record GrpcSignRequest([property: Field(Number = 1)] string Csr);
+
 /// <param name="Wan">Whether to prefer the servers' WAN addresses.</param>
 [ConsulStruct]
 public sealed record WatchServersRequest([property: Field(Number = 1)] bool Wan);

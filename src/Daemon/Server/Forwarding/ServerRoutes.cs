@@ -68,6 +68,24 @@ internal sealed class ServerRoutes : IAsyncDisposable
     /// <inheritdoc cref="LeaderRoute.ServesReadNow"/>
     public bool ServesReadNow(bool allowStale) => _route.ServesReadNow(allowStale);
 
+    /// <summary>
+    /// Waits until this server has applied every write that was acknowledged before the call. Returns without that guarantee if no leader
+    /// confirms it.
+    /// </summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        if (ServesReadNow(allowStale: false) || _rounds.MustForward) return;
+        _rounds.AddQuery();
+        try
+        {
+            await _rounds.ConfirmAsync(cancellation);
+        }
+        finally
+        {
+            _rounds.RemoveQuery();
+        }
+    }
+
     /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
     {

@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Streaming.Wire;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Storage.Records;
 
@@ -18,9 +17,7 @@ internal sealed class LoginGrpcService(RpcServices services, string datacenter)
 
     private async ValueTask<GrpcStatus> LoginAsync(Http2Stream stream, GrpcLoginRequest login)
     {
-        if (Unsupported.CheckPartition(login.Partition) is { } unsupported) return new GrpcStatus(GrpcCode.InvalidArgument, unsupported);
-        if (login.Namespace is not ("" or "default"))
-            return new GrpcStatus(GrpcCode.InvalidArgument, "Namespaces are a Consul Enterprise feature");
+        if (GrpcErrors.CheckTenancy(login.Partition, login.Namespace) is { } unsupported) return new(GrpcCode.InvalidArgument, unsupported);
 
         // Verifying a signature must not stall the connection's read loop.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

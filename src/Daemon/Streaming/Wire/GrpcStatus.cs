@@ -10,6 +10,7 @@ internal enum GrpcCode
     Canceled = 1,
     Unknown = 2,
     InvalidArgument = 3,
+    NotFound = 5,
     PermissionDenied = 7,
     ResourceExhausted = 8,
     FailedPrecondition = 9,

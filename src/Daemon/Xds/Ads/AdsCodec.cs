@@ -81,7 +81,7 @@ internal static class AdsCodec
 
     private static AdsNode ReadNode(ref ProtobufReader reader)
     {
-        (string id, string userAgent, string token) = ("", "", "");
+        (string id, string userAgent, string token, string nodeName) = ("", "", "", "");
         Version? version = null;
         int outer = reader.Enter();
         while (reader.ReadTag() is > 0 and int field)
@@ -89,7 +89,7 @@ internal static class AdsCodec
             switch (field)
             {
                 case 1: id = reader.ReadText(); break;
-                case 3: token = ReadToken(ref reader); break;
+                case 3: (token, nodeName) = ReadMetadata(ref reader); break;
                 case 6: userAgent = reader.ReadText(); break;
                 case 8: version = ReadBuildVersion(ref reader); break;
                 default: reader.Skip(); break;
@@ -97,32 +97,34 @@ internal static class AdsCodec
         }
 
         reader.Leave(outer);
-        return new AdsNode(id, userAgent == "envoy" ? version : null, token);
+        return new AdsNode(id, userAgent == "envoy" ? version : null, token, nodeName);
     }
 
-    /// <summary>Finds the token among the entries of a <c>google.protobuf.Struct</c>.</summary>
-    private static string ReadToken(ref ProtobufReader reader)
+    /// <summary>Finds the token and the node name among the entries of a <c>google.protobuf.Struct</c>.</summary>
+    private static (string Token, string NodeName) ReadMetadata(ref ProtobufReader reader)
     {
         const int StringValue = 3;
-        string token = "";
+        (string token, string nodeName) = ("", "");
         int outer = reader.Enter();
         while (Seek(ref reader, 1))
         {
-            (bool isToken, string value) = (false, "");
+            ReadOnlySpan<byte> key = default;
+            string value = "";
             int entries = reader.Enter();
             while (reader.ReadTag() is > 0 and int field)
             {
-                if (field == 1) isToken = reader.ReadBytes().SequenceEqual("x-consul-token"u8);
+                if (field == 1) key = reader.ReadBytes();
                 else if (field == 2) value = ReadMember(ref reader, StringValue);
                 else reader.Skip();
             }
 
             reader.Leave(entries);
-            if (isToken) token = value;
+            if (key.SequenceEqual("x-consul-token"u8)) token = value;
+            else if (key.SequenceEqual("node_name"u8)) nodeName = value;
         }
 
         reader.Leave(outer);
-        return token;
+        return (token, nodeName);
     }
 
     private static Version? ReadBuildVersion(ref ProtobufReader reader)

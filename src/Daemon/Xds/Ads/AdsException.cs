@@ -6,4 +6,7 @@ namespace Consul.Fast.Daemon.Xds.Ads;
 internal sealed class AdsException(GrpcCode code, string message) : Exception(message)
 {
     public GrpcStatus Status => new(code, Message);
+
+    /// <summary>Whether this end is part of normal operation, and therefore no warning.</summary>
+    public bool IsExpected { get; init; }
 }

@@ -5,7 +5,8 @@ namespace Consul.Fast.Daemon.Xds.Ads;
 /// <summary>The identity that an xDS client sends with its first request.</summary>
 /// <param name="Envoy">Null unless the client is Envoy and reports its version.</param>
 /// <param name="Token">The entry <c>x-consul-token</c> of the node's metadata; empty if there is none.</param>
-internal sealed record AdsNode(string Id, Version? Envoy, string Token)
+/// <param name="NodeName">The entry <c>node_name</c>, the Consul node on which the proxy is registered; empty if there is none.</param>
+internal sealed record AdsNode(string Id, Version? Envoy, string Token, string NodeName = "")
 {
     /// <summary>Omits the token, which must not reach a log.</summary>
     public override string ToString() => Id;

@@ -31,7 +31,7 @@ internal sealed class AdsService(GrpcRouter router, AdsContext context, IMetrics
         }
         catch (AdsException ex)
         {
-            stream.LogEnd(ex.Status);
+            stream.LogEnd(ex);
             return ex.Status;
         }
         finally

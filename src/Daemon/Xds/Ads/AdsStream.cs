@@ -115,10 +115,10 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
 
     /// <summary>Returns the token's current permissions, or its last known permissions while the servers are unreachable.</summary>
     /// <param name="secret">The same for every call.</param>
-    public async ValueTask<Authorizer> AuthorizeAsync(string secret)
+    public async ValueTask<ResolvedToken> AuthorizeAsync(string secret)
     {
         _caller = _caller is null ? await _context.Tokens.ResolveAsync(secret) : await _context.Delivery.ResolveAsync(secret) ?? _caller;
-        if (_caller.Error is not { } error) return _caller.Authorizer;
+        if (_caller.Error is not { } error) return _caller;
         throw _caller.IsUnknown
             ? new AdsException(GrpcCode.Unauthenticated, $"unauthenticated: {error}")
             : new AdsException(GrpcCode.Unavailable, $"error resolving acl token: {error}");
@@ -141,7 +141,12 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     }
 
     /// <summary>Logs why the agent ends the stream.</summary>
-    public void LogEnd(GrpcStatus status) => LogEnded(_context.Logger, Shorten(Node?.Id ?? ""), status.Code, Shorten(status.Message));
+    public void LogEnd(AdsException end)
+    {
+        LogLevel level = end.IsExpected ? LogLevel.Debug : LogLevel.Warning;
+        if (_context.Logger.IsEnabled(level))
+            LogEnded(_context.Logger, level, Shorten(Node?.Id ?? ""), end.Status.Code, Shorten(end.Message));
+    }
 
     public void Dispose() => _context.Timers.Cancel(this);
 
@@ -193,6 +198,6 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     [LoggerMessage(9100, LogLevel.Warning, "{Message}: node_id={Node}")]
     private static partial void LogWarning(ILogger logger, string message, string node);
 
-    [LoggerMessage(9101, LogLevel.Warning, "ended an xDS stream: node_id={Node} code={Code} error={Error}")]
-    private static partial void LogEnded(ILogger logger, string node, GrpcCode code, string error);
+    [LoggerMessage(EventId = 9101, Message = "ended an xDS stream: node_id={Node} code={Code} error={Error}")]
+    private static partial void LogEnded(ILogger logger, LogLevel level, string node, GrpcCode code, string error);
 }

@@ -7,23 +7,27 @@ using Consul.Fast.Daemon.Xds.Ads;
 using Consul.Fast.Daemon.Xds.Delta.Core;
 using Consul.Fast.Daemon.Xds.Watches;
 using Consul.Fast.Daemon.Xds.Watches.Core;
+using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Xds.Delta;
 
 /// <summary>
-/// Serves one Envoy proxy over the delta protocol. The node ID names a proxy or gateway that is registered with this agent, and the
-/// stream's token needs <c>service:write</c> on the service that it represents, because the resources contain that service's private key.
+/// Serves one Envoy proxy over the delta protocol. The node names a registered proxy or gateway, and the stream's token needs
+/// <c>service:write</c> on the service that it represents, because the resources contain that service's private key.
 /// </summary>
-internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDisposable
+internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IProxyOrigin> findOrigin, TimeProvider time) : IDisposable
 {
     /// <summary>How much a client may send before its token is checked. It suffices for the node ID, which the log should name.</summary>
     private const int UncheckedBytesMax = 64 * 1024;
 
     private readonly DeltaCore _core = new();
+    private readonly long _start = time.GetTimestamp();
+    private IProxyOrigin? _origin;
     private MeshWatch<ResolvedToken>? _permissions;
     private MeshWatch<NodeService>? _registration;
     private MeshWatch<ServedProxy>? _proxy;
+    private ServedProxy? _latest;
     private ServedProxy? _served;
     private RejectionGauge? _rejections;
 
@@ -34,15 +38,15 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     /// <summary>The first request identifies the proxy. Further requests wait until the token is authorized for that proxy.</summary>
     private bool ReadsRequests => stream.Node is null || _proxy is not null;
 
-    public static async Task RunAsync(AdsStream stream, MeshWatcher mesh)
+    public static async Task RunAsync(AdsStream stream, Func<AdsStream, AdsNode, IProxyOrigin> findOrigin, TimeProvider time)
     {
-        using var session = new DeltaSession(stream, mesh);
+        using var session = new DeltaSession(stream, findOrigin, time);
         await session.RunAsync();
     }
 
     public void Dispose()
     {
-        _proxy?.Dispose();
+        _origin?.Dispose();
         _registration?.Dispose();
         _permissions?.Dispose();
         _rejections?.Dispose();
@@ -55,10 +59,12 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
         var old => throw new AdsException(GrpcCode.InvalidArgument, $"Envoy {old} is too old and is not supported by Consul"),
     };
 
-    private static void Admit(Authorizer caller, NodeService proxy)
+    private static void Admit(ResolvedToken caller, NodeService proxy)
     {
         string service = proxy.Kind == ServiceKinds.ConnectProxy ? proxy.Proxy.DestinationServiceName : proxy.Service;
-        if (!caller.MayWrite(AccessResource.Service, service)) throw PermissionDenied();
+        if (!caller.Authorizer.MayWrite(AccessResource.Service, service)) throw PermissionDenied();
+        if (proxy.Kind.Length == 0)
+            throw new AdsException(GrpcCode.Internal, "failed to watch proxy service: service must be a sidecar proxy or gateway");
     }
 
     private static AdsException GenerationFailed(string? error) =>
@@ -74,11 +80,13 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
             if (_intervals != stream.Intervals) WarnIfStalled();
             if (stream.Node is null && stream.ReceivedBytes <= UncheckedBytesMax) continue;
 
-            Authorizer caller = await stream.AuthorizeAsync(stream.HeaderToken);
-            if (!caller.MayWriteAny(AccessResource.Service)) throw PermissionDenied();
-            if (stream.Node is not { } node || !Refresh(node, caller)) continue;
+            // The resources are read before the token, so that nothing is sent that was written after the token lost a permission.
+            ServedProxy? proxy = _proxy?.Value;
+            ResolvedToken caller = await stream.AuthorizeAsync(stream.HeaderToken);
+            if (!caller.Authorizer.MayWriteAny(AccessResource.Service)) throw PermissionDenied();
+            if (stream.Node is not { } node || !Refresh(node, caller, proxy)) continue;
             while (_core.Next() is { } response) await stream.WriteAsync(response);
-            _rejections ??= new RejectionGauge(stream.Metrics, mesh.Time, node.Id);
+            _rejections ??= new RejectionGauge(stream.Metrics, time, node.Id);
             _rejections.Set(_core.RejectedCount + (_proxy?.Value?.Error is null ? 0 : 1));
         }
     }
@@ -92,25 +100,30 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
 
     /// <summary>Checks the caller's permission, and passes the proxy's current resources to the core.</summary>
     /// <returns>False while the proxy is not registered or its data is being loaded.</returns>
-    private bool Refresh(AdsNode node, Authorizer caller)
+    private bool Refresh(AdsNode node, ResolvedToken caller, ServedProxy? proxy)
     {
         EnvoyVersion version = GetVersion(node);
-        _permissions ??= mesh.Watch(new PermissionsQuery(), stream.HeaderToken, stream.Wake);
-        _registration ??= mesh.Watch(new LocalProxyQuery(node.Id), "", stream.Wake);
+        _origin ??= findOrigin(stream, node);
+        _permissions ??= _origin.Mesh.Watch(new PermissionsQuery(), stream.HeaderToken, stream.Wake);
+        _registration ??= _origin.Mesh.Watch(new LocalProxyQuery(_origin.ProxyId), "", stream.Wake);
         if (_registration.Error is { } deregistered) throw new AdsException(GrpcCode.Unavailable, deregistered);
         if (_registration.Value is not { } registration) return false;
         Admit(caller, registration);
 
-        if (_proxy is null)
+        if (_origin.Watch(caller, version) is var watch && watch != _proxy)
         {
-            _proxy = mesh.WatchProxy(node.Id, new ServedProxyQuery(node.Id, version), stream.Wake, stream.HeaderToken);
+            _proxy = watch;
             stream.Wake();
             return false;
         }
 
-        if (_proxy.Error is { } error) throw GenerationFailed(error);
-        if (_proxy.Value is not { } proxy) return false;
+        if (watch.Error is { } error) throw GenerationFailed(error);
+        if (proxy is null) return false;
         Admit(caller, proxy.Registration);
+        if (!ReferenceEquals(proxy, _latest) && !_origin.TryBeginUpdate()) return false;
+        if (_latest is null)
+            stream.Metrics.Series(MetricKind.Sample, "xds.server.streamStart").Record(time.GetElapsedTime(_start).TotalMilliseconds);
+        _latest = proxy;
         _served = proxy.Error is null ? proxy : RetainServed(proxy);
         _core.Update(_served.Resources!);
         return true;
@@ -137,7 +150,8 @@ internal sealed class DeltaSession(AdsStream stream, MeshWatcher mesh) : IDispos
     {
         DeltaResponse[] previous = _inFlight;
         (_intervals, _inFlight) = (stream.Intervals, [.. _core.InFlight]);
-        if (_registration?.Value is null) stream.Warn("waiting for a proxy or gateway with this ID to be registered with this agent");
+        if (_registration?.Value is null)
+            stream.Warn($"waiting for a proxy or gateway with this ID to be registered {_origin?.Location ?? "with this agent"}");
         else if (_proxy?.Value is null) stream.Warn("waiting for the proxy's data from the servers");
         else if (_inFlight.Intersect(previous).FirstOrDefault() is { } overdue)
             stream.Warn($"updates are paused until the client acknowledges response {overdue.Nonce} of type {overdue.Type}");

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Snapshot;
+using Consul.Fast.Daemon.Xds.Watches.Core;
 
 namespace Consul.Fast.Daemon.Xds.Watches;
 
@@ -6,7 +7,7 @@ namespace Consul.Fast.Daemon.Xds.Watches;
 internal interface IMeshSources
 {
     /// <summary>Reports the query's value and its changes until cancelled. After an exception, it is called again with backoff.</summary>
-    Task FollowAsync(MeshQuery query, string token, ISourceSink sink, CancellationToken stop);
+    Task FollowAsync(MeshQuery query, MeshReader reader, ISourceSink sink, CancellationToken stop);
 }
 
 /// <summary>Receives the results of one source. Calls must not overlap; no method blocks.</summary>

@@ -15,14 +15,14 @@ internal sealed class MeshSources(AgentCache cache, ServiceViews? views, LeafCer
     private readonly LocalSources _local = new(agent, tokens);
     private readonly PermissionMonitor _permissions = new(cache.Authorizer, cache.Time);
 
-    public Task FollowAsync(MeshQuery query, string token, ISourceSink sink, CancellationToken stop) => query switch
+    public Task FollowAsync(MeshQuery query, MeshReader reader, ISourceSink sink, CancellationToken stop) => query switch
     {
         LocalProxyQuery proxy => _local.FollowProxyAsync(proxy.ProxyId, sink, stop),
         ProxyTokenQuery proxy => _local.FollowProxyTokenAsync(proxy.ProxyId, sink, stop),
         DefaultTokenQuery => _local.FollowDefaultTokenAsync(sink, stop),
         ExposedChecksQuery checks => _local.FollowExposedChecksAsync(checks.ServiceId, sink, stop),
-        PermissionsQuery => _permissions.FollowAsync(token, sink, stop),
+        PermissionsQuery => _permissions.FollowAsync(reader.Token, sink, stop),
         _ => _permissions.RestartOnChangeAsync(
-            token, restart => new ServerSource(cache, views, leaves, token, sink, restart).FollowAsync(query), stop),
+            reader.Token, restart => new ServerSource(cache, views, leaves, reader.Token, sink, restart).FollowAsync(query), stop),
     };
 }

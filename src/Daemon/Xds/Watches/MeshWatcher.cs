@@ -41,10 +41,14 @@ internal sealed class MeshWatcher : IMeshGraphHost, IDisposable
     /// <summary>Watches a query, as a token may read it.</summary>
     /// <param name="changed">Called on the watcher's thread after each change, possibly before this method returns. Must not block.</param>
     public MeshWatch<T> Watch<T>(MeshQuery<T> query, string token, Action changed)
+        where T : class => Watch(query, new MeshReader(token), changed);
+
+    /// <inheritdoc cref="Watch{T}(MeshQuery{T}, string, Action)"/>
+    public MeshWatch<T> Watch<T>(MeshQuery<T> query, MeshReader reader, Action changed)
         where T : class
     {
         var watch = new MeshWatch<T>(this, changed);
-        Post(graph => watch.Node = graph.Observe(query, token, watch));
+        Post(graph => watch.Node = graph.Observe(query, reader, watch));
         return watch;
     }
 

@@ -59,7 +59,7 @@ internal sealed class RunningSource : ISourceSink, IDisposable
         _stop.Dispose();
     }
 
-    private Task FollowAsync(CancellationToken stop) => _watcher.Sources.FollowAsync(_node.Query, _node.Token, this, stop);
+    private Task FollowAsync(CancellationToken stop) => _watcher.Sources.FollowAsync(_node.Query, _node.Reader, this, stop);
 
     /// <param name="result">Null to keep the last result, and only end the first load.</param>
     private void Queue((object? Value, string? Error)? result = null)

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Role;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
@@ -23,6 +24,9 @@ internal sealed class ServerSource(
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(30);
 
     private static readonly DatacenterIndexedCheckServiceNodes s_noGateways = new(DatacenterNodes: null);
+
+    /// <summary>If set, blocking queries read this server's state instead of the agent cache, and the token is not used.</summary>
+    public IProxyCatalog? LocalState { get; init; }
 
     public Task FollowAsync(MeshQuery query) => query switch
     {
@@ -96,6 +100,7 @@ internal sealed class ServerSource(
     private async ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, ulong index)
         where TRequest : QueryRequest
     {
+        if (LocalState is not null) return await LocalState.ReadAsync(type.Method, Prepare(request, index));
         request.MaxAge = type.Rules.Blocks ? default : AgentCache.DefaultMaxAge;
         return (await cache.WaitAsync(type, Prepare(request, type.Rules.Blocks ? index : 0))).Result;
     }
@@ -195,6 +200,7 @@ internal sealed class ServerSource(
 
     private async ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadInstancesAsync(ServiceSpecificRequest request)
     {
+        if (LocalState is not null) return await LocalState.ReadAsync(HealthMethods.ServiceNodes, request);
         ResolvedToken? caller = views is null ? null : await views.ResolveAsync(request);
         if (views is null || caller?.Error is not null) return (await cache.WaitAsync(CacheTypes.HealthServices, request)).Result;
         RpcResult<ServiceState> state = await views.WaitAsync(views.Open(request, caller, out _), request);

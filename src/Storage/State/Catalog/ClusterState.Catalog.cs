@@ -68,11 +68,12 @@ public sealed partial class ClusterState
         return new QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?>(index, (node, ServicesOn(node.Name)));
     }
 
-    public NodeService? NodeService(string node, string serviceId)
+    public NodeService? NodeService(string node, string serviceId, WatchSet? watches = null)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(node);
         key.AddLower(serviceId);
+        watches?.AddKey(WatchTable.Services, key.Span);
         return Tables.Services.Get(key.Span);
     }
 

@@ -19,4 +19,11 @@ public sealed partial class ClusterState
             MaxIndex(IndexNames.Nodes, IndexNames.Services),
             new ServiceUsage(counts.Services, counts.Instances, SortedMap<long>.Create(byKind), instances.Billable, counts.Nodes));
     }
+
+    /// <summary>Returns the number of sidecars and gateways.</summary>
+    public int CountProxies()
+    {
+        InstanceCounts instances = _lists.GetCounts(Tables);
+        return instances.Mesh.Values.Sum() - instances.Mesh[ServiceKinds.ConnectNative] + instances.ApiGateways;
+    }
 }

@@ -98,7 +98,7 @@ public sealed class MeshGraphTests
             MeshNode[] loading = [];
             do
             {
-                foreach (MeshNode node in loading) host.Graph.Set(node, values.GetValueOrDefault((node.Query, node.Token)), error: null);
+                foreach (MeshNode node in loading) host.Graph.Set(node, values.GetValueOrDefault((node.Query, node.Reader.Token)), error: null);
                 computed.Clear();
                 host.Graph.Flush();
                 loading = [.. host.Sources.Values.Where(static node => node.IsLoading)];
@@ -144,7 +144,7 @@ public sealed class MeshGraphTests
         foreach (Observer observer in observers)
         {
             string? value = null;
-            var scratch = new Scratch(observer.Node!.Token, values, read);
+            var scratch = new Scratch(observer.Node!.Reader.Token, values, read);
             string? error = Record.Exception(() => value = scratch.Get((MeshQuery<string>)observer.Node.Query))?.Message;
             Assert.Equal((value, error), (observer.Value, observer.Error));
         }
@@ -197,7 +197,7 @@ public sealed class MeshGraphTests
         public Observer Add(MeshQuery<string> query, string token)
         {
             var observer = new Observer();
-            observer.Node = Graph.Observe(query, token, observer);
+            observer.Node = Graph.Observe(query, new MeshReader(token), observer);
             return observer;
         }
 
@@ -216,8 +216,8 @@ public sealed class MeshGraphTests
 
         public IDisposable StartSource(MeshNode node)
         {
-            Sources.Add((node.Query, node.Token), node);
-            return new Release(() => Sources.Remove((node.Query, node.Token)));
+            Sources.Add((node.Query, node.Reader.Token), node);
+            return new Release(() => Sources.Remove((node.Query, node.Reader.Token)));
         }
 
         public void Warn(string message) => Assert.Fail(message);

@@ -118,11 +118,11 @@ public sealed class MeshWatcherTests : IDisposable
     {
         public ConcurrentDictionary<(MeshQuery, string), ISourceSink> Running { get; } = [];
 
-        public async Task FollowAsync(MeshQuery query, string token, ISourceSink sink, CancellationToken stop)
+        public async Task FollowAsync(MeshQuery query, MeshReader reader, ISourceSink sink, CancellationToken stop)
         {
-            Running[(query, token)] = sink;
+            Running[(query, reader.Token)] = sink;
             await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Running.TryRemove((query, token), out _);
+            Running.TryRemove((query, reader.Token), out _);
         }
 
         public async Task<ISourceSink> FindAsync(MeshQuery query, string token = "")

@@ -31,4 +31,12 @@ internal static class CentralConfigMerge
 
         return new QueryOutcome<IReadOnlyList<TRow>>(index, merged ?? rows.Value);
     }
+
+    /// <summary>Merges one instance.</summary>
+    public static RpcResult<NodeService?> Apply(ClusterState state, NodeService instance, WatchSet? watches)
+    {
+        QueryOutcome<IReadOnlyList<NodeService>> merged = Apply(
+            state, new QueryResult<IReadOnlyList<NodeService>>(0, [instance]), static row => row, static (_, row) => row, watches);
+        return merged.Error is { } error ? RpcResult<NodeService?>.Fail(error) : RpcResult<NodeService?>.Ok(merged.Value[0]);
+    }
 }

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Xds.Watches.Core;
 /// </remarks>
 internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
 {
-    private readonly Dictionary<(MeshQuery Query, string Token), MeshNode> _nodes = [];
+    private readonly Dictionary<(MeshQuery Query, MeshReader Reader), MeshNode> _nodes = [];
 
     /// <summary>The observed nodes whose result the next flush publishes.</summary>
     private readonly HashSet<MeshNode> _due = [];
@@ -26,10 +26,10 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
     private IMeshGraphHost Host => host;
 
     /// <returns>The node to pass to <see cref="Unobserve"/>.</returns>
-    public MeshNode Observe<T>(MeshQuery<T> query, string token, IMeshObserver observer)
+    public MeshNode Observe<T>(MeshQuery<T> query, MeshReader reader, IMeshObserver observer)
         where T : class
     {
-        MeshNode node = Open(query, token);
+        MeshNode node = Open(query, reader);
         (node.Observers ??= []).Add(observer);
         _due.Add(node);
         return node;
@@ -82,13 +82,23 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
         return true;
     }
 
-    private MeshNode Open<T>(MeshQuery<T> query, string token)
+    /// <summary>Returns the reader under which the value is stored.</summary>
+    private MeshReader SelectOwner(MeshQuery query, MeshReader reader) => reader switch
+    {
+        _ when IsPublic(query) => MeshReader.Public,
+        { IsServer: true } => SharedReads.IsCatalogOnly(query, agent.Datacenter)
+            ? reader : throw new InvalidOperationException($"a shared value must not depend on {query}"),
+        { Permissions: { } token } when SharedReads.Allows(token.Authorizer, query, agent.Datacenter) => MeshReader.Server,
+        _ => reader,
+    };
+
+    private MeshNode Open<T>(MeshQuery<T> query, MeshReader reader)
         where T : class
     {
-        if (IsPublic(query)) token = "";
-        if (_nodes.TryGetValue((query, token), out MeshNode? node)) return node;
-        node = new MeshNode(query, token, query is DerivedQuery<T> derived ? derived.Compute : null);
-        _nodes.Add((query, token), node);
+        MeshReader owner = SelectOwner(query, reader);
+        if (_nodes.TryGetValue((query, owner), out MeshNode? node)) return node;
+        node = new MeshNode(query, owner, query is DerivedQuery<T> derived ? derived.Compute : null);
+        _nodes.Add((query, owner), node);
         if (node.Compute is null) node.Source = host.StartSource(node);
         return node;
     }
@@ -158,7 +168,7 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
     {
         if (node.IsReleased || node.Readers.Count > 0 || node.Observers is not null) return;
         node.IsReleased = true;
-        _nodes.Remove((node.Query, node.Token));
+        _nodes.Remove((node.Query, node.Reader));
         node.Source?.Dispose();
         Link(node, []);
     }
@@ -170,25 +180,25 @@ internal sealed class MeshGraph(MeshAgent agent, IMeshGraphHost host)
 
         public MeshAgent Agent => graph.Agent;
 
-        public string Token => node.Token;
+        public string Token => node.Reader.Token;
 
         public ReadOnlySpan<MeshNode> Reads => CollectionsMarshal.AsSpan(_reads);
 
         public T? Get<T>(MeshQuery<T> query)
-            where T : class => Get(query, Token);
+            where T : class => Read(query, node.Reader).Value as T;
 
         public T? Get<T>(MeshQuery<T> query, string token)
-            where T : class => Read(query, token).Value as T;
+            where T : class => Read(query, new MeshReader(token)).Value as T;
 
         public bool IsRejected<T>(MeshQuery<T> query)
-            where T : class => Read(query, Token).Value == MeshNode.Rejected;
+            where T : class => Read(query, node.Reader).Value == MeshNode.Rejected;
 
         public void Warn(string message) => graph.Host.Warn(message);
 
-        private MeshNode Read<T>(MeshQuery<T> query, string token)
+        private MeshNode Read<T>(MeshQuery<T> query, MeshReader reader)
             where T : class
         {
-            MeshNode read = graph.Open(query, token);
+            MeshNode read = graph.Open(query, reader);
             if (read.IsRefreshing) throw new InvalidOperationException($"{query} depends on itself");
             if (read.LastComputation != number) _reads.Add(read);
             read.LastComputation = number;

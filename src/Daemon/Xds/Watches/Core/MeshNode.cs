@@ -2,16 +2,16 @@ using Consul.Fast.Daemon.Envoy.Snapshot;
 
 namespace Consul.Fast.Daemon.Xds.Watches.Core;
 
-/// <summary>The value of one query for one token, with its edges in the <see cref="MeshGraph"/>.</summary>
+/// <summary>The value of one query for one reader, with its edges in the <see cref="MeshGraph"/>.</summary>
 /// <param name="compute">Null for a source, whose value is set from outside the graph.</param>
-internal sealed class MeshNode(MeshQuery query, string token, Func<IMeshSnapshot, object?>? compute)
+internal sealed class MeshNode(MeshQuery query, MeshReader reader, Func<IMeshSnapshot, object?>? compute)
 {
     /// <summary>The <see cref="Value"/> of a source that was denied or is invalid. Readers get null instead.</summary>
     public static readonly object Rejected = new();
 
     public MeshQuery Query => query;
 
-    public string Token => token;
+    public MeshReader Reader => reader;
 
     public Func<IMeshSnapshot, object?>? Compute => compute;
 

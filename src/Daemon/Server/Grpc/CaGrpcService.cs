@@ -1,0 +1,109 @@
+using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.Http2;
+using Consul.Fast.Net.Protobuf;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Grpc;
+
+/// <summary>The public <c>ConnectCAService</c>, for programs that join the mesh without an agent. Thread safe.</summary>
+internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, ServerRoutes routes)
+{
+    private const string Prefix = "/hashicorp.consul.connectca.ConnectCAService/";
+
+    public void AddTo(GrpcRouter router) => router
+        .Add(Prefix + "WatchRoots", (stream, _) => WatchRootsAsync(stream))
+        .Add(Prefix + "Sign", GrpcSignRequestProtobuf.Read, SignAsync);
+
+    /// <returns>Null until the CA has been initialized.</returns>
+    private static byte[]? EncodeRoots(ClusterState state, WatchSet watches)
+    {
+        IReadOnlyList<CARoot> roots = state.CaRoots(watches).Value;
+        if (state.CaConfiguration(watches) is not { } configuration || roots.Count == 0) return null;
+        var writer = new ProtobufWriter();
+        writer.WriteText(1, roots.FirstOrDefault(static root => root.Active)?.Id ?? "");
+        writer.WriteText(2, new SpiffeSigning(configuration.ClusterId).Host);
+        ProtobufParts.WriteList(writer, 3, roots, WriteRoot);
+        return GrpcFrame.Wrap(writer.Written);
+    }
+
+    /// <summary>Writes the public fields of a root.</summary>
+    private static void WriteRoot(ProtobufWriter writer, CARoot root)
+    {
+        writer.WriteText(1, root.Id);
+        writer.WriteText(2, root.Name);
+        writer.WriteUInt64(3, root.SerialNumber);
+        writer.WriteText(4, root.SigningKeyId);
+        writer.WriteText(5, root.RootCert);
+        ProtobufParts.WriteStrings(writer, 6, root.IntermediateCerts);
+        writer.WriteFlag(7, root.Active);
+        if (root.RotatedOutAt.IsZero) return;
+        int timestamp = writer.Begin(8);
+        writer.WriteInt64(1, new DateTimeOffset(root.RotatedOutAt.ToUtc()).ToUnixTimeSeconds());
+        writer.WriteInt32(2, root.RotatedOutAt.Nanoseconds);
+        writer.End(timestamp);
+    }
+
+    private static GrpcStatus ToStatus(string error, string csr) => error switch
+    {
+        _ when RpcErrors.IsPermissionDenied(error) => new(GrpcCode.PermissionDenied, error),
+        _ when RpcErrors.IsTokenNotFound(error) => new(GrpcCode.Unauthenticated, error),
+        _ when ConnectCaMethods.IsRateLimited(error) => new(GrpcCode.ResourceExhausted, error),
+        _ when error.Contains("SPIFFE ID in CSR", StringComparison.Ordinal) || !IsWellFormed(csr) => new(GrpcCode.InvalidArgument, error),
+        _ => GrpcErrors.ToStatus(error, GrpcCode.Internal),
+    };
+
+    private static bool IsWellFormed(string csr)
+    {
+        try
+        {
+            return SigningRequest.Read(csr).ReadIdentity() is not null;
+        }
+        catch (CertificateException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Sends the roots as soon as there are any, and again after each change, until the token becomes invalid.</summary>
+    private async ValueTask<GrpcStatus> WatchRootsAsync(Http2Stream stream)
+    {
+        if (!server.Config.Connect.Enabled) return GrpcErrors.ToStatus(PrimaryRouting.MeshDisabled);
+        if ((routes.Requests.Admit(RequestClass.Read, stream.Path) ?? await gate.AwaitStaleAsync(stream.Aborted)) is { } rejection)
+            return GrpcErrors.ToStatus(rejection, GrpcCode.Unavailable);
+        var watches = new WatchSet();
+        byte[] sent = [];
+        ulong version = ulong.MaxValue;
+        do
+        {
+            if (await GrpcCallers.CheckAsync(server, stream) is { } rejected) return rejected;
+            if (server.Store.Current is var state && state.Version == version) continue;
+            version = state.Version;
+            watches.Clear();
+            if (EncodeRoots(state, watches) is { } roots && !roots.AsSpan().SequenceEqual(sent)) await stream.WriteAsync(sent = roots);
+        }
+        while (await server.Store.Watches.WaitAsync(watches, version, GrpcCallers.CheckInterval, stream.Aborted) != WakeReason.Cancelled);
+        return new GrpcStatus(GrpcCode.Canceled, RpcErrors.Canceled);
+    }
+
+    private async ValueTask<GrpcStatus> SignAsync(Http2Stream stream, GrpcSignRequest request)
+    {
+        if (request.Csr.Length == 0) return new GrpcStatus(GrpcCode.InvalidArgument, "CSR is required");
+
+        // Signing must not stall the connection's read loop.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        RpcResult<IssuedCert> signed = await routes.Others.CallAsync(
+            ConnectCaMethods.Sign,
+            new CASignRequest { Datacenter = server.Datacenter, Csr = request.Csr, Token = stream.FindHeader(GrpcRouter.TokenHeader) });
+        return signed.Error is { } error
+            ? ToStatus(error, request.Csr)
+            : await GrpcRouter.ReplyAsync(stream, signed.Value, static (writer, issued) => writer.WriteText(2, issued.CertPem));
+    }
+}
