@@ -76,7 +76,7 @@ internal static partial class KeyTable
             Description: "The highest port assigned automatically to exposed checks."),
         new("ports.expose_min_port", KeyType.Int, Default: 21500, Description: "The lowest port assigned automatically to exposed checks."),
         new("ports.grpc", KeyType.Int, Default: -1, DevDefault: 8502,
-            Description: "The gRPC port for xDS, and on servers for logins and server discovery; -1 disables it."),
+            Description: "The gRPC port for xDS, and on servers for dataplanes, logins and server discovery; -1 disables it."),
         new("ports.grpc_tls", KeyType.Int, ComputedDefault: "-1; 8503 on servers with `api_version = \"1.21\"`",
             Description: "Like `ports.grpc`, but always with TLS. Stays closed without a certificate."),
         new("ports.http", KeyType.Int, Default: 8500, Description: "The HTTP API port."),
