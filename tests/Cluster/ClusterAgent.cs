@@ -30,7 +30,7 @@ internal sealed class ClusterAgent : IAsyncDisposable
             UseProxy = false,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             ResponseDrainTimeout = TimeSpan.Zero,
-            ConnectCallback = (_, cancellation) => ConnectAsync(cancellation),
+            ConnectCallback = (_, cancellation) => ConnectAsync(AgentInstance.HttpPort, cancellation),
         };
         var root = new Uri($"http://{address}:{AgentInstance.HttpPort}");
         Http = new HttpClient(handler) { BaseAddress = root, Timeout = Timeout.InfiniteTimeSpan };
@@ -102,6 +102,11 @@ internal sealed class ClusterAgent : IAsyncDisposable
 
     public void Resume() => _instance?.Resume();
 
+    /// <summary>Connects to one of the agent's ports from its own host.</summary>
+    public async ValueTask<Stream> ConnectAsync(int port, CancellationToken cancellation) => _instance is { } instance
+        ? (await instance.Host.ConnectAsync(new IPEndPoint(Address, port), source: null, cancellation)).OpenStream()
+        : throw new IOException($"{Name} is not running");
+
     public override string ToString() => Name;
 
     public async ValueTask DisposeAsync()
@@ -123,10 +128,6 @@ internal sealed class ClusterAgent : IAsyncDisposable
             else if (file.Name != "lock") file.CopyTo(copy);
         }
     }
-
-    private async ValueTask<Stream> ConnectAsync(CancellationToken cancellation) => _instance is { } instance
-        ? (await instance.Host.ConnectAsync(new IPEndPoint(Address, AgentInstance.HttpPort), source: null, cancellation)).OpenStream()
-        : throw new IOException($"{Name} is not running");
 
     private AgentConfig LoadConfig()
     {

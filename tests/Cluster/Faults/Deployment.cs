@@ -1,24 +1,28 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Cluster.Tests.Faults.Mesh;
 using Consul.Fast.Net.Tests.Tls;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
 
 /// <summary>
 /// The agents of a fault run, with ACLs, TLS and gossip encryption: three voters, a read replica and two clients in the primary datacenter,
-/// and one server in a secondary datacenter that replicates keys.
+/// which has a service mesh, and one server in a secondary datacenter that replicates keys.
 /// </summary>
 internal sealed class Deployment
 {
     public const string ManagementToken = "11111111-1111-1111-1111-111111111111";
     public const string ReplicatedPrefix = "replicated/";
 
+    /// <summary>The plaintext gRPC port of the primary datacenter's servers.</summary>
+    public const int GrpcPort = 8502;
+
     /// <summary>A catalog node without an agent, whose sessions and services no failure detector removes.</summary>
     public const string ExternalNode = "external";
 
-    public Deployment(VirtualCluster cluster)
+    public Deployment(VirtualCluster cluster, FakeVault vault)
     {
-        Cluster = cluster;
+        (Cluster, Vault) = (cluster, vault);
         Voters = [.. Enumerable.Range(1, 3).Select(i => cluster.Add($"server-{i}", "-server", "-bootstrap-expect=3"))];
         Replica = cluster.Add("replica", "-server", "-read-replica");
         Clients = [cluster.Add("client-1"), cluster.Add("client-2")];
@@ -29,6 +33,8 @@ internal sealed class Deployment
     }
 
     public VirtualCluster Cluster { get; }
+
+    public FakeVault Vault { get; }
 
     public ClusterAgent[] Voters { get; }
 
@@ -46,7 +52,7 @@ internal sealed class Deployment
     /// <summary>The state level that the operator has chosen.</summary>
     public int Level { get; set; }
 
-    public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()));
+    public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
 
     private void Configure()
     {
@@ -100,6 +106,9 @@ internal sealed class Deployment
         return Clients.Contains(agent) ? join : join + $$"""
             acl { tokens { initial_management = "{{ManagementToken}}" } }
             autopilot { min_quorum = 3 }
+            connect { enabled = true }
+            addresses { grpc = "{{agent.Address}}" }
+            ports { grpc = {{GrpcPort}} }
             """;
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Consul.Fast.Cluster.Tests.Faults.Mesh;
 using Xunit.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
@@ -29,7 +30,8 @@ public sealed class FaultRunTests(ITestOutputHelper output)
     private async Task RunAsync(VirtualCluster cluster, int seed)
     {
         var random = new Random(seed);
-        var deployment = new Deployment(cluster);
+        await using var vault = new FakeVault(cluster);
+        var deployment = new Deployment(cluster, vault);
         var history = new RunHistory(cluster.Time);
         try
         {

@@ -1,4 +1,5 @@
 using Consul.Fast.Cluster.Tests.Faults.Injectors;
+using Consul.Fast.Cluster.Tests.Faults.Mesh;
 using Consul.Fast.Cluster.Tests.Faults.Workloads;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
@@ -11,6 +12,10 @@ internal static class FaultSchedule
         new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
         new BlockingQueryWorkload(round), new PrefixWatchWorkload(round), new ReplicationWorkload(round),
         round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
+        new MeshCaWorkload(round), new DataplaneWorkload(round),
+        // These workloads need a state level, and must not be the ones to raise it.
+        .. round.InitialLevel < 1 ? [] : (Workload[])[new ProxySettingsWorkload(round)],
+        .. round.InitialLevel < 3 ? [] : (Workload[])[new ApiGatewayWorkload(round)],
     ];
 
     /// <summary>Returns the faults of each round.</summary>
@@ -32,6 +37,9 @@ internal static class FaultSchedule
         // These faults need a cluster that is otherwise healthy, and has state level 2.
         Fault[] exclusive = [new IsolateReplica(), new PauseLeader(), new ChurnLeaders(), new RecoverQuorum()];
         foreach (Fault fault in exclusive) rounds.Insert(random.Next(firstRaise + 1, rounds.Count + 1), [fault]);
+
+        // The seed may raise the state level late, so this round gives the features of the highest level a failover and a restore.
+        rounds.Add([new KillLeader(), new RestoreSnapshot()]);
         return rounds;
     }
 

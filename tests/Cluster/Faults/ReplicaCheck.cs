@@ -8,7 +8,8 @@ internal static class ReplicaCheck
     private static readonly string[] s_listings =
     [
         "kv/?recurse&stale", "session/list?stale", "catalog/nodes?stale", $"catalog/node/{Deployment.ExternalNode}?stale",
-        "health/state/any?stale", "acl/tokens?stale", "acl/policies?stale", "query?stale",
+        "health/state/any?stale", "acl/tokens?stale", "acl/policies?stale", "query?stale", "connect/ca/roots?stale",
+        "config/api-gateway?stale", "config/bound-api-gateway?stale", "config/http-route?stale",
     ];
 
     public static async Task RunAsync(Round round)

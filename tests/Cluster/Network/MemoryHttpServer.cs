@@ -1,22 +1,23 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
-using Consul.Fast.Daemon.Http;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Consul.Fast.Cluster.Tests;
 
-/// <summary>Serves an agent's HTTP API with Kestrel on the in-memory network.</summary>
+/// <summary>Serves an HTTP API with Kestrel on the in-memory network.</summary>
 internal sealed class MemoryHttpServer(INetwork network) : IConnectionListenerFactory
 {
     /// <summary>Kestrel's timeouts use the real clock, so they must never expire.</summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(365);
 
-    public static async Task<KestrelServer> StartAsync(INetwork network, IPEndPoint endPoint, HttpApplication application)
+    public static async Task<KestrelServer> StartAsync<T>(INetwork network, IPEndPoint endPoint, IHttpApplication<T> application)
+        where T : notnull
     {
         var options = new KestrelServerOptions();
         (options.Limits.KeepAliveTimeout, options.Limits.RequestHeadersTimeout) = (NoTimeout, NoTimeout);
