@@ -23,6 +23,12 @@ public sealed class ConfigEntryAttribute(string kind) : Attribute
     public bool IsPrimaryOnly { get; init; }
 
     /// <summary>
+    /// The leader of each datacenter computes the entries from other entries. Clients cannot write them, they are not replicated, and a
+    /// restore may leave them out.
+    /// </summary>
+    public bool IsDerived { get; init; }
+
+    /// <summary>
     /// The position in dependency order: replication writes lower ranks first, and deletes them last. Set it for a kind that others depend
     /// on, such as those that define service protocols.
     /// </summary>

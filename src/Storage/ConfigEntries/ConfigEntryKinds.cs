@@ -21,6 +21,7 @@ public static partial class ConfigEntryKinds
     public const string FileSystemCertificate = "file-system-certificate";
     public const string JwtProvider = "jwt-provider";
     public const string ExportedServices = "exported-services";
+    public const string BoundApiGateway = "bound-api-gateway";
 
     /// <summary>The name of the only proxy-defaults entry that takes effect.</summary>
     public const string Global = "global";
@@ -42,7 +43,7 @@ public static partial class ConfigEntryKinds
     public static IReadOnlyList<string> Newer { get; } = ListKinds(static kind => kind.Level > 0);
 
     /// <summary>The kinds that secondary datacenters replicate from the primary datacenter.</summary>
-    public static IReadOnlyList<string> Replicated { get; } = ListKinds(static kind => !kind.IsPrimaryOnly);
+    public static IReadOnlyList<string> Replicated { get; } = ListKinds(static kind => !kind.IsPrimaryOnly && !kind.IsDerived);
 
     /// <summary>Returns the declaration of a known kind.</summary>
     public static ConfigEntryAttribute GetDeclaration(string kind) => Get(kind).Declaration;

@@ -11,6 +11,9 @@ public sealed record ConfigEntryRequest : IIdentifiedWrite, ICommandRequest
     /// Upserts only if the stored modify index matches that of <see cref="Entry"/>; index 0 requires that the entry does not exist.
     /// </summary>
     public const string UpsertCas = "upsert-cas";
+
+    /// <summary>Like <see cref="UpsertCas"/>, but replaces the status of an <see cref="IStatusEntry"/>. Only the leader uses it.</summary>
+    public const string UpsertWithStatusCas = "upsert-with-status-cas";
     public const string Delete = "delete";
 
     /// <summary>Deletes only if the stored modify index matches that of <see cref="Entry"/>.</summary>

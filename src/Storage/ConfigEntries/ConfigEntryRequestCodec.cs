@@ -14,6 +14,7 @@ public static class ConfigEntryRequestCodec
     {
         ArgumentNullException.ThrowIfNull(request);
         if (request.Op == ConfigEntryRequest.DeleteCas) LevelBuffer.Require(writer, new StateFeature(1, "conditional deletes"));
+        if (request.Op == ConfigEntryRequest.UpsertWithStatusCas) LevelBuffer.Require(writer, ConfigEntryStatus.Feature);
         if (request.WriteId is not null) LevelBuffer.Require(writer, WriteId.Feature);
         LevelBuffer.WriteWrapped(writer, inner =>
         {

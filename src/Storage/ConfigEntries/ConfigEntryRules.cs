@@ -23,7 +23,7 @@ public static class ConfigEntryRules
     public static string? LaterKind(string kind) => kind switch
     {
         "sameness-group" => $"Config entry kind \"{kind}\" is not supported: it needs cluster peering or partitions.",
-        "bound-api-gateway" or "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
+        "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
         _ => null,
     };
 

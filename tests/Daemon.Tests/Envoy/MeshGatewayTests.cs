@@ -114,10 +114,10 @@ public sealed class MeshGatewayTests : GatewayFixture
     }
 
     [Fact]
-    public void API_gateway_is_rejected()
+    public void Unknown_kind_is_rejected()
     {
-        Gateway = Gateway with { Kind = "api-gateway" };
-        Assert.Equal("service gw1 is an API gateway, which is not supported", Assert.Throws<ResourceException>(() => Generate()).Message);
+        Gateway = Gateway with { Kind = "other-gateway" };
+        Assert.Equal("service gw1 is not a proxy or a gateway", Assert.Throws<ResourceException>(() => Generate()).Message);
     }
 
     private static CheckServiceNode RemoteGateway(string wan, ulong index)

@@ -47,6 +47,7 @@ public sealed class ConfigEntryKindTests
         ("file-system-certificate", MeshReaders, "mesh-write"),
         ("jwt-provider", "service-write " + MeshReaders, "mesh-write"),
         ("exported-services", MeshReaders, "mesh-write"),
+        ("bound-api-gateway", ServiceReaders, ""),
     ];
 
     public static TheoryData<string> Kinds => [.. ConfigEntryKinds.All];

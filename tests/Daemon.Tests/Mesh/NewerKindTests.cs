@@ -26,7 +26,7 @@ public sealed class NewerKindTests
         """,
         """
         "Listeners":[{"Name":"l","Hostname":"","Port":443,"Protocol":"http","TLS":{"Certificates":[{"Kind":"inline-certificate",
-        "Name":"c","SectionName":""}],"MinVersion":"TLSv1_2"}}],"Status":{}
+        "Name":"c","SectionName":""}],"MinVersion":"TLSv1_2"}}],"Status":{"Conditions":null}
         """)]
     [InlineData(
         """
@@ -137,10 +137,10 @@ public sealed class NewerKindTests
     }
 
     [Fact]
-    public void Only_the_newer_kinds_need_state_level_1() => Assert.All(ConfigEntryKinds.All, static kind =>
+    public void Only_the_newer_kinds_need_a_state_level() => Assert.All(ConfigEntryKinds.All, static kind =>
     {
         var buffer = new LevelBuffer();
         ConfigEntryRequestCodec.Write(new MsgPackWriter(buffer), new ConfigEntryRequest { Entry = ConfigEntryRules.Create(kind, "a")! });
-        Assert.Equal(ConfigEntryKinds.Newer.Contains(kind) ? 1 : 0, buffer.Required.Level);
+        Assert.Equal(kind == ConfigEntryKinds.BoundApiGateway ? 3 : ConfigEntryKinds.Newer.Contains(kind) ? 1 : 0, buffer.Required.Level);
     });
 }

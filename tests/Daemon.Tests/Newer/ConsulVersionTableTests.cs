@@ -56,7 +56,8 @@ public sealed class ConsulVersionTableTests
             let field = property.GetCustomAttribute<FieldAttribute>()
             where field is { Level: 1 }
             select field.Feature ?? $"records with the field {field.Name ?? property.Name}";
-        string[] names = [.. fields, .. ConfigEntryKinds.Newer.Select(static kind => $"{kind} config entries")];
+        IEnumerable<string> kinds = ConfigEntryKinds.All.Where(static kind => ConfigEntryKinds.GetDeclaration(kind).Level == 1);
+        string[] names = [.. fields, .. kinds.Select(static kind => $"{kind} config entries")];
         Assert.NotEmpty(names);
         Assert.All(names, static name => Assert.NotNull(ConsulVersionTable.Find(new StateFeature(1, name))));
     }

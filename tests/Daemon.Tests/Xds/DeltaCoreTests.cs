@@ -160,6 +160,21 @@ public sealed class DeltaCoreTests
         Assert.Throws<AdsException>(() => Request(ResourceType.Route, new string('x', DeltaSubscription.NameCharsMax + 1)));
     }
 
+    [Fact]
+    public void Each_certificate_of_a_gateway_has_its_own_response_and_a_rejected_one_is_retried()
+    {
+        ResourceType secret = ResourceType.Secret;
+        Assert.Equal(("", "S a1"), (UpdateSecrets("a1 b1 c1"), Request(secret, "a", "b")));
+        Assert.Equal(("S b1", ""), (Ack(secret, "no such file"), Ack(secret)));
+        Assert.Equal(("S b2", "S a1", ""), (UpdateSecrets("a1 b2 c1"), Ack(secret), Ack(secret)));
+
+        string UpdateSecrets(string secrets)
+        {
+            _core.Update(new ProxyResources(Parse(""), Parse(""), Parse(""), Parse("")) { Secrets = Parse(secrets) });
+            return Drain();
+        }
+    }
+
     private static ResourceSet Parse(string resources, bool hasChildren = false) => new(
         resources.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Select(text => new XdsResource(text[..1], Encoding.UTF8.GetBytes(text), hasChildren ? [text[..1]] : [])
@@ -210,7 +225,7 @@ public sealed class DeltaCoreTests
         {
             _nonces[response.Type] = response.Nonce;
             responses.Add(string.Join(' ', (string[])[
-                response.Type == C ? "C" : response.Type == E ? "E" : "L",
+                response.Type == C ? "C" : response.Type == E ? "E" : response.Type == L ? "L" : "S",
                 .. response.Resources.Select(ModelEnvoy.GetText), .. response.Removed.Select(static name => $"-{name}")]));
         }
 

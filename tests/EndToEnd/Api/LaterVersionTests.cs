@@ -39,7 +39,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"a"}""", 400, "partition \"a\" does not exist, use \"default\"")]
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","PeerName":"default"}""", 400, "cluster peering is not supported")]
     [InlineData("agent/check/register", """{"Name":"c","OSService":"x","Interval":"1s"}""", 400, "os_service checks work on Windows only")]
-    [InlineData("config", """{"Kind":"bound-api-gateway","Name":"a"}""", 400, "Config entry kind \"bound-api-gateway\" is not supported.")]
+    [InlineData("config", """{"Kind":"control-plane-request-limit","Name":"a"}""", 400, "Config entry kind \"control-plane-request-limit\" is not supported.")]
     [InlineData("config", """{"Kind":"sameness-group","Name":"a"}""", 400, "is not supported: it needs cluster peering or partitions.")]
     public async Task Bodies_that_use_unsupported_features_are_rejected(string path, string body, int status, string end) =>
         Assert.EndsWith(end, (await _agent.Api.Put("/v1/" + path, body)).Expect(status).Text, StringComparison.Ordinal);

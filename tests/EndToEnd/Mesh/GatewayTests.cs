@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
@@ -70,6 +71,54 @@ public sealed class GatewayTests(SecuredMesh mesh) : IClassFixture<SecuredMesh>
 
         await WriteAsync("catalog/deregister", """{"Node":"external","ServiceID":"api"}""");
         await envoy.FollowAsync(() => envoy[DeltaClient.Clusters].Count == 2);
+    }
+
+    [Fact]
+    public async Task API_gateway_binds_routes_reports_statuses_and_loses_its_key_with_its_permission()
+    {
+        const string Plain = "http:127.0.0.1:9080", Secure = "http:127.0.0.1:9443", Tcp = "store:127.0.0.1:9432";
+        await WriteAsync("config", """{"Kind":"service-defaults","Name":"site","Protocol":"http"}""");
+        await RegisterAsync("site-proxy", 7007, """ "Kind":"connect-proxy","Proxy":{"DestinationServiceName":"site"} """);
+        await WriteAsync("config", """
+            {"Kind":"http-route","Name":"site","Parents":[{"Name":"api-gateway"}],"Hostnames":["a.example.com"],"Rules":[{"Services":[{"Name":"site"}]}]}
+            """);
+        await UntilReasonAsync("http-route/site", "GatewayNotFound");
+        await WriteAsync("config", """
+            {"Kind":"api-gateway","Name":"api-gateway","Listeners":[{"Name":"plain","Port":9080,"Protocol":"http"},{"Name":"raw","Port":9432,"Protocol":"tcp"},
+             {"Name":"tls","Port":9443,"Protocol":"http","TLS":{"Certificates":[{"Name":"site"}]}}]}
+            """);
+        await UntilReasonAsync("api-gateway/api-gateway", "InvalidCertificateRef");
+        await UntilReasonAsync("http-route/site", "Bound");
+        using DeltaClient envoy = await ConnectAsync("api", """mesh = "read" service_prefix "s" { policy = "read" }""");
+        await envoy.FollowAsync(() => FindPorts(envoy, "site") is [7007] && HasListeners(Plain));
+        Assert.Contains("a.example.com:9080", AsText(envoy[DeltaClient.Routes]["9080"]), StringComparison.Ordinal);
+
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using X509Certificate2 certificate = new CertificateRequest("CN=a.example.com", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+        await WriteAsync("config", JsonSerializer.Serialize(
+            new { Kind = "inline-certificate", Name = "site", Certificate = certificate.ExportCertificatePem(), PrivateKey = key.ExportPkcs8PrivateKeyPem() }));
+        await WriteTcpRouteAsync("first");
+        await envoy.FollowAsync(() => HasListeners(Plain, Secure, Tcp));
+        Assert.Contains(key.ExportPkcs8PrivateKeyPem(), AsText(envoy[DeltaClient.Listeners][Secure]), StringComparison.Ordinal);
+        await WriteTcpRouteAsync("second");
+        await UntilReasonAsync("api-gateway/api-gateway", "RouteConflict");
+        await envoy.FollowAsync(() => HasListeners(Plain, Secure));
+
+        JsonElement policy = (await mesh.Server.Api.Get($"/v1/acl/policy/name/api?{ClosedCluster.Manager}")).Json;
+        string rules = policy.GetProperty("Rules").GetString()!.Replace("mesh = \"read\"", "", StringComparison.Ordinal);
+        await WriteAsync($"acl/policy/{policy.GetProperty("ID")}", JsonSerializer.Serialize(new { Name = "api", Rules = rules }));
+        await envoy.FollowAsync(() => HasListeners());
+        await Until.True(() => mesh.Client.Output.Contains("its token needs mesh:read"), "the agent logs the missing permission");
+
+        bool HasListeners(params string[] names) => envoy[DeltaClient.Listeners].Keys.Order(StringComparer.Ordinal).SequenceEqual(names);
+
+        Task WriteTcpRouteAsync(string name) =>
+            WriteAsync("config", $$"""{"Kind":"tcp-route","Name":"{{name}}","Parents":[{"Name":"api-gateway"}],"Services":[{"Name":"store"}]}""");
+
+        Task UntilReasonAsync(string entry, string reason) => Until.True(
+            async () => (await mesh.Client.Api.Get($"/v1/config/{entry}?{ClosedCluster.Manager}")).Text.Contains($"\"Reason\":\"{reason}\"", StringComparison.Ordinal),
+            $"{entry} has the reason {reason}");
     }
 
     private static int[] FindPorts(DeltaClient envoy, string prefix) =>

@@ -42,6 +42,17 @@ public sealed class EnvoyApiTests
     }
 
     [PeerFact(NodePackages.Name)]
+    public async Task Resources_of_an_API_gateway_are_valid()
+    {
+        using MeshFixture mesh = await MeshFixture.StartAsync();
+        await ApiGatewayScenario.WriteAsync(mesh.Agent.Api);
+        List<ServedResource> documents = await MeshFixture.FetchAsync(mesh.GrpcPort, "edge", new EnvoyVersion(36));
+        Assert.Equal(3, documents.Count(static resource => resource.Message == ResourceType.Listener.Message));
+        string findings = await CheckAsync(documents);
+        Assert.True(findings.Length == 0, findings);
+    }
+
+    [PeerFact(NodePackages.Name)]
     public async Task Check_finds_each_kind_of_defect()
     {
         const string Listener = """

@@ -35,10 +35,10 @@ public sealed class NewerRecordTests : IDisposable
         IReadOnlyList<string> warnings = Restore(
             (22, static w => w.WriteBytes(Bytes(inner =>
             {
-                inner.WriteString("bound-api-gateway");
+                inner.WriteString("control-plane-request-limit");
                 inner.WriteMapHeader(1);
                 inner.WriteKey("Entry"u8);
-                Texts(inner, ("Kind", "bound-api-gateway"), ("Name", "x{0}"));
+                Texts(inner, ("Kind", "control-plane-request-limit"), ("Name", "x{0}"));
             }))),
             (17, static w =>
             {
@@ -56,7 +56,7 @@ public sealed class NewerRecordTests : IDisposable
             (31, static w => Texts(w, ("Key", "server-management-token"), ("Value", "secret"))));
         Assert.Equal(
             [
-                "skipped config entry bound-api-gateway/x{0}: kind not supported",
+                "skipped config entry control-plane-request-limit/x{0}: kind not supported",
                 "token 11111111-0000-0000-0000-000000000001: templated policy builtin/later not supported, its permissions are missing",
             ],
             warnings);

@@ -21,7 +21,8 @@ internal static class BootstrapEntries
             {
                 string? wrongName = ConfigEntryRules.CheckSingletonName(entry.EntryKind, entry.Name);
                 entry = ConfigEntryRules.Normalize(entry);
-                problem = ConfigEntryRules.Check(entry);
+                problem = ConfigEntryKinds.GetDeclaration(entry.EntryKind).IsDerived
+                    ? $"{entry.EntryKind} entries are written only by the leader" : ConfigEntryRules.Check(entry);
                 // Only warnings, because servers with such a file must keep starting.
                 if (wrongName is not null) reader.Warnings.Add($"{Key}[{i}]: {wrongName}; using \"{entry.Name}\" instead");
                 if (SubsetFilters.Check(entry) is { } malformed) reader.Warnings.Add($"{Key}[{i}]: {malformed}");

@@ -27,9 +27,7 @@ internal static partial class DefinitionReader
         new(fields.Int("passing", value: 1), fields.Int("warning", value: 1));
 
     /// <summary>Treats an unknown kind as a typical service.</summary>
-    private static string Kind(string kind) => kind
-        is ServiceKinds.ConnectProxy or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway
-        ? kind : "";
+    private static string Kind(string kind) => ServiceKinds.IsProxy(kind) ? kind : "";
 
     private static IEnumerable<string> FindErrors(ServiceDefinition service, string id)
     {

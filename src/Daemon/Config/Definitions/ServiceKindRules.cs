@@ -25,8 +25,7 @@ internal static class ServiceKindRules
     {
         var errors = new List<string>();
         if (service.Kind == ServiceKinds.ConnectProxy) AddProxyErrors(service, errors);
-        else if (service.Kind is ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway)
-            AddGatewayErrors(service, errors);
+        else if (ServiceKinds.IsProxy(service.Kind)) AddGatewayErrors(service, errors);
         ServiceProxy proxy = service.Proxy;
         if (ProxySettingsRules.Check(proxy.MutualTlsMode, proxy.AccessLogs, proxy.EnvoyExtensions) is { } error)
             errors.Add($"Proxy.{error}");
@@ -125,7 +124,8 @@ internal static class ServiceKindRules
 
     private static void AddGatewayErrors(NodeService service, List<string> errors)
     {
-        if (service.Port == 0 && service.Kind != ServiceKinds.IngressGateway) errors.Add($"Port must be non-zero for a {service.Kind}");
+        if (service.Port == 0 && service.Kind is not (ServiceKinds.IngressGateway or ServiceKinds.ApiGateway))
+            errors.Add($"Port must be non-zero for a {service.Kind}");
         if (service.Connect.SidecarService is not null) errors.Add($"A {service.Kind} cannot have a sidecar service defined");
         ServiceProxy proxy = service.Proxy;
         Reject(proxy.DestinationServiceName.Length > 0, nameof(proxy.DestinationServiceName));

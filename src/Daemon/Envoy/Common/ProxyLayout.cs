@@ -10,6 +10,9 @@ internal sealed record ProxyLayout(
 {
     /// <summary>Whether resources are missing only because their data is still loading, so that Envoy must keep those it holds.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The certificates that an API gateway's listeners load by SDS.</summary>
+    public ResourceSet Secrets { get; init; } = ResourceSet.Empty;
 }
 
 /// <summary>Collects the resources of a proxy. Of several resources with the same type and name, the first is used.</summary>

@@ -65,8 +65,11 @@ internal static class TlsContexts
     };
 
     /// <summary>Builds a <c>TlsCertificate</c>.</summary>
-    public static JsonObject Present(IssuedCert leaf) =>
-        new() { ["certificate_chain"] = Inline([leaf.CertPem]), ["private_key"] = Inline([leaf.PrivateKeyPem]) };
+    public static JsonObject Present(IssuedCert leaf) => Present(leaf.CertPem, leaf.PrivateKeyPem);
+
+    /// <inheritdoc cref="Present(IssuedCert)"/>
+    public static JsonObject Present(string certificatePem, string keyPem) =>
+        new() { ["certificate_chain"] = Inline([certificatePem]), ["private_key"] = Inline([keyPem]) };
 
     /// <summary>Builds a validation context. It always has <c>trusted_ca</c>, without which Envoy accepts any certificate.</summary>
     public static JsonObject Trust(IndexedCARoots roots) =>
@@ -92,6 +95,8 @@ internal static class TlsContexts
         };
     }
 
+    public static bool SupportsCipherSuite(string suite) => TranslateCipherSuite(suite) is not null;
+
     /// <summary>Builds a <c>CommonTlsContext</c> that loads the leaf certificate by SDS. The caller adds the validation context.</summary>
     private static JsonObject FromLeafSecret(ProxyContext proxy, MeshDirectionalTlsConfig? settings) => new()
     {
@@ -115,7 +120,7 @@ internal static class TlsContexts
 
     private static JsonArray CipherSuites(ProxyContext proxy, IReadOnlyList<string> suites)
     {
-        foreach (string unknown in suites.Where(static suite => TranslateCipherSuite(suite) is null))
+        foreach (string unknown in suites.Where(static suite => !SupportsCipherSuite(suite)))
             proxy.Warn($"ignoring the cipher suite {unknown}, which Envoy does not support");
 
         // An empty list would enable Envoy's default suites.

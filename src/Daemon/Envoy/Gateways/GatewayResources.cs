@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Envoy.ApiGateways;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
@@ -17,7 +18,7 @@ internal static class GatewayResources
             ServiceKinds.IngressGateway => IngressGateway.Generate,
             ServiceKinds.TerminatingGateway => TerminatingGateway.Generate,
             ServiceKinds.MeshGateway => MeshGateway.Generate,
-            "api-gateway" => throw new ResourceException($"service {gateway.Id} is an API gateway, which is not supported"),
+            ServiceKinds.ApiGateway => ApiGateway.Generate,
             _ => throw new ResourceException($"service {gateway.Id} is not a proxy or a gateway"),
         };
         if (ProxyContext.Load(snapshot, gateway, version) is not { } proxy || generate(proxy) is not { } layout) return null;

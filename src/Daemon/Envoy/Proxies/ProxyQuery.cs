@@ -26,6 +26,7 @@ internal sealed record ProxyQuery(string ProxyId, EnvoyVersion Version) : Derive
         return new ProxyResources(layout.Clusters, endpoints, layout.Listeners, layout.Routes)
         {
             Dynamic = dynamicResources,
+            Secrets = layout.Secrets,
             IsPartial = layout.IsPartial,
         };
     }

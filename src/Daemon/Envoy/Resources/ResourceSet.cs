@@ -22,6 +22,9 @@ internal sealed record ProxyResources(ResourceSet Clusters, ResourceSet Endpoint
 {
     public DynamicResources Dynamic { get; init; } = DynamicResources.None;
 
+    /// <summary>The certificates that an API gateway's listeners load by SDS.</summary>
+    public ResourceSet Secrets { get; init; } = ResourceSet.Empty;
+
     /// <summary>Whether resources may be missing because their data is still loading. The client must then keep those it holds.</summary>
     public bool IsPartial { get; init; }
 

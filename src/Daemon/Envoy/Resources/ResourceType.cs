@@ -19,7 +19,7 @@ internal sealed class ResourceType
 
     public static ResourceType ExtensionConfig { get; } = new("envoy.config.core.v3.TypedExtensionConfig");
 
-    /// <summary>The types that all clients use. The other two exist only for sidecars with dynamic updates.</summary>
+    /// <summary>The types that all clients use. Only API gateways and sidecars with dynamic updates have the others.</summary>
     public static IReadOnlyList<ResourceType> All { get; } = [Cluster, Endpoints, Listener, Route];
 
     /// <summary>The full name of the protobuf message.</summary>

@@ -24,6 +24,7 @@ internal static class ConfigEntryAuthorization
         [ConfigEntryKinds.FileSystemCertificate] = (ReadRule.Mesh, WriteRule.Mesh),
         [ConfigEntryKinds.JwtProvider] = (ReadRule.MeshOrAnyServiceWrite, WriteRule.Mesh),
         [ConfigEntryKinds.ExportedServices] = (ReadRule.Mesh, WriteRule.Mesh),
+        [ConfigEntryKinds.BoundApiGateway] = (ReadRule.Service, WriteRule.Denied),
     };
 
     private enum ReadRule
@@ -41,7 +42,7 @@ internal static class ConfigEntryAuthorization
 
     private enum WriteRule
     {
-        /// <summary>The rule of a kind that is not listed.</summary>
+        /// <summary>The rule of a derived kind, and of a kind that is not listed.</summary>
         Denied,
         Service,
 

@@ -15,7 +15,7 @@ internal sealed record BootstrapParams(string Datacenter, Node Node, NodeService
     private static readonly string[] s_kinds =
     [
         "", ServiceKinds.ConnectProxy, ServiceKinds.MeshGateway, ServiceKinds.TerminatingGateway, ServiceKinds.IngressGateway,
-        "api-gateway",
+        ServiceKinds.ApiGateway,
     ];
 
     public static BootstrapParams Create(string datacenter, Node node, NodeService proxy, Action<string> warn)

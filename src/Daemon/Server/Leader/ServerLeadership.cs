@@ -31,11 +31,12 @@ internal sealed record ServerLeadership(
         var expirer = new KeyExpirer(server, commands, logger, expiryGrace.WaitAsync);
         var resultClock = new ResultClockStarter(commands.Envelopes);
         var pruner = new KvHistoryPruner(server.Store, commands, server.Time, logger);
+        var gateways = new GatewayStatusWriter(server, commands, logger);
         var marker = new RestoreMarker(server.Store, commands);
         var older = new OlderServerTracker(server.Levels, agent.Config.Server.InitialStateLevel, server.Time, logger);
         var loop = new LeaderLoop(
             raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
-            logger, server.Metrics, [older, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, autopilot.Loop],
+            logger, server.Metrics, [older, marker, clusterId, grace, resultClock, expirer, pruner, .. routines, gateways, autopilot.Loop],
             server.Readiness);
         var guard = new ClusterGuard(
             raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,

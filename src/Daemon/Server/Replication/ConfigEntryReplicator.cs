@@ -87,9 +87,13 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
                 .Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Delete, Entry = entry }),
             .. there.Where(entry => !known.TryGetValue(GetKey(entry), out IConfigEntry? copy)
                     || copy.Name != entry.Name || !ConfigEntryRules.Same(copy, entry))
-                .OrderBy(GetRank).Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
+                .OrderBy(GetRank).Select(WithoutStatus)
+                .Select(static entry => new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }),
         ];
     }
+
+    /// <summary>The leader of each datacenter computes its own statuses.</summary>
+    private static IConfigEntry WithoutStatus(IConfigEntry entry) => entry is IStatusEntry described ? described.WithStatus(new()) : entry;
 
     /// <param name="skipped">Receives an error for each entry that needs a state level which this datacenter cannot reach.</param>
     /// <returns>An error message if some changes were rejected, otherwise null.</returns>

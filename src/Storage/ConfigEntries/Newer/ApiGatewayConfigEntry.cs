@@ -5,7 +5,7 @@ namespace Consul.Fast.Storage.ConfigEntries;
 /// <summary>The listeners of an API gateway. Routes attach to them by reference.</summary>
 [ConsulStruct("APIGatewayConfigEntry")]
 [ConfigEntry(ConfigEntryKinds.ApiGateway, Level = 1, ConsulVersion = "1.15.0")]
-public sealed partial record ApiGatewayConfigEntry : ConfigEntryBase, IConfigEntry
+public sealed partial record ApiGatewayConfigEntry : ConfigEntryBase, IStatusEntry
 {
     public string Kind { get; init; } = "";
 
@@ -13,7 +13,10 @@ public sealed partial record ApiGatewayConfigEntry : ConfigEntryBase, IConfigEnt
 
     public IReadOnlyList<ApiGatewayListener>? Listeners { get; init; }
 
+    [Field(NotCompared = true)]
     public ConfigEntryStatus Status { get; init; } = new();
+
+    IStatusEntry IStatusEntry.WithStatus(ConfigEntryStatus status) => this with { Status = status };
 
     IConfigEntry IConfigEntry.Normalize() => ApiGatewayRules.Normalize(this);
 
@@ -76,28 +79,4 @@ public sealed record ResourceReference
     public string Name { get; init; } = "";
 
     public string SectionName { get; init; } = "";
-}
-
-/// <summary>The status of a gateway or route. Clients send it back with an entry that they have read, and it is discarded.</summary>
-[ConsulStruct("Status")]
-public sealed record ConfigEntryStatus
-{
-    [Field(InputOnly = true)]
-    public IReadOnlyList<StatusCondition>? Conditions { get; init; }
-}
-
-[ConsulStruct("Condition")]
-public sealed record StatusCondition
-{
-    public string Type { get; init; } = "";
-
-    public string Status { get; init; } = "";
-
-    public string Reason { get; init; } = "";
-
-    public string Message { get; init; } = "";
-
-    public ResourceReference? Resource { get; init; }
-
-    public GoTime? LastTransitionTime { get; init; }
 }

@@ -2,10 +2,22 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
+/// <summary>A route that binds to the listeners of API gateways.</summary>
+public interface IGatewayRoute : IStatusEntry
+{
+    IReadOnlyList<ResourceReference>? Parents { get; }
+
+    /// <summary>The protocol that the route's listeners and services must have.</summary>
+    string Protocol { get; }
+
+    /// <summary>The services that receive the route's traffic, each once.</summary>
+    IEnumerable<string> ServiceNames { get; }
+}
+
 /// <summary>Routes the connections of API gateway listeners to a service.</summary>
 [ConsulStruct("TCPRouteConfigEntry")]
 [ConfigEntry(ConfigEntryKinds.TcpRoute, Level = 1, ConsulVersion = "1.15.0")]
-public sealed partial record TcpRouteConfigEntry : ConfigEntryBase, IConfigEntry
+public sealed partial record TcpRouteConfigEntry : ConfigEntryBase, IGatewayRoute
 {
     public string Kind { get; init; } = "";
 
@@ -15,7 +27,14 @@ public sealed partial record TcpRouteConfigEntry : ConfigEntryBase, IConfigEntry
 
     public IReadOnlyList<TcpRouteService>? Services { get; init; }
 
+    [Field(NotCompared = true)]
     public ConfigEntryStatus Status { get; init; } = new();
+
+    string IGatewayRoute.Protocol => "tcp";
+
+    IEnumerable<string> IGatewayRoute.ServiceNames => (Services ?? []).Select(static service => service.Name);
+
+    IStatusEntry IStatusEntry.WithStatus(ConfigEntryStatus status) => this with { Status = status };
 
     IConfigEntry IConfigEntry.Normalize() => GatewayRouteRules.Normalize(this);
 
@@ -31,7 +50,7 @@ public sealed record TcpRouteService
 /// <summary>Routes the requests of API gateway listeners to services.</summary>
 [ConsulStruct("HTTPRouteConfigEntry")]
 [ConfigEntry(ConfigEntryKinds.HttpRoute, Level = 1, ConsulVersion = "1.15.0")]
-public sealed partial record HttpRouteConfigEntry : ConfigEntryBase, IConfigEntry
+public sealed partial record HttpRouteConfigEntry : ConfigEntryBase, IGatewayRoute
 {
     public string Kind { get; init; } = "";
 
@@ -43,7 +62,15 @@ public sealed partial record HttpRouteConfigEntry : ConfigEntryBase, IConfigEntr
 
     public IReadOnlyList<string>? Hostnames { get; init; }
 
+    [Field(NotCompared = true)]
     public ConfigEntryStatus Status { get; init; } = new();
+
+    string IGatewayRoute.Protocol => "http";
+
+    IEnumerable<string> IGatewayRoute.ServiceNames =>
+        (Rules ?? []).SelectMany(static rule => rule.Services ?? []).Select(static service => service.Name).Distinct();
+
+    IStatusEntry IStatusEntry.WithStatus(ConfigEntryStatus status) => this with { Status = status };
 
     IConfigEntry IConfigEntry.Normalize() => GatewayRouteRules.Normalize(this);
 

@@ -6,7 +6,4 @@ namespace Consul.Fast.Storage.Records;
 /// <param name="BillableServiceInstances">The number of instances without a kind, except those of the <c>consul</c> service.</param>
 [ConsulStruct]
 public sealed record ServiceUsage(
-    long Services, long ServiceInstances, SortedMap<long>? ConnectServiceInstances, long BillableServiceInstances, long Nodes)
-{
-    internal const string ApiGateway = "api-gateway";
-}
+    long Services, long ServiceInstances, SortedMap<long>? ConnectServiceInstances, long BillableServiceInstances, long Nodes);

@@ -13,7 +13,7 @@ public sealed partial class ClusterState
         WatchRow(watches, "", IndexNames.Services);
         InstanceCounts instances = _lists.GetCounts(Tables);
         var byKind = instances.Mesh.ToDictionary(static kind => kind.Key, static kind => (long)kind.Value);
-        byKind[ServiceUsage.ApiGateway] = instances.ApiGateways;
+        byKind[ServiceKinds.ApiGateway] = instances.ApiGateways;
         StateCounts counts = Counts();
         return new QueryResult<ServiceUsage>(
             MaxIndex(IndexNames.Nodes, IndexNames.Services),

@@ -29,7 +29,7 @@ internal sealed record InstanceCounts(ByteMap<NodeService> Services, IReadOnlyDi
         {
             if (mesh.TryGetValue(instance.Kind, out int count)) mesh[instance.Kind] = count + amount;
             if (instance.Connect.Native) mesh[ServiceKinds.ConnectNative] += amount;
-            if (instance.Kind == ServiceUsage.ApiGateway) apiGateways += amount;
+            if (instance.Kind == ServiceKinds.ApiGateway) apiGateways += amount;
             else if (instance is { Kind: "", Service: not GatewayServices.Consul }) billable += amount;
         }
     }

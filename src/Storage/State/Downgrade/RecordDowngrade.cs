@@ -81,7 +81,9 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     /// <summary>Adds the level of the value that was encoded last, and returns its record.</summary>
     private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> record, object value)
     {
-        Level = Level.Add(_scratch.Described, _scratch.Required, value is AclToken or AclRole or AclPolicy or IConfigEntry);
+        Level = value is IConfigEntry entry && ConfigEntryKinds.GetDeclaration(entry.EntryKind).IsDerived
+            ? Level.Add(_scratch.Highest, required: default, isReplicated: false)
+            : Level.Add(_scratch.Described, _scratch.Required, value is AclToken or AclRole or AclPolicy or IConfigEntry);
         observer?.Invoke(value);
         return record;
     }

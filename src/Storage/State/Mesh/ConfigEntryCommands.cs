@@ -16,7 +16,8 @@ internal static class ConfigEntryCommands
                from op in new[] { ConfigEntryRequest.Upsert, ConfigEntryRequest.Delete }
                select new ApplyMetric($"fsm.config_entry.{kind}", op, FormatOperation(kind, op)),
         ],
-        IsReplicated = static request => request.Op is ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas,
+        IsReplicated = static request => request.Op is ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas
+            && !ConfigEntryKinds.GetDeclaration(request.Entry.EntryKind).IsDerived,
     };
 
     private static object? Apply(StateEdit edit, ulong index, ConfigEntryRequest request)
@@ -24,12 +25,16 @@ internal static class ConfigEntryCommands
         IConfigEntry entry = request.Entry;
         edit.Operation = FormatOperation(entry.EntryKind, request.Op);
         IConfigEntry? stored = ConfigEntryWriter.Find(edit, entry.EntryKind, entry.Name);
+        bool isCurrent = entry.ModifyIndex == (stored?.ModifyIndex ?? 0);
         switch (request.Op)
         {
-            case ConfigEntryRequest.UpsertCas when entry.ModifyIndex != (stored?.ModifyIndex ?? 0):
+            case ConfigEntryRequest.UpsertCas or ConfigEntryRequest.UpsertWithStatusCas when !isCurrent:
             case ConfigEntryRequest.DeleteCas when entry.ModifyIndex != stored?.ModifyIndex:
                 return ApplyResults.From(false);
-            case ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas:
+            case ConfigEntryRequest.UpsertWithStatusCas when (stored, entry) is (IStatusEntry current, IStatusEntry updated):
+                ConfigEntryWriter.SetStatus(edit, index, current, updated.Status);
+                return ApplyResults.From(true);
+            case ConfigEntryRequest.Upsert or ConfigEntryRequest.UpsertCas or ConfigEntryRequest.UpsertWithStatusCas:
                 return ConfigEntryWriter.Set(edit, index, entry) is { } rejection ? new ApplyError(rejection) : ApplyResults.From(true);
             case ConfigEntryRequest.Delete:
                 return ConfigEntryWriter.Delete(edit, index, entry.EntryKind, entry.Name) is { } problem ? new ApplyError(problem) : null;
@@ -44,7 +49,7 @@ internal static class ConfigEntryCommands
     /// <summary>Returns the key of a command's metric. A conditional write shares the metric of the unconditional one.</summary>
     private static string FormatOperation(string kind, string op) => kind + " " + op switch
     {
-        ConfigEntryRequest.UpsertCas => ConfigEntryRequest.Upsert,
+        ConfigEntryRequest.UpsertCas or ConfigEntryRequest.UpsertWithStatusCas => ConfigEntryRequest.Upsert,
         ConfigEntryRequest.DeleteCas => ConfigEntryRequest.Delete,
         _ => op,
     };

@@ -38,11 +38,19 @@ internal static class ConfigEntryWriter
             entry = updated;
         }
 
+        if (entry is IStatusEntry described) entry = described.WithStatus((stored as IStatusEntry)?.Status ?? new());
         entry = entry.WithIndexes(stored?.CreateIndex ?? index, index);
         string? error =
             ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
         if (error is null) VirtualIps.ReplaceEntry(edit, index, stored, entry);
         return error;
+    }
+
+    /// <summary>Replaces only the status of a stored entry, so that a status update can never undo a client's write.</summary>
+    public static void SetStatus(StateEdit edit, ulong index, IStatusEntry stored, ConfigEntryStatus status)
+    {
+        edit.Set(Table, GetKey(stored.EntryKind, stored.Name), stored.WithStatus(status).WithIndexes(stored.CreateIndex, index));
+        edit.RaiseIndex(IndexNames.ConfigEntries, index);
     }
 
     /// <summary>Restores an entry from a snapshot, unmodified.</summary>

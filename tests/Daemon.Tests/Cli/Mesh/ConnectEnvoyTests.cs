@@ -117,9 +117,21 @@ public sealed class ConnectEnvoyTests : IDisposable
         Assert.Equal(config, service["Proxy"]?["Config"]!.ToJsonString());
     }
 
+    [Fact]
+    public async Task API_gateway_has_neither_a_check_nor_a_ready_listener()
+    {
+        _agent.Respond("GET /v1/agent/service/api-gateway", Gateway("api", "api-gateway", "api-gateway"));
+        CliRun run = await RunAsync("-bootstrap", "-gateway=api", "-register");
+        Assert.Equal((0, ""), (run.Exit, run.Error));
+        JsonNode service = JsonNode.Parse(_agent.Requests[0].Split(' ', 3)[2])!;
+        Assert.Equal(("api-gateway", "api-gateway", 8443), ((string?)service["Kind"], (string?)service["ID"], (int)service["Port"]!));
+        Assert.Empty(service["Checks"]?.AsArray() ?? []);
+        Assert.Null(JsonNode.Parse(run.Out)!["static_resources"]!["listeners"]);
+    }
+
     [Theory]
     [InlineData("-gateway terminating", "No terminating-gateway services registered with this agent")]
-    [InlineData("-gateway api", "API gateways are not supported")]
+    [InlineData("-gateway other", "Gateway must be one of: api, terminating, mesh, or ingress")]
     [InlineData("-gateway mesh -address host", "Error parsing address \"host\": not an IP address")]
     [InlineData("-gateway mesh -address 127.0.0.1:99999", "Error parsing port \"99999\"")]
     [InlineData("-gateway mesh -bind-address 127.0.0.1:1", "Missing \"=\" in argument")]

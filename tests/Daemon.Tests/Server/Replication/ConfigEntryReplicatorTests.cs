@@ -80,6 +80,21 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Statuses_and_derived_entries_are_local_to_each_datacenter()
+    {
+        var route = new TcpRouteConfigEntry { Name = "db", Status = new() { Conditions = [new() { Type = "Accepted" }] } };
+        _there.Add(route);
+        Assert.Null(await ReplicateAsync());
+        Assert.Equal(1, _server.Store.Current.Level);
+        Assert.Null(((IStatusEntry)_server.Store.Current.ConfigEntry("tcp-route", "db", watches: null).Value!).Status.Conditions);
+
+        await StoreAsync(new BoundApiGatewayConfigEntry { Name = "gw" });
+        ulong written = _server.Raft.LastIndex;
+        Assert.Null(await ReplicateAsync());
+        Assert.Equal(written, _server.Raft.LastIndex);
+    }
+
+    [Fact]
     public async Task Failure_of_the_primary_changes_nothing()
     {
         await StoreAsync(s_ownOnly);

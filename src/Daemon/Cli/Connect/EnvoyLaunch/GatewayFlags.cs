@@ -29,7 +29,7 @@ internal sealed class GatewayFlags
 
     public GatewayFlags(FlagSet flags)
     {
-        _gateway = flags.String("gateway", "Run a gateway of this kind: terminating, ingress, or mesh.");
+        _gateway = flags.String("gateway", "Run a gateway of this kind: api, terminating, ingress, or mesh.");
         _meshGateway = flags.Bool("mesh-gateway", "Deprecated. Use -gateway=mesh.");
         _register = flags.Bool("register", "Register the gateway with the agent before starting Envoy.");
         _service = flags.String("service", "The gateway's service name. Defaults to its kind, such as mesh-gateway.");
@@ -63,9 +63,8 @@ internal sealed class GatewayFlags
         if (_exposeServers.Value && Kind != ServiceKinds.MeshGateway)
             throw new CommandException("'-expose-servers' can only be used for mesh gateways");
         if (_exposeServers.Value && !Registers) throw new CommandException("'-expose-servers' requires '-register'");
-        if (_gateway.Value == "api") throw new CommandException("API gateways are not supported. Use an ingress gateway.");
         if (Kind.Length > 0 && !ServiceKinds.IsProxy(Kind))
-            throw new CommandException("Gateway must be one of: terminating, mesh, or ingress");
+            throw new CommandException("Gateway must be one of: api, terminating, mesh, or ingress");
     }
 
     /// <summary>Returns the ID and name of the agent's only gateway of the kind.</summary>
@@ -100,7 +99,8 @@ internal sealed class GatewayFlags
             Meta = _exposeServers.Value ? SortedMap<string>.Create([new("consul-wan-federation", "1")]) : null,
             Proxy = ChooseBinds() is { } binds
                 ? new ServiceProxy { Config = new FreeMap([new("envoy_gateway_no_default_bind", true), binds]) } : null,
-            Check = new CheckType
+            // An API gateway does not listen on its registered port.
+            Check = Kind == ServiceKinds.ApiGateway ? CheckType.None : new CheckType
             {
                 Name = $"{Kind} listening",
                 Tcp = HostPort.WithPort(CheckAddress.Address, (int)CheckAddress.Port),

@@ -67,7 +67,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             entry = ConfigEntryRules.WithoutEmptyHeaders(entry);
         if (ConfigEntryRules.Check(entry) is { } error) return Reject(entry, error);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Warning(logger, warning);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return Deny(entry);
         if ((SubsetFilters.Check(entry) ?? CheckPermissive(entry)) is { } invalid) return Reject(entry, invalid);
         if (EnvoyEntryRules.Check(entry, Stored(entry)) is { } unusable) return Reject(entry, unusable);
         // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
@@ -83,7 +83,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (IntentionGate.FindError(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
         if (CheckName(request.Entry) is { } wrongName) return RpcResult<bool>.Fail(wrongName);
         IConfigEntry entry = ConfigEntryRules.Normalize(request.Entry);
-        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
+        if (!ConfigEntryAuthorization.MayWrite(authorizer, entry)) return Deny(entry);
         bool isConditional = request.Op == ConfigEntryRequest.DeleteCas;
         if (Stored(entry) is not { } stored || (isConditional && stored.ModifyIndex != entry.ModifyIndex))
             return await commands.SkipAsync(attempt, false);
@@ -133,6 +133,10 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
 
     private string? CheckPermissive(IConfigEntry entry) =>
         ProxySettingsRules.CheckPermissive(entry, Stored(entry), Stored(new MeshConfigEntry()) as MeshConfigEntry);
+
+    private static RpcResult<bool> Deny(IConfigEntry entry) => RpcResult<bool>.Fail(
+        ConfigEntryKinds.GetDeclaration(entry.EntryKind).IsDerived
+            ? $"{AccessErrors.PermissionDenied}: only writeable by controller" : AccessErrors.PermissionDenied);
 
     private static RpcResult<bool> Reject(IConfigEntry entry, string error) =>
         RpcResult<bool>.Fail(ConfigEntryLevels.HasNewerContent(entry) ? ConfigEntryMethods.InvalidPrefix + error : error);

@@ -20,14 +20,15 @@ internal sealed class DeltaCore
     // Envoy discards a whole response for one invalid resource, so each secret has its own responses.
     private readonly DeltaSubscription _roots = new(ResourceType.Secret, trustsReportedVersions: true);
     private readonly DeltaSubscription _leaf = new(ResourceType.Secret, trustsReportedVersions: true);
+    private readonly DeltaSubscription _certificates = new(ResourceType.Secret, trustsReportedVersions: true);
     private readonly IntentionRollout _intentions = new();
     private readonly DeltaSubscription[] _subscriptions;
     private ProxyResources? _resources;
     private XdsResource? _publicListener;
     private ulong _nonce;
 
-    public DeltaCore() =>
-        _subscriptions = [_clusters, _endpoints, _listeners, _routes, _roots, _leaf, _intentions.Routes, _intentions.Filters];
+    public DeltaCore() => _subscriptions =
+        [_clusters, _endpoints, _listeners, _routes, _roots, _leaf, _certificates, _intentions.Routes, _intentions.Filters];
 
     /// <summary>The responses that the client has neither acknowledged nor rejected.</summary>
     public IEnumerable<DeltaResponse> InFlight => _subscriptions.Select(static each => each.InFlight).OfType<DeltaResponse>();
@@ -47,6 +48,7 @@ internal sealed class DeltaCore
         }
 
         _resources = resources;
+        _certificates.Update(resources.Secrets);
         _clusters.Update(resources.Clusters);
         _endpoints.Update(_clusters.InFlight is { } sent ? RetainEndpoints(sent, resources.Endpoints) : resources.Endpoints);
         UpdateListeners(resources.Listeners);
@@ -76,7 +78,7 @@ internal sealed class DeltaCore
     public DeltaResponse? Next()
     {
         if (_resources is null) return null;
-        if ((SendDynamic() ?? SendBackends()) is { } first) return first;
+        if ((SendDynamic() ?? SendCertificate() ?? SendBackends()) is { } first) return first;
         // Changes to existing endpoints do not delay listeners.
         if (_clusters.InFlight is not null || _endpoints.IsMissingResources) return SendProtected();
         bool removals = !_resources.IsPartial;
@@ -100,6 +102,10 @@ internal sealed class DeltaCore
         (_intentions.Offer() is { } rules ? Send(rules, upserts: true, removals: false) : null)
         ?? Send(_roots, upserts: true, removals: false)
         ?? (_roots.HasUnsentChanges ? null : Send(_leaf, upserts: true, removals: false));
+
+    /// <summary>Sends one certificate of an API gateway. Envoy rejects one whose files it cannot read, so that is retried.</summary>
+    private DeltaResponse? SendCertificate() => _certificates.FindChanges(upserts: true, removals: false) is { Resources: [var first, ..] }
+        ? Send(_certificates, new DeltaChanges([first], [])) : Retry(_certificates);
 
     /// <summary>
     /// Envoy acknowledges clusters only once it has their endpoints. So endpoints do not wait for that, and a target that failed to load
