@@ -32,8 +32,9 @@ export const catchUp = () => Promise.all([...running].map(hurry => new Promise(h
 /**
  * Calls onData(data) on every change, and onFault(fault) when a request fails. Stops when the signal is aborted.
  * @param isGone whether an error means that the object does not exist; after other errors, the displayed data is marked as stale
+ * @param wait how long each query blocks
  */
-export async function watch(at, { query, signal, onData, onFault, isGone = fault => fault.kind === 'missing' }) {
+export async function watch(at, { query, signal, onData, onFault, wait = '60s', isGone = fault => fault.kind === 'missing' }) {
   let index = 0, faults = 0, hasData = false, round = new AbortController();
   const urgent = [], release = () => urgent.splice(0).forEach(done => done());
   const hurry = done => { urgent.push(done); round.abort(); };
@@ -41,7 +42,7 @@ export async function watch(at, { query, signal, onData, onFault, isGone = fault
   /** Resolves to the delay before the next request. A response from an aborted round is older than the next round's, and is dropped. */
   async function ask(waits) {
     try {
-      const reply = await call(at, { query: { ...query, stale: urgent.length ? undefined : '', ...(waits ? { index, wait: '60s' } : {}) }, signal: round.signal });
+      const reply = await call(at, { query: { ...query, stale: urgent.length ? undefined : '', ...(waits ? { index, wait } : {}) }, signal: round.signal });
       if (round.signal.aborted) return 0;
       feel({ live: true, leader: reply.leader });
       feelRefusal(null);

@@ -12,6 +12,7 @@ import { filtered } from '../parts/filter.js';
 import { sign } from '../parts/health.js';
 import { tabs } from '../parts/menu.js';
 import { empty, notice } from '../parts/notice.js';
+import { apiGateway } from './service-api-gateway.js';
 import { gateway } from './service-gateway.js';
 import { intentions } from './service-intentions.js';
 import { routing } from './service-routing.js';
@@ -23,6 +24,7 @@ const mesh = { topology: ['Topology', topology], intentions: ['Intentions', inte
 /** The tabs other than Instances, by service kind. */
 const parts = {
   '': mesh,
+  'api-gateway': { routes: ['Routes', apiGateway] },
   'ingress-gateway': { upstreams: ['Services', gateway], topology: mesh.topology },
   'terminating-gateway': { services: ['Services', gateway], intentions: mesh.intentions },
 };
