@@ -28,6 +28,23 @@ public sealed class StatsdTests
     }
 
     [Fact]
+    public async Task DogStatsD_values_arrive_over_a_Unix_socket()
+    {
+        string path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+        using var server = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        server.Bind(new UnixDomainSocketEndPoint(path));
+        var config = new TelemetryConfig { DogstatsdAddress = $"unix://{path}" };
+        await using var sinks = new MetricSinks(config, "host", NullLogger.Instance);
+        new MetricsRegistry(config, "host", TimeProvider.System, Assert.Single(sinks.All)).IncrCounter("raft.apply");
+        var datagram = new byte[1400];
+        int length = await server.ReceiveAsync(datagram).WaitAsync(Deadline);
+        Assert.Equal("consul.raft.apply:1.000000|c\n", Encoding.UTF8.GetString(datagram, 0, length));
+
+        ConfigException error = Assert.Throws<ConfigException>(static () => MetricSinks.CheckAddresses(new() { DogstatsdAddress = "unix://" }));
+        Assert.EndsWith("the socket's path is empty or too long", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Values_arrive_over_tcp_and_after_a_reconnect()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);

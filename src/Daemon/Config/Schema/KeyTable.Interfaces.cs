@@ -94,7 +94,7 @@ internal static partial class KeyTable
         new("telemetry.disable_compat_1.9", KeyType.Bool, Default: false,
             Description: "Stops emitting the metric names that Consul 1.9 deprecated."),
         new("telemetry.disable_hostname", KeyType.Bool, Default: false, Description: "Omits the host name from gauge names."),
-        new("telemetry.dogstatsd_addr", KeyType.String, Description: "The address of a DogStatsD server, as `host:port`."),
+        new("telemetry.dogstatsd_addr", KeyType.String, Description: "The address of a DogStatsD server, as `host:port` or `unix://PATH`."),
         new("telemetry.dogstatsd_tags", KeyType.StringList, Description: "Tags added to every DogStatsD metric, as `key:value`."),
         new("telemetry.filter_default", KeyType.Bool, Default: true,
             Description: "Allows metrics that match no rule in `telemetry.prefix_filter`."),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Microsoft.Extensions.Logging;
@@ -11,13 +12,13 @@ internal sealed class MetricSinks : IAsyncDisposable
     private readonly List<StatsdSink> _sinks = [];
     private readonly ILogger _logger;
 
-    /// <exception cref="ConfigException">An address is not <c>host:port</c>.</exception>
+    /// <exception cref="ConfigException">An address is invalid.</exception>
     public MetricSinks(TelemetryConfig config, string hostName, ILogger logger)
     {
         _logger = logger;
         // Validate all addresses before creating any sink.
         (string Host, int Port)? statsd = Parse(config.StatsdAddress), statsite = Parse(config.StatsiteAddress),
-            dogstatsd = Parse(config.DogstatsdAddress);
+            dogstatsd = ParseDogstatsd(config.DogstatsdAddress);
         Add("statsd", statsd, tcp: false, StatsdLine.Plain);
         Add("statsite", statsite, tcp: true, StatsdLine.Plain);
         Add("dogstatsd", dogstatsd, tcp: false, series => StatsdLine.Tagged(series, hostName, config.DogstatsdTags));
@@ -25,13 +26,29 @@ internal sealed class MetricSinks : IAsyncDisposable
 
     public IReadOnlyList<StatsdSink> All => _sinks;
 
-    /// <exception cref="ConfigException">An address is not <c>host:port</c>.</exception>
+    /// <exception cref="ConfigException">An address is invalid.</exception>
     public static void CheckAddresses(TelemetryConfig config)
     {
-        foreach (string address in (string[])[config.StatsdAddress, config.StatsiteAddress, config.DogstatsdAddress]) _ = Parse(address);
+        _ = Parse(config.StatsdAddress);
+        _ = Parse(config.StatsiteAddress);
+        _ = ParseDogstatsd(config.DogstatsdAddress);
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_sinks.Select(static sink => sink.DisposeAsync().AsTask()));
+
+    private static (string Host, int Port)? ParseDogstatsd(string address)
+    {
+        if (!address.StartsWith(MetricsServer.UnixScheme, StringComparison.Ordinal)) return Parse(address);
+        try
+        {
+            _ = new UnixDomainSocketEndPoint(address[MetricsServer.UnixScheme.Length..]);
+            return (address, 0);
+        }
+        catch (ArgumentOutOfRangeException)
+        {
+            throw new ConfigException($"failed to initialize telemetry: address {address}: the socket's path is empty or too long");
+        }
+    }
 
     private static (string Host, int Port)? Parse(string address)
     {

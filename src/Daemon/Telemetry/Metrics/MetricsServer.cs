@@ -8,11 +8,14 @@ namespace Consul.Fast.Daemon.Telemetry.Metrics;
 internal delegate ValueTask<NameLookupResult> ResolveName(string host, CancellationToken cancellation);
 
 /// <summary>
-/// A UDP or TCP connection to a metrics server. It reconnects when the server's name resolves to a new address. Not thread safe. No method
-/// blocks a thread, and errors are returned rather than thrown.
+/// A UDP, TCP or Unix datagram connection to a metrics server. It reconnects when the server's name resolves to a new address. Not thread
+/// safe. No method blocks a thread, and errors are returned rather than thrown.
 /// </summary>
+/// <param name="host">A name, an IP address, or <see cref="UnixScheme"/> and a path.</param>
 internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName resolve, TimeProvider time) : IDisposable
 {
+    public const string UnixScheme = "unix://";
+
     /// <summary>The datagram size that fits in an Ethernet frame together with the headers.</summary>
     private const int DatagramSize = 1400;
 
@@ -28,7 +31,9 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
 
     public bool IsOpen => _socket is not null;
 
-    public string Address => $"{host}:{port}";
+    public string Address => IsUnix ? host : $"{host}:{port}";
+
+    private bool IsUnix => host.StartsWith(UnixScheme, StringComparison.Ordinal);
 
     /// <summary>Resolves the server and connects. Returns an error message, or null on success.</summary>
     public async ValueTask<string?> OpenAsync(CancellationToken cancellation)
@@ -38,6 +43,14 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         Socket? socket = null;
         try
         {
+            if (IsUnix)
+            {
+                socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(host[UnixScheme.Length..]), limit.Token);
+                _socket = socket;
+                return null;
+            }
+
             _lastLookupAt = time.GetTimestamp();
             NameLookupResult result = await resolve(host, limit.Token);
             if (result.Error is not null) return result.Error;
@@ -86,7 +99,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
     /// <summary>Closes the connection if the server has closed it, or if the server's name no longer resolves to its address.</summary>
     public void CloseOnDisconnect(CancellationToken cancellation)
     {
-        if (_socket is null) return;
+        if (_socket is null || IsUnix) return;
         // A readable socket with no data has been closed. Data from the server is ignored.
         if (tcp && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0) Dispose();
         else if (_lookup is { IsCompleted: true }) ApplyLookup(_lookup);
