@@ -70,13 +70,13 @@ internal sealed class SnapshotCompatibility
     private static string? CheckCa(CAConfiguration ca)
     {
         const string Effect = "the CA could not sign certificates, so the mesh would fail as they expire";
-        if (ca.Provider != ProviderSettings.BuiltInName)
+        if (!CaProviders.IsSupported(ca.Provider))
         {
             return $"{Effect}: its provider {GoText.Quote(ca.Provider)} is not supported; first rotate the Consul cluster to the provider "
-                + $"\"{ProviderSettings.BuiltInName}\" with \"consul connect ca set-config\", then save a new snapshot";
+                + $"{CaProviders.Supported} with \"consul connect ca set-config\", then save a new snapshot";
         }
 
-        return ProviderSettings.Read(ca.Config).Error is { } invalid
+        return CaProviders.ValidateSettings(ca) is { } invalid
             ? $"{Effect}: {invalid}; first correct that with \"consul connect ca set-config\", then save a new snapshot" : null;
     }
 

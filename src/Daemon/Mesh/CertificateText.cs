@@ -33,6 +33,21 @@ internal static class CertificateText
     /// <summary>Encodes a certificate as PEM with a trailing newline, so that certificates can be concatenated into a chain.</summary>
     public static string Write(X509Certificate2 certificate) => certificate.ExportCertificatePem() + "\n";
 
+    /// <summary>Returns only the first certificate of a PEM bundle.</summary>
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static string First(string bundle)
+    {
+        using X509Certificate2 certificate = Read(bundle);
+        return Write(certificate);
+    }
+
+    /// <inheritdoc cref="Read" path="/exception"/>
+    public static (DateTimeOffset Start, DateTimeOffset End) ReadValidity(string pem)
+    {
+        using X509Certificate2 certificate = Read(pem);
+        return (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
+    }
+
     /// <summary>Returns the certificate's fingerprint, which is used as the ID of a CA root.</summary>
     public static string Fingerprint(X509Certificate2 certificate) => Hex(certificate.GetCertHash());
 

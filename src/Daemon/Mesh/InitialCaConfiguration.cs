@@ -22,6 +22,18 @@ internal static class InitialCaConfiguration
         ["csr_max_concurrent"] = "CSRMaxConcurrent",
         ["private_key_type"] = "PrivateKeyType",
         ["private_key_bits"] = "PrivateKeyBits",
+        ["address"] = "Address",
+        ["token"] = "Token",
+        ["root_pki_path"] = "RootPKIPath",
+        ["root_pki_namespace"] = "RootPKINamespace",
+        ["intermediate_pki_path"] = "IntermediatePKIPath",
+        ["intermediate_pki_namespace"] = "IntermediatePKINamespace",
+        ["ca_file"] = "CAFile",
+        ["ca_path"] = "CAPath",
+        ["cert_file"] = "CertFile",
+        ["key_file"] = "KeyFile",
+        ["tls_server_name"] = "TLSServerName",
+        ["tls_skip_verify"] = "TLSSkipVerify",
     };
 
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
@@ -34,7 +46,7 @@ internal static class InitialCaConfiguration
         return new CAConfiguration
         {
             ClusterId = config.Enabled && configured.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
-            Provider = config.CaProvider.Length > 0 ? config.CaProvider : ProviderSettings.BuiltInName,
+            Provider = config.CaProvider.Length > 0 ? config.CaProvider : CaProviders.BuiltIn,
             Config = new FreeMap(ProviderSettings.Defaults.Concat(settings)),
             State = ProviderSettings.ReadTestState(config.CaConfig),
         };
@@ -44,7 +56,9 @@ internal static class InitialCaConfiguration
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
     public static string? Validate(ConnectConfig config, ApiVersion version)
     {
-        RpcResult<ProviderSettings> read = ProviderSettings.Read(Create(config, version).Config);
+        CAConfiguration initial = Create(config, version);
+        if (initial.Provider == CaProviders.Vault) return CaProviders.ValidateSettings(initial);
+        RpcResult<ProviderSettings> read = ProviderSettings.Read(initial.Config);
         if (read.Error is not null || read.Value.PrivateKey.Length == 0) return read.Error;
         string part = "private_key";
         try

@@ -1,15 +1,11 @@
-using System.Globalization;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>The configuration of the built-in CA provider, with Consul's defaults and limits.</summary>
+/// <summary>The settings that all CA providers share, and the built-in provider's key, with Consul's defaults and limits.</summary>
 internal sealed record ProviderSettings
 {
-    /// <summary>The name of the built-in provider, the only one that is supported.</summary>
-    public const string BuiltInName = "consul";
-
     public const string IntermediateKey = "IntermediateCertTTL";
 
     private static readonly TimeSpan s_leafMin = TimeSpan.FromHours(1);
@@ -56,7 +52,7 @@ internal sealed record ProviderSettings
     /// <summary>Parses and validates the configuration. Error messages match Consul's.</summary>
     public static RpcResult<ProviderSettings> Read(FreeMap? config)
     {
-        var fields = new Fields(config);
+        var fields = new CaConfigFields(config);
         var settings = new ProviderSettings
         {
             LeafLifetime = fields.Duration("LeafCertTTL", TimeSpan.FromHours(72)),
@@ -87,64 +83,5 @@ internal sealed record ProviderSettings
             return $"root cert TTL must be at least the intermediate cert TTL of {GoDuration.Format(IntermediateLifetime)}";
         return IntermediateLifetime >= LeafLifetime * 3 ? null
             : $"Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>={GoDuration.Format(LeafLifetime * 3)}).";
-    }
-
-    /// <summary>Reads free-form settings by case-insensitive name, converting between types where possible.</summary>
-    private sealed class Fields(FreeMap? config)
-    {
-        private readonly List<string> _errors = [];
-
-        public string? Error => _errors.Count == 0 ? null
-            : $"error decoding config: {_errors.Count} error(s) decoding:\n\n{string.Join('\n', _errors.Order(StringComparer.Ordinal))}";
-
-        public string Text(string name, string value) => Find(name) switch
-        {
-            null => value,
-            string text => text,
-            double or long or ulong or bool => Convert.ToString(Find(name), CultureInfo.InvariantCulture)!,
-            _ => ReportTypeMismatch(name, "string", value),
-        };
-
-        public double Number(string name, double value) => Find(name) switch
-        {
-            null => value,
-            double or long or ulong => Convert.ToDouble(Find(name), CultureInfo.InvariantCulture),
-            bool flag => flag ? 1 : 0,
-            string text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number) => number,
-            _ => ReportTypeMismatch(name, "number", value),
-        };
-
-        public bool Flag(string name) => Find(name) switch
-        {
-            null => false,
-            bool flag => flag,
-            double or long or ulong => Number(name, 0) != 0,
-            string text when bool.TryParse(text, out bool flag) => flag,
-            "" or "0" => false,
-            "1" => true,
-            _ => ReportTypeMismatch(name, "bool", false),
-        };
-
-        public TimeSpan Duration(string name, TimeSpan value)
-        {
-            if (Find(name) is not string text) return GoDuration.ToTimeSpan((long)Number(name, value.TotalNanoseconds));
-            if (GoDuration.TryParse(text, out long nanoseconds, out string error)) return GoDuration.ToTimeSpan(nanoseconds);
-            _errors.Add($"* error decoding '{name}': {error}");
-            return value;
-        }
-
-        private T ReportTypeMismatch<T>(string name, string type, T value)
-        {
-            _errors.Add($"* '{name}' is no {type}");
-            return value;
-        }
-
-        private object? Find(string name)
-        {
-            if (config is null) return null;
-            foreach ((string key, object? value) in config.Pairs)
-                if (key.Equals(name, StringComparison.OrdinalIgnoreCase)) return value;
-            return null;
-        }
     }
 }

@@ -39,6 +39,20 @@ internal static class RootRecord
         SigningKeyId = SigningKeyId(pem),
     };
 
+    /// <summary>Returns the listed intermediate that signs leaf certificates, or null if the root signs them or none is listed.</summary>
+    /// <exception cref="CertificateException">A certificate cannot be parsed.</exception>
+    public static string? FindIntermediate(CARoot root) => root.SigningKeyId == SigningKeyId(root.RootCert)
+        ? null : root.IntermediateCerts?.LastOrDefault(pem => SigningKeyId(pem) == root.SigningKeyId);
+
+    /// <summary>Returns the root without its expired intermediates, or the same instance if it has none.</summary>
+    /// <exception cref="CertificateException">A certificate cannot be parsed.</exception>
+    public static CARoot WithoutExpired(CARoot root, DateTimeOffset now)
+    {
+        IReadOnlyList<string> listed = root.IntermediateCerts ?? [];
+        string[] valid = [.. listed.Where(pem => CertificateText.ReadValidity(pem).End > now)];
+        return valid.Length == listed.Count ? root : root with { IntermediateCerts = valid.Length > 0 ? valid : null };
+    }
+
     /// <exception cref="CertificateException">The certificate cannot be parsed.</exception>
     public static string SigningKeyId(string pem)
     {

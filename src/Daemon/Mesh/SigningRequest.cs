@@ -5,7 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>A certificate signing request (CSR): a public key and the names to certify.</summary>
-internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subject, SubjectNames Names)
+/// <param name="Text">The text whose first PEM block is the CSR.</param>
+internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subject, SubjectNames Names, string Text)
 {
     private const string Label = "CERTIFICATE REQUEST";
 
@@ -18,13 +19,16 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
         {
             var request = CertificateRequest.LoadSigningRequestPem(
                 pem, HashAlgorithmName.SHA256, CertificateRequestLoadOptions.UnsafeLoadCertificateExtensions, RSASignaturePadding.Pkcs1);
-            return new SigningRequest(request.PublicKey, request.SubjectName, SubjectNames.From(request.CertificateExtensions));
+            return new SigningRequest(request.PublicKey, request.SubjectName, SubjectNames.From(request.CertificateExtensions), pem);
         }
         catch (Exception ex) when (ex is CryptographicException or ArgumentException or NotSupportedException)
         {
             throw new CertificateException("x509: malformed certificate request: " + ex.Message);
         }
     }
+
+    /// <summary>Encodes only the block that was parsed, so that another CA cannot find a different CSR in the same text.</summary>
+    public string ToPem() => PemEncoding.WriteString(Label, Convert.FromBase64String(Text[PemEncoding.Find(Text).Base64Data])) + "\n";
 
     /// <summary>Returns the SPIFFE ID in the CSR, or null if the CSR has no URI.</summary>
     /// <exception cref="CertificateException">The CSR has several URIs, or its URI is not a valid SPIFFE ID.</exception>

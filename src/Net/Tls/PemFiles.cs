@@ -9,7 +9,7 @@ namespace Consul.Fast.Net.Tls;
 /// <summary>
 /// Loads certificates and keys from PEM files. Errors use Consul's wording where it exists, followed by the configuration key and the fix.
 /// </summary>
-internal sealed class PemFiles(TlsSettings settings)
+public sealed class PemFiles(TlsSettings settings)
 {
     private const string CertificateLabel = "CERTIFICATE";
 

@@ -53,7 +53,7 @@ public sealed class ValidationTests
     [InlineData("server = false\nprimary_gateways = [\"x\"]", "'primary_gateways' requires 'server = true'")]
     [InlineData("ports { http = 8600 }", "HTTP address 127.0.0.1:8600 already configured for DNS")]
     [InlineData("connect { ca_provider = \"x\" }", "x is not a valid CA provider")]
-    [InlineData("server = true, connect { enabled = true, ca_provider = \"vault\" }", "connect.ca_provider = \"vault\" is not supported: only \"consul\" is")]
+    [InlineData("server = true, connect { enabled = true, ca_provider = \"aws-pca\" }", "connect.ca_provider = \"aws-pca\" is not supported: use \"consul\" or \"vault\"")]
     [InlineData("auto_encrypt { tls = true }", "auto_encrypt.tls can only be used on a client.")]
     [InlineData("advertise_reconnect_timeout = \"1h\"", "advertise_reconnect_timeout can only be used on a client")]
     public void Invalid_value_is_rejected(string hcl, string expected) => Assert.Equal(expected, ConfigSetup.AssertRejected(hcl));

@@ -3,21 +3,51 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server.Restore;
 using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using static Consul.Fast.Daemon.Tests.Newer.NewerRecording;
 
 namespace Consul.Fast.Daemon.Tests.Newer;
 
 /// <summary>Every way to read a Consul snapshot names what will stop working.</summary>
-public sealed class NewerSnapshotTests
+public sealed class NewerSnapshotTests : IDisposable
 {
-    private const string CaError = "the CA could not sign certificates, so the mesh would fail as they expire: its provider \"vault\"";
+    private const string CaError = "the CA could not sign certificates, so the mesh would fail as they expire: its provider \"aws-pca\"";
 
-    private static readonly string[] s_unsupported =
-    [
-        "API gateway \"edge\"", "destination \"outside\"",
-        "callers of service \"secured\"", "prepared query \"targets\"", "cluster peerings", "exported-services/default", "AccessLogs",
-    ];
+    private static readonly string[] s_unsupported = ["prepared query \"targets\"", "cluster peerings", "exported-services/default"];
+
+    private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    /// <summary>Saves a snapshot whose CA provider is not supported. It counts as Consul's, because it has no cluster ID.</summary>
+    internal static async Task<string> SaveAwsPcaSnapshotAsync(string folder)
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = new() { Provider = "aws-pca" } });
+        string path = Path.Combine(folder, "aws-pca.snap");
+        await File.WriteAllBytesAsync(path, await server.Http.Client.GetByteArrayAsync("/v1/snapshot"));
+        return path;
+    }
+
+    [Fact]
+    public async Task Vault_CA_is_restored_unless_its_auth_method_is_unsupported()
+    {
+        CliRun run = await CliRun.Create("snapshot", "verify", GetPath("vault-ca.snap"));
+        Assert.Equal((0, ""), (run.Exit, run.Error));
+
+        var compatibility = new SnapshotCompatibility();
+        compatibility.Observe(new CAConfiguration
+        {
+            Provider = "vault",
+            Config = new FreeMap(
+            [
+                new("Address", "https://vault.test"), new("RootPKIPath", "r"), new("IntermediatePKIPath", "i"),
+                new("AuthMethod", new FreeMap([new("Type", "aws")])),
+            ]),
+        });
+        Assert.Contains("auth method \"aws\" is not supported", compatibility.Error, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Verify_names_what_stops_working()
@@ -30,7 +60,7 @@ public sealed class NewerSnapshotTests
     [Fact]
     public async Task Verify_fails_if_the_CA_could_not_sign()
     {
-        CliRun run = await CliRun.Create("snapshot", "verify", GetPath("vault-ca.snap"));
+        CliRun run = await CliRun.Create("snapshot", "verify", await SaveAwsPcaSnapshotAsync(_folder));
         Assert.Equal(1, run.Exit);
         Assert.Contains(CaError, run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("can be restored", run.Out, StringComparison.Ordinal);
@@ -39,23 +69,24 @@ public sealed class NewerSnapshotTests
     [Fact]
     public async Task Restore_at_start_names_what_stops_working_and_fails_if_the_CA_could_not_sign()
     {
-        using InitialSnapshot snapshot = await OpenAsync("full.snap");
+        using InitialSnapshot snapshot = await OpenAsync(GetPath("full.snap"));
         AssertNamesAll(string.Join('\n', snapshot.Warnings));
         Assert.True(snapshot.UsesMesh);
-        var error = await Assert.ThrowsAsync<ConfigException>(static () => OpenAsync("vault-ca.snap"));
+        var error = await Assert.ThrowsAsync<ConfigException>(async () => await OpenAsync(await SaveAwsPcaSnapshotAsync(_folder)));
         Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
 
-        static Task<InitialSnapshot> OpenAsync(string name) =>
-            InitialSnapshot.OpenAsync(GetPath(name), Path.GetTempPath(), CancellationToken.None);
+        static Task<InitialSnapshot> OpenAsync(string path) =>
+            InitialSnapshot.OpenAsync(path, Path.GetTempPath(), CancellationToken.None);
     }
 
     [Theory]
     [InlineData("full.snap", "cluster peers")]
-    [InlineData("vault-ca.snap", CaError)]
-    public async Task Restore_into_a_running_cluster_warns(string name, string warning)
+    [InlineData(null, CaError)]
+    public async Task Restore_into_a_running_cluster_warns(string? name, string warning)
     {
+        string path = name is null ? await SaveAwsPcaSnapshotAsync(_folder) : GetPath(name);
         await using TestServer server = await TestServer.StartAsync();
-        Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(GetPath(name)));
+        Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(path));
         Assert.Equal(200, response.Status);
         Assert.Contains(warning, response.Body, StringComparison.Ordinal);
     }
@@ -64,7 +95,7 @@ public sealed class NewerSnapshotTests
     public void Backup_of_a_Consul_Fast_cluster_can_always_be_restored()
     {
         var compatibility = new SnapshotCompatibility();
-        compatibility.Observe(new CAConfiguration { Provider = "vault" });
+        compatibility.Observe(new CAConfiguration { Provider = "aws-pca" });
         compatibility.Observe(new AclAuthMethod { Name = "sso", Type = "oidc" });
         compatibility.Observe(new SystemMetadataEntry(SystemMetadataEntry.ClusterId, "a"));
         Assert.Null(compatibility.Error);

@@ -29,6 +29,8 @@ internal sealed class IsolatedApi : IDisposable
 
     public Task<AgentResponse> PutAsync(string path, string body = "") => SendAsync(HttpMethod.Put, path, body);
 
+    public Task<AgentResponse> PostAsync(string path) => SendAsync(HttpMethod.Post, path, "");
+
     public Task<AgentResponse> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path, null);
 
     /// <summary>Returns the JSON body. Throws unless the status is 200.</summary>

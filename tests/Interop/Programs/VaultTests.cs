@@ -13,7 +13,7 @@ public sealed class VaultTests : IDisposable
         """;
 
     /// <summary>Vault's Snowflake driver otherwise probes cloud metadata services, and starts a D-Bus daemon.</summary>
-    private static readonly string[] s_environment =
+    internal static readonly string[] QuietEnvironment =
         ["env", "SNOWFLAKE_DISABLE_PLATFORM_DETECTION=true", "AWS_EC2_METADATA_DISABLED=true", "DBUS_SESSION_BUS_ADDRESS=disabled:"];
 
     /// <summary>Shorter than the 30 s for which Vault hangs if the agent leaves the HTTP/2 stream of a rejected request open.</summary>
@@ -77,7 +77,7 @@ public sealed class VaultTests : IDisposable
               token         = "{{token}}"
             }
             """);
-        program.Start([.. s_environment, PeerProgram.Locate(PeerProgram.Vault), "server", $"-config={config}"]);
+        program.Start([.. QuietEnvironment, PeerProgram.Locate(PeerProgram.Vault), "server", $"-config={config}"]);
         return new VaultServer(port, program, _cluster.CreateApi($"http://127.0.0.1:{port}"));
     }
 

@@ -113,15 +113,24 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
             diagnosis.AddCritical(Areas.Backups, message, remedies.FormatForDatacenter("snapshot save", "backup.snap"));
         }
 
+        CheckCa(server);
+        if (server.CertificateExpiry > 0) certificates.CheckUnadvertised(server.Id, server.Name, server.CertificateExpiry);
+    }
+
+    private void CheckCa(SurveyedServer server)
+    {
+        string remedy = remedies.FormatForDatacenter("connect ca set-config", "-config-file=FILE");
         if (server.IsCaDown)
         {
-            diagnosis.AddCritical(
-                Areas.Certificates,
-                $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Name}",
-                remedies.FormatForDatacenter("connect ca set-config", "-config-file=FILE"));
+            string message = server.CaError.Length > 0
+                ? $"the Connect CA on {server.Name} cannot issue service certificates: {server.CaError}"
+                : $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Name}";
+            diagnosis.AddCritical(Areas.Certificates, message, remedy);
         }
-
-        if (server.CertificateExpiry > 0) certificates.CheckUnadvertised(server.Id, server.Name, server.CertificateExpiry);
+        else if (server.CaWarning.Length > 0)
+        {
+            diagnosis.AddWarning(Areas.Certificates, $"the Connect CA on {server.Name} needs attention: {server.CaWarning}", remedy);
+        }
     }
 
     /// <param name="isComplete">Whether all servers sent a report.</param>

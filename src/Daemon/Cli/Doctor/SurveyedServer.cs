@@ -58,6 +58,10 @@ internal sealed class SurveyedServer(JsonElement item)
 
     public bool IsCaDown { get; } = item.Field("Report").Flag("AuthorityDown");
 
+    public string CaError { get; } = item.Field("Report").Text("CAError");
+
+    public string CaWarning { get; } = item.Field("Report").Text("CAWarning");
+
     public string BackupError { get; } = item.Field("Report").Text("BackupError");
 
     private static int? ReadLevel(JsonElement item, string name) =>

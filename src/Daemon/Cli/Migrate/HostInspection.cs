@@ -106,10 +106,10 @@ internal sealed class HostInspection
     {
         const string Topic = "service mesh";
         if (config.Connect.Enabled || (_source?["connect"] as ConfigObject)?["enabled"] is not null) return;
-        if (config.Connect.CaProvider is not ("" or ProviderSettings.BuiltInName))
+        if (config.Connect.CaProvider is { Length: > 0 } provider && !CaProviders.IsSupported(provider))
         {
-            Add(Problem, Topic, $"the CA could not sign certificates: connect.ca_provider = {GoText.Quote(config.Connect.CaProvider)} is "
-                + $"not supported; first rotate the cluster to the provider \"{ProviderSettings.BuiltInName}\"");
+            Add(Problem, Topic, $"the CA could not sign certificates: connect.ca_provider = {GoText.Quote(provider)} is "
+                + $"not supported; first rotate the cluster to the provider {CaProviders.Supported}");
         }
         else
         {

@@ -41,8 +41,8 @@ internal static class ConfigValidator
         bool server = config.Server.Enabled;
         string provider = reader.Text("connect.ca_provider");
         if (provider is not ("consul" or "vault" or "aws-pca")) throw new ConfigException($"{provider} is not a valid CA provider");
-        if (server && config.Connect.Enabled && provider is "vault" or "aws-pca")
-            throw new ConfigException($"connect.ca_provider = {GoText.Quote(provider)} is not supported: only \"consul\" is");
+        if (server && config.Connect.Enabled && provider == "aws-pca")
+            throw new ConfigException($"connect.ca_provider = {GoText.Quote(provider)} is not supported: use \"consul\" or \"vault\"");
         if (server && reader.Flag("auto_encrypt.tls")) throw new ConfigException("auto_encrypt.tls can only be used on a client.");
         if (!server && reader.Flag("auto_encrypt.allow_tls"))
         {

@@ -44,6 +44,14 @@ public sealed record ServerReport
     /// <summary>Whether the server is the leader, Connect is enabled, and the CA is unable to sign.</summary>
     public bool AuthorityDown { get; init; }
 
+    /// <summary>Why the CA is unable to sign; empty if it can sign, or if the cause is not known yet.</summary>
+    [Field("CAError")]
+    public string CaError { get; init; } = "";
+
+    /// <summary>The problems that will stop the leader's CA unless an operator acts, such as an expiring Vault token.</summary>
+    [Field("CAWarning")]
+    public string CaWarning { get; init; } = "";
+
     /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
 

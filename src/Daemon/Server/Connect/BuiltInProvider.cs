@@ -10,25 +10,27 @@ namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
 /// Consul's built-in CA provider. Its keys are in the replicated state, under an ID derived from the configured private key and root
-/// certificate. Changing other settings keeps the same keys; changing the key creates a new provider. Thread safe.
+/// certificate. Changing other settings keeps the same keys; changing the key creates a new provider.
 /// </summary>
 /// <remarks>
 /// The ID omits the key type, because Consul 1.10 and older versions of Consul.Fast must find the keys when they become the leader. A root
 /// with a new key type is therefore generated under a staging ID, and moved once it is active. Later Consul versions store their keys under
 /// that staging ID, so the keys in their snapshots are moved too.
 /// </remarks>
-internal sealed class BuiltInProvider
+internal sealed class BuiltInProvider : ICaProvider
 {
     private const string NotInitialized = "provider not initialized";
 
     private readonly ConnectContext _context;
-    private readonly string _clusterId;
     private volatile Signer? _signer;
 
-    private BuiltInProvider(ConnectContext context, ProviderSettings settings, string clusterId, bool isStaged = false)
+    /// <summary>The key of the last CSR. It is not stored until its certificate arrives, so the current key keeps working.</summary>
+    private string _pendingKey = "";
+
+    public BuiltInProvider(ConnectContext context, ProviderSettings settings, string clusterId, bool isStaged = false)
     {
         _context = context;
-        _clusterId = clusterId;
+        ClusterId = clusterId;
         Settings = settings;
         string keyType = isStaged ? string.Create(CultureInfo.InvariantCulture, $"{settings.KeyType},{settings.KeyBits},") : "";
         string seed = $"{settings.PrivateKey},{settings.RootCertificate},{keyType}{(context.IsPrimary ? "true" : "false")}";
@@ -39,37 +41,30 @@ internal sealed class BuiltInProvider
 
     public ProviderSettings Settings { get; }
 
+    public string ClusterId { get; }
+
+    public bool SignsWithRoot => _context.IsPrimary;
+
+    public CaHealth Health => default;
+
     /// <summary>
     /// This datacenter's signing certificate in PEM: the root, or an intermediate signed by the primary. Empty until one exists.
     /// </summary>
     public string SigningCertificate => _context.IsPrimary ? Stored?.RootCert ?? "" : Stored?.IntermediateCert ?? "";
 
-    /// <summary>A provider with the same settings that stores its keys under the staging ID.</summary>
-    public BuiltInProvider Staged => new(_context, Settings, _clusterId, isStaged: true);
-
     private CAConsulProviderState? Stored => _context.State.CaProviderState(Id);
 
-    /// <summary>Returns an error message if the provider is not supported, otherwise null.</summary>
-    public static string? ValidateName(string provider) => provider switch
-    {
-        ProviderSettings.BuiltInName => null,
-        "vault" or "aws-pca" => $"the CA provider \"{provider}\" is not available yet, only \"{ProviderSettings.BuiltInName}\" is",
-        _ => $"unknown CA provider \"{provider}\"",
-    };
+    /// <summary>Returns a provider with the same settings that stores its keys under the staging ID.</summary>
+    public BuiltInProvider CreateStaged() => new(_context, Settings, ClusterId, isStaged: true);
 
-    /// <summary>Validates the settings and creates the provider state entry that holds the keys.</summary>
-    public static async ValueTask<RpcResult<BuiltInProvider>> ConfigureAsync(ConnectContext context, FreeMap? config, string clusterId)
+    /// <summary>Creates the provider state entry that holds the keys.</summary>
+    public async ValueTask<string?> PrepareAsync()
     {
-        RpcResult<ProviderSettings> settings = ProviderSettings.Read(config);
-        if (settings.Error is { } problem) return RpcResult<BuiltInProvider>.Fail(problem);
-        var provider = new BuiltInProvider(context, settings.Value, clusterId);
-        if (provider.Stored is not null) return provider;
+        if (Stored is not null) return null;
         // Older servers used the unhashed key and certificate as the ID, which exposed the key.
-        string oldId = $"{settings.Value.PrivateKey},{settings.Value.RootCertificate}";
-        CAConsulProviderState? old = context.State.CaProviderState(oldId);
-        string? error = await provider.StoreAsync((old ?? new CAConsulProviderState()) with { Id = provider.Id });
-        if (error is null && old is not null) error = await DeleteAsync(context, oldId);
-        return error is null ? provider : RpcResult<BuiltInProvider>.Fail(error);
+        string oldId = $"{Settings.PrivateKey},{Settings.RootCertificate}";
+        CAConsulProviderState? old = _context.State.CaProviderState(oldId);
+        return await StoreAsync((old ?? new CAConsulProviderState()) with { Id = Id }) ?? (old is null ? null : await DeleteAsync(oldId));
     }
 
     /// <summary>Stores an empty provider state, so that the next root gets a new key.</summary>
@@ -81,11 +76,12 @@ internal sealed class BuiltInProvider
     public async ValueTask<string?> CopyFromAsync(BuiltInProvider source) =>
         source.Stored is { } stored ? await StoreAsync(stored with { Id = Id }) : NotInitialized;
 
-    /// <summary>Returns the root certificate in PEM, generating it and its key if necessary.</summary>
-    public async ValueTask<RpcResult<string>> EnsureRootAsync()
+    public async ValueTask<RpcResult<string>> EnsureRootAsync(bool mayGenerate)
     {
         if (Stored is not { } stored) return RpcResult<string>.Fail(NotInitialized);
         if (stored.RootCert.Length > 0) return stored.RootCert;
+        if (!mayGenerate && Settings.RootCertificate.Length == 0)
+            return RpcResult<string>.Fail("its key is missing; set ForceWithoutCrossSigning to generate a new root");
         try
         {
             string key = Settings.PrivateKey.Length > 0 ? Settings.PrivateKey : NewKey();
@@ -111,68 +107,54 @@ internal sealed class BuiltInProvider
         }
     }
 
-    /// <summary>Signs a leaf certificate for a service or an agent, and returns it in PEM.</summary>
     public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
         (ca, serial) => ca.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
 
-    /// <summary>Signs an intermediate certificate for a secondary datacenter's CA.</summary>
-    public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request)
-    {
-        var own = new SpiffeSigning(_clusterId);
-        if (request.Names.Uris.Count > 1)
-            return new(RpcResult<string>.Fail($"incoming CSR has unexpected number of URIs: {request.Names.Uris.Count}"));
-        // The URI SAN is optional: some CAs cannot request one, and it is never verified on an intermediate.
-        if (request.Names.Uris is [var uri])
-        {
-            if (!SpiffeId.TryParse(uri, out SpiffeId? id, out string? error)) return new(RpcResult<string>.Fail(error!));
-            if (id is not SpiffeSigning requested || !requested.IsOfDomain(own.Host))
-                return new(RpcResult<string>.Fail($"incoming CSR domain \"{id}\" is not valid for our domain \"{own}\""));
-        }
+    public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request, bool isForSecondary) => WithSignerAsync(
+        (ca, serial) => ca.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
 
-        return WithSignerAsync((ca, serial) =>
-            ca.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
-    }
-
-    /// <summary>Cross-signs a new root that replaces this provider's root.</summary>
-    public ValueTask<RpcResult<string>> CrossSignAsync(string rootPem) => WithSignerAsync((ca, serial) =>
+    public ValueTask<RpcResult<string>> CrossSignAsync(string activeRoot, string newRoot) => WithSignerAsync((ca, serial) =>
     {
-        using X509Certificate2 root = CertificateText.Read(rootPem);
+        using X509Certificate2 root = CertificateText.Read(newRoot);
         return ca.CrossSign(root, serial, _context.Now);
     });
 
-    /// <summary>
-    /// Generates a private key and a CSR for an intermediate. The key is not stored until the certificate arrives, so the current key pair
-    /// keeps working until then.
-    /// </summary>
-    public (string Key, string Request) CreateIntermediateCsr()
+    public ValueTask<RpcResult<bool>> SelectIntermediateAsync(string certificate) =>
+        new(SigningCertificate is { Length: > 0 } own && RootRecord.SigningKeyId(own) == RootRecord.SigningKeyId(certificate));
+
+    public ValueTask<RpcResult<string>> CreateIntermediateCsrAsync()
     {
         using var key = SigningKey.Create(Settings.KeyType, Settings.KeyBits);
-        string name = CommonNames.ForCa(ProviderSettings.BuiltInName, CommonNames.NewUnique(), _clusterId, isPrimary: false);
-        return (key.Export(), SigningRequest.CreateForCa(name, new SpiffeSigning(_clusterId), key));
+        _pendingKey = key.Export();
+        string name = CommonNames.ForCa(CaProviders.BuiltIn, CommonNames.NewUnique(), ClusterId, isPrimary: false);
+        return new(SigningRequest.CreateForCa(name, new SpiffeSigning(ClusterId), key));
     }
 
-    /// <summary>Validates and stores an intermediate signed by the primary datacenter.</summary>
-    public async ValueTask<string?> SetIntermediateAsync(string key, string certificatePem, string rootPem)
+    /// <summary>Replaces the stored key, so the intermediate signs immediately. The state has no field for a second key.</summary>
+    public async ValueTask<string?> ImportIntermediateAsync(string certificate, string root)
     {
-        try
-        {
-            var id = new SpiffeSigning(_clusterId);
-            if (IntermediateCheck.Validate(certificatePem, rootPem, id, _context.Now) is { } rejection) return rejection;
-            _ = MeshCa.Read(certificatePem, key);
-        }
-        catch (CertificateException ex)
-        {
-            return ex.Message;
-        }
-
+        // Throws unless the certificate is for the key.
+        _ = MeshCa.Read(certificate, _pendingKey);
         return Stored is { } stored
-            ? await StoreAsync(stored with { PrivateKey = key, IntermediateCert = certificatePem, RootCert = rootPem }) : NotInitialized;
+            ? await StoreAsync(stored with { PrivateKey = _pendingKey, IntermediateCert = certificate, RootCert = root }) : NotInitialized;
     }
+
+    /// <summary>The import has already done this.</summary>
+    public ValueTask<string?> ActivateIntermediateAsync() => default;
+
+    /// <summary>The import has already overwritten the key.</summary>
+    public ValueTask<string?> DeleteIntermediateAsync(string certificate) => default;
 
     /// <summary>Deletes the provider state, including its keys.</summary>
-    public ValueTask<string?> DeleteAsync() => DeleteAsync(_context, Id);
+    public ValueTask<string?> RetireAsync(ICaProvider successor, bool isForced) =>
+        successor is BuiltInProvider next && next.Id == Id ? default : DeleteAsync(Id);
 
-    private static async ValueTask<string?> DeleteAsync(ConnectContext context, string id) => (await context.ApplyAsync(
+    /// <summary>The provider holds no resources.</summary>
+    public void Dispose()
+    {
+    }
+
+    private async ValueTask<string?> DeleteAsync(string id) => (await _context.ApplyAsync(
         new CARequest { Op = CARequest.DeleteProviderState, ProviderState = new CAConsulProviderState { Id = id } })).Error;
 
     private string NewKey()
@@ -183,10 +165,10 @@ internal sealed class BuiltInProvider
 
     private string GenerateRoot(string key, ulong serial)
     {
-        string name = CommonNames.ForCa(ProviderSettings.BuiltInName, CommonNames.NewUnique(), _clusterId, isPrimary: true);
+        string name = CommonNames.ForCa(CaProviders.BuiltIn, CommonNames.NewUnique(), ClusterId, isPrimary: true);
         try
         {
-            return MeshCa.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now, Settings.RootLifetime);
+            return MeshCa.CreateRoot(key, name, new SpiffeSigning(ClusterId), serial, _context.Now, Settings.RootLifetime);
         }
         catch (CertificateException ex)
         {

@@ -1,5 +1,7 @@
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Storage.Records;
+using Consul.Fast.Net.Tasks;
+using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
@@ -7,11 +9,27 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// The CA's state for one leadership term: the active provider and root, and the operation that is changing them. Only one operation runs
 /// at a time. An operation still in flight when leadership is lost cannot affect the state of a later term. Thread safe.
 /// </summary>
-internal sealed class CaTerm
+internal sealed class CaTerm : IDisposable
 {
-    private readonly Lock _gate = new();
-    private CaPhase _phase;
+    /// <summary>Longer than a request to Vault, so that a configuration change outlasts a check that hangs.</summary>
+    private static readonly TimeSpan s_turnTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly TimeProvider _time;
+    private readonly CancellationTokenSource _end;
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private volatile TaskCompletionSource<string?> _checkRequest = CreateCheckRequest();
     private volatile ActiveCa? _active;
+    private volatile string? _error;
+
+    public CaTerm(TimeProvider time, CancellationToken leadership)
+    {
+        _time = time;
+        _end = CancellationTokenSource.CreateLinkedTokenSource(leadership);
+        Ended = _end.Token;
+    }
+
+    /// <summary>Cancelled when the term ends.</summary>
+    public CancellationToken Ended { get; }
 
     /// <summary>The active provider and root, or null until the CA can sign.</summary>
     public ActiveCa? Active
@@ -20,54 +38,66 @@ internal sealed class CaTerm
         set => _active = value;
     }
 
+    /// <summary>Why the last initialization, check or renewal failed; null if it succeeded.</summary>
+    public string? Error
+    {
+        get => _error;
+        set => _error = value;
+    }
+
+    /// <summary>The provider of the stored configuration. It outlives failed operations, so that retries need no login.</summary>
+    public ICaProvider? Provider { get; set; }
+
     /// <summary>The last seen roots of the primary datacenter. Only used in secondary datacenters.</summary>
     public IndexedCARoots PrimaryRoots { get; set; } = IndexedCARoots.None;
 
-    /// <summary>Runs an operation exclusively. If it fails, the previous phase is restored.</summary>
-    public async ValueTask<string?> RunAsync(CaPhase phase, Func<ValueTask<string?>> operation)
+    /// <summary>Runs an operation exclusively, and returns its error or null.</summary>
+    public async ValueTask<string?> RunAsync(Func<ValueTask<string?>> operation)
     {
-        if (TryEnter(phase, out CaPhase before) is { } busy) return busy;
-        CaPhase after = before;
         try
         {
-            string? error = await operation();
-            if (error is null) after = CaPhase.Initialized;
-            return error;
+            using var timeout = new TimeoutSource(s_turnTimeout, _time, Ended);
+            await _turn.WaitAsync(timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            return Ended.IsCancellationRequested ? RpcErrors.NoLeader : "the CA is busy with another operation; try again";
+        }
+
+        try
+        {
+            return await operation();
+        }
+        catch (CertificateException ex)
+        {
+            return ex.Message;
         }
         finally
         {
-            lock (_gate) _phase = after;
+            _turn.Release();
         }
     }
 
-    private string? TryEnter(CaPhase next, out CaPhase before)
+    /// <summary>Ends the current or next <see cref="WaitForCheckAsync"/>.</summary>
+    /// <param name="signingError">The error that the check may repair, or null.</param>
+    public void RequestCheck(string? signingError = null) => _checkRequest.TrySetResult(signingError);
+
+    /// <summary>Waits for a request, or at most for the delay. Returns the request's signing error, or null.</summary>
+    public async ValueTask<string?> WaitForCheckAsync(TimeSpan delay)
     {
-        lock (_gate)
-        {
-            before = _phase;
-            bool isAllowed = before switch
-            {
-                CaPhase.Uninitialized => next is CaPhase.Initializing or CaPhase.Reconfiguring,
-                CaPhase.Initialized => next != CaPhase.Initializing,
-                _ => false,
-            };
-            if (!isAllowed) return $"CA is already in state \"{before.ToString().ToUpperInvariant()}\"";
-            _phase = next;
-            return null;
-        }
+        Task<string?> request = _checkRequest.Task;
+        await request.WaitAtMostAsync(delay, _time, Ended);
+        if (!request.IsCompleted) return null;
+        _checkRequest = CreateCheckRequest();
+        return await request;
     }
-}
 
-/// <summary>The state of the CA.</summary>
-internal enum CaPhase
-{
-    Uninitialized,
-    Initializing,
-    Initialized,
-    Renewing,
-    Reconfiguring,
-}
+    /// <summary>Ends the term without waiting. The semaphore is not disposed, because an operation may still release it.</summary>
+    public void Dispose()
+    {
+        _end.Cancel();
+        _end.Dispose();
+    }
 
-/// <summary>The provider and root that currently sign certificates.</summary>
-/// <param name="Root">The published root, with the intermediates that are appended to each leaf certificate.</param>
-internal sealed record ActiveCa(BuiltInProvider Provider, CARoot Root);
+    private static TaskCompletionSource<string?> CreateCheckRequest() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

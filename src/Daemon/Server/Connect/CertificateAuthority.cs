@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Mesh;
-using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
@@ -9,98 +9,65 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
-/// The Connect CA, which runs on the leader. The primary datacenter signs with the root. A secondary datacenter signs its leaf certificates
-/// with an intermediate issued by the primary. Failures are retried and never block the leader.
+/// The Connect CA, which runs on the leader. It publishes the roots and intermediates whose keys an <see cref="ICaProvider"/> holds. A
+/// secondary datacenter signs with an intermediate issued by the primary. Failures are retried and never block the leader.
 /// </summary>
 internal sealed partial class CertificateAuthority(ConnectContext context, ILogger logger) : ILeaderRoutine
 {
-    /// <summary>Interval for pruning old roots and for checking whether the intermediate needs renewal.</summary>
-    private static readonly TimeSpan s_maintenanceInterval = TimeSpan.FromHours(1);
+    private const string Misconfigured = "error configuring provider: ";
 
-    private static readonly BackoffPolicy s_backoff = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(256));
-
-    /// <summary>How long a request waits for a newly elected leader to initialize the CA.</summary>
+    /// <summary>How long a request waits for a newly elected leader to initialize the CA, or for a change to finish.</summary>
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_startStep = TimeSpan.FromMilliseconds(50);
 
     private volatile CaTerm? _term;
     private readonly BackgroundTask _task = new("CA maintenance", context.Server.Time, logger);
 
+    /// <summary>The active provider and root, or null if there is none.</summary>
+    public ActiveCa? Active => _term?.Active;
+
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         if (!context.Server.Acl.HasMesh) return null;
-        var term = new CaTerm();
+        var term = new CaTerm(context.Server.Time, leadership);
         _term = term;
-        List<Func<CancellationToken, Task>> loops = [];
-        if (!context.IsPrimary) loops = [leading => FollowPrimaryAsync(term, leading), leading => RenewAsync(term, leading)];
-        else if (!await InitializeAsync(term)) loops = [leading => RetryAsync(term, leading)];
-        _task.Start([.. loops, PruneAsync], leadership);
+        // Leadership waits only for the built-in provider, which needs nothing but Raft.
+        string provider = (context.State.CaConfiguration(watches: null) ?? context.Options.Initial).Provider;
+        bool isLocal = context.IsPrimary && provider == CaProviders.BuiltIn;
+        if (isLocal) await CheckAsync(term);
+        List<Func<CancellationToken, Task>> loops = [_ => MaintainAsync(term, isChecked: isLocal), PruneAsync, ReportAsync];
+        if (!context.IsPrimary) loops.Add(leading => FollowPrimaryAsync(term, leading));
+        _task.Start(loops, term.Ended);
         return null;
     }
 
     /// <inheritdoc/>
     public ValueTask StopAsync()
     {
+        CaTerm? term = _term;
         _term = null;
+        term?.Dispose();
         return _task.StopAsync();
     }
 
-    /// <summary>
-    /// Returns the active provider and root, or null if there is none. Waits briefly in case a new leader is still initializing.
-    /// </summary>
-    public async ValueTask<ActiveCa?> ActiveAsync()
+    /// <summary>Like <see cref="Active"/>, but waits briefly in case a new leader is still initializing.</summary>
+    /// <param name="outdated">A value that does not count, because the caller waits for its successor.</param>
+    public async ValueTask<ActiveCa?> ActiveAsync(ActiveCa? outdated = null)
     {
         for (TimeSpan waited = TimeSpan.Zero; ; waited += s_startStep)
         {
-            if (_term?.Active is { } active) return active;
+            if (Active is { } active && active != outdated) return active;
             if (waited >= s_startTimeout) return null;
             await Task.Delay(s_startStep, context.Server.Time);
         }
     }
 
-    /// <summary>Applies a new CA configuration. A new key or key type rotates the root, which the old root cross-signs.</summary>
-    /// <returns>An error message, or null on success.</returns>
-    public async ValueTask<string?> SetConfigurationAsync(CARequest request)
+    /// <summary>Starts a check of the provider in the background, which repairs what it can.</summary>
+    public void ReportSigningError(string error)
     {
-        if (_term is not { } term) return "internal error: CA provider is nil";
-        if (request.Configuration is not { } requested) return "the request has no configuration";
-        return await term.RunAsync(CaPhase.Reconfiguring, () => ReconfigureAsync(term, requested));
-    }
-
-    private async Task<bool> InitializeAsync(CaTerm term)
-    {
-        if (await term.RunAsync(CaPhase.Initializing, () => InitializePrimaryAsync(term)) is not { } error) return true;
-        ConnectLog.NotInitialized(logger, error);
-        return false;
-    }
-
-    private async Task RetryAsync(CaTerm term, CancellationToken leading)
-    {
-        var loop = new QueryLoop(s_backoff, context.Server.Time, leading);
-        do loop.Fail();
-        while (await loop.NextAsync() && term.Active is null && !await InitializeAsync(term));
-    }
-
-    /// <summary>Periodically prunes roots that were rotated out so long ago that all their leaf certificates have expired.</summary>
-    private async Task PruneAsync(CancellationToken leading)
-    {
-        while (await context.Server.Time.SleepAsync(s_maintenanceInterval, leading))
-        {
-            if (await PruneAsync() is { } error) ConnectLog.NotPruned(logger, error);
-        }
-    }
-
-    private async ValueTask<string?> PruneAsync()
-    {
-        RpcResult<ProviderSettings> settings = ProviderSettings.Read(context.State.CaConfiguration(watches: null)?.Config);
-        if (settings.Error is { } error) return error;
-        var roots = context.State.CaRoots(watches: null);
-        GoTime limit = GoTime.From((context.Now - (settings.Value.LeafLifetime * 2)).UtcDateTime);
-        CARoot[] retained = [.. roots.Value.Where(root => root.Active || root.RotatedOutAt.IsZero || !root.RotatedOutAt.IsBefore(limit))];
-        if (retained.Length == roots.Value.Count) return null;
-        foreach (CARoot old in roots.Value.Except(retained)) ConnectLog.RootPruned(logger, old.Id);
-        return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
+        context.Server.Metrics.IncrCounter("mesh.ca.sign.failures");
+        _term?.RequestCheck(error);
     }
 
     /// <summary>Returns the stored CA configuration. On first start, stores this agent's configuration.</summary>
@@ -128,26 +95,27 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
             ? RpcResult<CAConfiguration>.Fail(error) : context.State.CaConfiguration(watches: null) ?? next;
     }
 
-    /// <summary>Atomically replaces the roots and the configuration, using check-and-set on their current indexes.</summary>
-    private async ValueTask<string?> ReplaceAsync(CAConfiguration configuration, CARoot? newRoot)
+    /// <summary>Returns the term's provider for the stored configuration, and creates it if necessary.</summary>
+    /// <param name="primaryClusterId">The primary datacenter's cluster ID, or null in the primary datacenter.</param>
+    private async ValueTask<RpcResult<ICaProvider>> OpenProviderAsync(CaTerm term, string? primaryClusterId)
     {
-        var roots = context.State.CaRoots(watches: null);
-        IEnumerable<CARoot> next = roots.Value;
-        if (newRoot is not null)
-        {
-            GoTime now = GoTime.From(context.Now.UtcDateTime);
-            next = roots.Value.Where(root => root.Id != newRoot.Id)
-                .Select(root => root.Active ? root with { Active = false, RotatedOutAt = now } : root).Append(newRoot);
-        }
+        if (term.Provider is { } open && open.ClusterId == (primaryClusterId ?? open.ClusterId)) return RpcResult<ICaProvider>.Ok(open);
+        RpcResult<CAConfiguration> read = await EnsureConfigurationAsync();
+        if ((read.Error ?? CaProviders.ValidateName(read.Value.Provider)) is { } error) return RpcResult<ICaProvider>.Fail(error);
+        RpcResult<ICaProvider> created = CreateProvider(term, read.Value with { ClusterId = primaryClusterId ?? read.Value.ClusterId });
+        if (created.Error is not null) return created;
+        if (term.Provider != term.Active?.Provider) term.Provider?.Dispose();
+        term.Provider = created.Value;
+        return created;
+    }
 
-        var request = new CARequest
-        {
-            Op = CARequest.SetRootsAndConfig,
-            Index = roots.Index,
-            Roots = [.. next],
-            Configuration = configuration with { ModifyIndex = context.State.CaConfiguration(watches: null)?.ModifyIndex ?? 0 },
-        };
-        RpcResult<object?> replaced = await context.ApplyAsync(request);
-        return replaced.Error ?? (replaced.Value is false ? "could not atomically update roots and config" : null);
+    /// <summary>Creates a supported provider, without contacting anything. The provider stops at the end of the term.</summary>
+    private RpcResult<ICaProvider> CreateProvider(CaTerm term, CAConfiguration configuration)
+    {
+        if (CaProviders.ValidateSettings(configuration) is { } invalid) return RpcResult<ICaProvider>.Fail(Misconfigured + invalid);
+        (FreeMap? config, string clusterId) = (configuration.Config, configuration.ClusterId);
+        return RpcResult<ICaProvider>.Ok(configuration.Provider == CaProviders.Vault
+            ? new VaultProvider(context, VaultSettings.Read(config).Value, clusterId, logger, term.Ended)
+            : new BuiltInProvider(context, ProviderSettings.Read(config).Value, clusterId));
     }
 }

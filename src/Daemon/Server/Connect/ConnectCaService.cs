@@ -1,9 +1,9 @@
-using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -17,6 +17,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
     private const string NotOfLeaf = "SPIFFE ID in CSR must be a service or agent ID";
 
     private readonly SigningLimit _limit = new(context.Server.Time);
+
+    /// <summary>One thread, so that verifying a flood of certificates takes at most one core and no thread from other requests.</summary>
+    private readonly WorkQueue _verification = new("CA verification");
 
     public void AddTo(MethodTable table) => table
         .Serve(ConnectCaMethods.Roots, RootsAsync)
@@ -51,12 +54,12 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             return RpcResult<IssuedCert>.Fail(ConnectCaMethods.RateLimited);
         try
         {
-            RpcResult<string> signed = await active.Provider.SignAsync(request, id);
-            if (signed.Error is { } unsigned) return RpcResult<IssuedCert>.Fail(unsigned);
+            RpcResult<IssuedCert> issued = await IssueAsync(active, request, id, mayRetry: true);
+            if (issued.Error is not null) return issued;
             var note = new CALeafRequest { Op = CALeafRequest.IncrementIndex, Datacenter = context.Server.Datacenter };
             RpcResult<object?> noted = await context.ApplyAsync(note);
-            return noted.Error is { } recordError
-                ? RpcResult<IssuedCert>.Fail(recordError) : Describe(signed.Value, active.Root, id, (ulong)noted.Value!);
+            return noted.Error is { } recordError ? RpcResult<IssuedCert>.Fail(recordError)
+                : issued.Value with { CreateIndex = (ulong)noted.Value!, ModifyIndex = (ulong)noted.Value! };
         }
         finally
         {
@@ -64,22 +67,17 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         }
     }
 
-    private static IssuedCert Describe(string pem, CARoot root, SpiffeId id, ulong index)
+    /// <summary>Signs and verifies a certificate. A request that overlaps with a rotation, a renewal or a repair is retried once.</summary>
+    private async ValueTask<RpcResult<IssuedCert>> IssueAsync(ActiveCa active, SigningRequest request, SpiffeId id, bool mayRetry)
     {
-        using X509Certificate2 certificate = CertificateText.Read(pem);
-        return new IssuedCert
-        {
-            SerialNumber = CertificateText.SerialNumber(certificate),
-            CertPem = string.Concat([pem, .. root.IntermediateCerts ?? []]),
-            Service = (id as SpiffeService)?.Service ?? "",
-            ServiceUri = id is SpiffeService ? id.ToString() : "",
-            Agent = (id as SpiffeAgent)?.Node ?? "",
-            AgentUri = id is SpiffeAgent ? id.ToString() : "",
-            ValidAfter = GoTime.From(certificate.NotBefore.ToUniversalTime()),
-            ValidBefore = GoTime.From(certificate.NotAfter.ToUniversalTime()),
-            CreateIndex = index,
-            ModifyIndex = index,
-        };
+        RpcResult<string> signed = await active.Provider.SignAsync(request, id);
+        RpcResult<IssuedCert> issued = signed.Error is { } unsigned ? RpcResult<IssuedCert>.Fail(unsigned)
+            : await _verification.RunAsync(() => active.Complete(signed.Value, request, id, context.Now));
+        if (issued.Error is not { } error || ConnectCaMethods.IsRateLimited(error)) return issued;
+        if (ca.Active == active) ca.ReportSigningError(error);
+        // A certificate that does not verify may come from an intermediate that is about to become active, so its successor is awaited.
+        ActiveCa? next = !mayRetry ? null : signed.Error is null ? await ca.ActiveAsync(outdated: active) : ca.Active;
+        return next is null || next == active ? issued : await IssueAsync(next, request, id, mayRetry: false);
     }
 
     private ValueTask<RpcResult<IndexedCARoots>> RootsAsync(DcSpecificRequest request) =>
@@ -125,7 +123,9 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         if (await ca.ActiveAsync() is not { } active) return RpcResult<string>.Fail("internal error: CA provider is nil");
         try
         {
-            return await active.Provider.SignIntermediateAsync(SigningRequest.Read(request.Csr));
+            SigningRequest csr = SigningRequest.Read(request.Csr);
+            return IntermediateCheck.ValidateRequest(csr, new SpiffeSigning(active.Provider.ClusterId)) is { } rejection
+                ? RpcResult<string>.Fail(rejection) : await active.Provider.SignIntermediateAsync(csr, isForSecondary: true);
         }
         catch (CertificateException ex)
         {

@@ -1,5 +1,9 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -36,4 +40,11 @@ internal sealed record ConnectOptions
 
     /// <summary>Returns the token used for signing requests to the primary datacenter.</summary>
     public Func<string> ReplicationToken { get; init; } = static () => "";
+
+    /// <summary>Returns the servers of this datacenter.</summary>
+    public Func<IEnumerable<ServerTags>> Servers { get; init; } = static () => [];
+
+    /// <summary>Creates the transport of a Vault provider, which disposes it.</summary>
+    public Func<VaultSettings, HttpMessageHandler> CreateVaultHandler { get; init; } =
+        static settings => VaultTransport.CreateHandler(settings, SystemNetwork.Instance);
 }

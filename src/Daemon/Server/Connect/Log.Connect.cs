@@ -38,6 +38,12 @@ internal static partial class ConnectLog
     [LoggerMessage(5970, LogLevel.Error, "CA root replication failed, will retry: error=\"{Error}\"")]
     public static partial void RootsNotReplicated(ILogger logger, string error);
 
-    [LoggerMessage(5971, LogLevel.Error, "error renewing intermediate certs: error=\"{Error}\"")]
-    public static partial void NotRenewed(ILogger logger, string error);
+    [LoggerMessage(5971, LogLevel.Error, "CA maintenance failed, will retry: error=\"{Error}\"")]
+    public static partial void CheckFailed(ILogger logger, string error);
+
+    [LoggerMessage(5972, LogLevel.Information, "renewed the intermediate certificate")]
+    public static partial void IntermediateRenewed(ILogger logger);
+
+    [LoggerMessage(5973, LogLevel.Warning, "failed to sign a certificate, checking the CA provider: error=\"{Error}\"")]
+    public static partial void NotSigned(ILogger logger, string error);
 }

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Connect.Vault;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
@@ -25,6 +26,8 @@ internal sealed record ServerMesh(
         {
             Initial = InitialCaConfiguration.Create(config.Connect, config.ApiVersion),
             ReplicationToken = token,
+            Servers = () => server.Network.Servers.All,
+            CreateVaultHandler = settings => VaultTransport.CreateHandler(settings, server.Agent.Network),
         };
         var connect = new ConnectContext(server, rpc.Commands, rpc.Others, options);
         var ca = new CertificateAuthority(connect, server.CreateLogger("agent.server.connect"));

@@ -156,7 +156,8 @@ internal sealed class ServerSurvey(
     private async Task<ServerReport> ReportAsync()
     {
         RaftStatus status = server.Consensus.Status;
-        bool isCaDown = server.Acl.HasMesh && server.ConsistentReadReady && await ca.ActiveAsync() is null;
+        bool isCaUninitialized = server.Acl.HasMesh && server.ConsistentReadReady && await ca.ActiveAsync() is null;
+        CaHealth caHealth = server.ConsistentReadReady ? ca.GetHealth() : default;
         (long size, long free) = DiskSpace.Measure(config.Node.DevMode ? "" : config.Node.DataDir);
         return new ServerReport
         {
@@ -172,7 +173,9 @@ internal sealed class ServerSurvey(
             Cluster = cluster.Id,
             GivenUp = cluster.IsAbandoned,
             FenceReason = server.FenceReason ?? "",
-            AuthorityDown = isCaDown,
+            AuthorityDown = isCaUninitialized || caHealth.Error is not null,
+            CaError = caHealth.Error ?? "",
+            CaWarning = caHealth.Warning ?? "",
             BackupError = backupError(),
             StateLevel = server.Store.Current.Level,
         };

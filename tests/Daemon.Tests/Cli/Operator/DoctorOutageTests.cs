@@ -90,6 +90,15 @@ public sealed class DoctorOutageTests
             "(?s)^CRITICAL  federation: the primary datacenter dc0 is unreachable.*the Connect CA is not initialized", (await agent.Run("doctor")).Out);
     }
 
+    [Theory]
+    [InlineData("\"AuthorityDown\":true,\"CAError\":\"sealed\"", "CRITICAL +certificates: the Connect CA on s1 cannot issue service certificates: sealed")]
+    [InlineData("\"CAWarning\":\"short token\"", "WARNING +certificates: the Connect CA on s1 needs attention: short token")]
+    public async Task Problem_of_the_CA_provider_is_named(string fields, string finding)
+    {
+        using StubAgent agent = CreateAgent(Voter("s1").Replace("\"Version\"", fields + ",\"Version\"", StringComparison.Ordinal));
+        Assert.Matches(finding, (await agent.Run("doctor")).Out);
+    }
+
     [Fact]
     public async Task Selected_datacenter_that_is_down_is_one_finding()
     {

@@ -100,16 +100,30 @@ public sealed class MigrateCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("connect { enabled = true }", "vault-ca.snap", "its provider \"vault\" is not supported")]
+    [InlineData("connect { enabled = true }", "aws-pca.snap", "its provider \"aws-pca\" is not supported")]
     [InlineData("connect { ca_provider = \"aws-pca\" }", null, "connect.ca_provider = \"aws-pca\"")]
     [InlineData("", "full.snap", "set connect.enabled = true")]
     [InlineData("", "missing.snap", "no such file")]
     public async Task Check_fails_unless_the_CA_can_sign(string config, string? snapshot, string problem)
     {
         Write("old/server_metadata.json", "{}");
+        if (snapshot == "aws-pca.snap") snapshot = await NewerSnapshotTests.SaveAwsPcaSnapshotAsync(_folder);
         CliRun run = await CheckAsync($"{Server} {config}", copyTo: null, snapshot);
         Assert.Equal(2, run.Exit);
         Assert.Contains(problem, Assert.Single(run.Out.Split('\n'), static line => line.StartsWith("problem", StringComparison.Ordinal)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("token = \"t\"", 0, "start the new ones with -restore")]
+    [InlineData("auth_method { type = \"gcp\" }", 2, "auth method \"gcp\" is not supported")]
+    public async Task Vault_CA_can_move_with_supported_credentials(string credentials, int exit, string text)
+    {
+        Write("old/server_metadata.json", "{}");
+        string settings = $"address = \"https://vault.test\" root_pki_path = \"r\" intermediate_pki_path = \"i\" {credentials}";
+        CliRun run = await CheckAsync(
+            $"{Server} connect {{ enabled = true ca_provider = \"vault\" ca_config {{ {settings} }} }}", copyTo: null, "vault-ca.snap");
+        Assert.Contains(text, run.Out, StringComparison.Ordinal);
+        Assert.Equal(exit, run.Exit);
     }
 
     /// <param name="agents">Each agent's name, Serf status, Raft role or "client", and Consul version or "fast".</param>

@@ -147,7 +147,7 @@ public sealed class CaTests : IAsyncLifetime
     public async Task New_key_type_rotates_the_root(string type, int bits)
     {
         CARoot old = _server.Store.Current.ActiveCaRoot!;
-        string providerId = (await _ca.ActiveAsync())!.Provider.Id;
+        string providerId = Provider.Id;
         Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKeyType":"{{{type}}}","PrivateKeyBits":{{{bits}}}}}"""));
         CARoot active = _server.Store.Current.ActiveCaRoot!;
         Assert.Equal((type, bits), (active.PrivateKeyType, (int)active.PrivateKeyBits));
@@ -156,7 +156,7 @@ public sealed class CaTests : IAsyncLifetime
 
         // The new key is where Consul 1.10 looks for it, and nowhere else.
         Assert.Equal(active.RootCert, _server.Store.Current.CaProviderState(providerId)!.RootCert);
-        Assert.Null(_server.Store.Current.CaProviderState((await _ca.ActiveAsync())!.Provider.Staged.Id));
+        Assert.Null(_server.Store.Current.CaProviderState(Provider.CreateStaged().Id));
 
         Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{}}"""));
         Assert.Equal(3, _server.Store.Current.CaRoots(null).Value.Count);
@@ -205,7 +205,7 @@ public sealed class CaTests : IAsyncLifetime
     [Fact]
     public async Task Key_stored_by_a_later_Consul_version_is_used()
     {
-        string id = (await _ca.ActiveAsync())!.Provider.Id;
+        string id = Provider.Id;
         CAConsulProviderState moved = _server.Store.Current.CaProviderState(id)! with { Id = CertificateText.Hex(SHA256.HashData(",,ec,256,true"u8)) };
         await _ca.StopAsync();
         var context = new ConnectContext(_server, _server.Commands, Others: null!, new ConnectOptions { Initial = InitialCaConfiguration.Create(new ConnectConfig()) });
@@ -240,6 +240,8 @@ public sealed class CaTests : IAsyncLifetime
         Assert.Equal("application/pem-certificate-chain", reply.ContentHeaders.ContentType!.ToString());
         Assert.Null(reply.Header("X-Consul-Index"));
     }
+
+    private BuiltInProvider Provider => (BuiltInProvider)_ca.Active!.Provider;
 
     private string TrustDomain => new SpiffeSigning(_server.Store.Current.CaConfiguration(null)!.ClusterId).Host;
 
@@ -287,7 +289,7 @@ public sealed class CaTests : IAsyncLifetime
         }
     }
 
-    private static bool Holds(IssuedCert cert, CARoot root)
+    internal static bool Holds(IssuedCert cert, CARoot root)
     {
         var all = new X509Certificate2Collection();
         all.ImportFromPem(cert.CertPem);

@@ -1,0 +1,94 @@
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pki;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Connect;
+
+/// <summary>The provider that currently signs certificates, and the published root that they must verify against. Immutable.</summary>
+internal sealed class ActiveCa
+{
+    private readonly X509Certificate2[] _roots;
+    private readonly X509Certificate2[] _intermediates;
+
+    /// <exception cref="CertificateException">A certificate of the root cannot be parsed.</exception>
+    public ActiveCa(ICaProvider provider, CARoot root)
+    {
+        Provider = provider;
+        Root = root;
+        _roots = CertificateChains.Parse(root.RootCert, "the CA root");
+        _intermediates = [.. (root.IntermediateCerts ?? []).SelectMany(static pem => CertificateChains.Parse(pem, "an intermediate"))];
+        Intermediate = RootRecord.FindIntermediate(root);
+        (DateTimeOffset start, SignerExpiry) = CertificateText.ReadValidity(Intermediate ?? root.RootCert);
+        RenewalDue = Intermediate is null ? DateTimeOffset.MaxValue : start + ((SignerExpiry - start) / 2);
+        RootExpiry = GetExpiry(_roots[0]);
+    }
+
+    public ICaProvider Provider { get; }
+
+    public CARoot Root { get; }
+
+    /// <summary>The intermediate that signs leaf certificates, in PEM; null if the root signs them.</summary>
+    public string? Intermediate { get; }
+
+    public DateTimeOffset RootExpiry { get; }
+
+    /// <summary>The expiry of the certificate that signs leaf certificates.</summary>
+    public DateTimeOffset SignerExpiry { get; }
+
+    /// <summary>When half of the intermediate's lifetime has passed.</summary>
+    public DateTimeOffset RenewalDue { get; }
+
+    /// <summary>
+    /// Verifies a leaf certificate from the provider, and appends the unexpired intermediates. Must not be called concurrently. A start of
+    /// validity in the future is accepted, because it only shows that two clocks differ.
+    /// </summary>
+    public RpcResult<IssuedCert> Complete(string pem, SigningRequest request, SpiffeId id, DateTimeOffset now)
+    {
+        try
+        {
+            using X509Certificate2 leaf = CertificateText.Read(pem);
+            X509Certificate2[] chain = [leaf, .. _intermediates.Where(each => GetExpiry(each) > now)];
+            if ((CheckSubject(leaf, request, id) ?? CheckChain(chain, now)) is { } problem) return Reject(problem);
+            return new IssuedCert
+            {
+                SerialNumber = CertificateText.SerialNumber(leaf),
+                CertPem = CertificateChains.ToPem(chain),
+                Service = (id as SpiffeService)?.Service ?? "",
+                ServiceUri = id is SpiffeService ? id.ToString() : "",
+                Agent = (id as SpiffeAgent)?.Node ?? "",
+                AgentUri = id is SpiffeAgent ? id.ToString() : "",
+                ValidAfter = GoTime.From(leaf.NotBefore.ToUniversalTime()),
+                ValidBefore = GoTime.From(leaf.NotAfter.ToUniversalTime()),
+            };
+        }
+        catch (CertificateException ex)
+        {
+            return Reject(ex.Message);
+        }
+    }
+
+    private static RpcResult<IssuedCert> Reject(string problem) =>
+        RpcResult<IssuedCert>.Fail("the CA provider signed an unusable certificate: " + problem);
+
+    private static DateTimeOffset GetExpiry(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime();
+
+    private static string? CheckSubject(X509Certificate2 leaf, SigningRequest request, SpiffeId id)
+    {
+        if (!leaf.PublicKey.EncodedKeyValue.RawData.AsSpan().SequenceEqual(request.Key.EncodedKeyValue.RawData))
+            return "it does not have the CSR's public key";
+        if (CertificateChains.IsCa(leaf)) return "it is a CA certificate";
+        // Vault cannot replace the placeholder for the trust domain in an agent's first CSR.
+        bool hasIdentity = SubjectNames.From(leaf.Extensions).Uris is [var uri]
+            && (uri == id.ToString() || (id is SpiffeAgent && request.Names.Uris.Contains(uri)));
+        return hasIdentity ? null : $"its identity is not {id}";
+    }
+
+    private string? CheckChain(X509Certificate2[] chain, DateTimeOffset now)
+    {
+        X509Certificate2[] path = CertificateChains.Build(chain, _roots);
+        if (path.Length == 0) return $"it does not verify against the active root {Root.Id} and its unexpired intermediates";
+        return Array.Find(path, each => GetExpiry(each) <= now) is { } expired ? $"\"{expired.Subject}\" in its chain has expired" : null;
+    }
+}

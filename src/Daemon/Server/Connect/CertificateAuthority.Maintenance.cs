@@ -1,0 +1,86 @@
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Connect;
+
+/// <content>The background work: initialization, repair and renewal, which are one check, and the pruning of old certificates.</content>
+internal sealed partial class CertificateAuthority
+{
+    /// <summary>The interval for pruning, and the longest interval between two checks.</summary>
+    private static readonly TimeSpan s_maintenanceInterval = TimeSpan.FromHours(1);
+
+    /// <summary>Applies after a failed check, and between checks while signing requests keep failing.</summary>
+    private static readonly BackoffPolicy s_checkBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(32));
+
+    /// <param name="isChecked">Whether the term's first check has already run.</param>
+    private async Task MaintainAsync(CaTerm term, bool isChecked)
+    {
+        TimeProvider time = context.Server.Time;
+        // The leader loop, which starts this loop, must not run any part of a login.
+        await Task.Yield();
+        for (int attempts = 0; !term.Ended.IsCancellationRequested; isChecked = false)
+        {
+            DateTimeOffset start = context.Now;
+            if (!isChecked) await CheckAsync(term);
+            bool hasFailed = term.Error is not null;
+            await time.SleepAsync(s_checkBackoff.GetDelay(++attempts, chance: 0), term.Ended);
+            if (hasFailed) continue;
+            long idleSince = time.GetTimestamp();
+            string? signingError = await term.WaitForCheckAsync(GetCheckDelay(term, start));
+            if (signingError is not null) ConnectLog.NotSigned(logger, signingError);
+            if (signingError is null || time.GetElapsedTime(idleSince) > s_checkBackoff.Max) attempts = 0;
+        }
+    }
+
+    /// <summary>An intermediate that was already due when a check issued it has been cut short, so renewing it again can wait.</summary>
+    private TimeSpan GetCheckDelay(CaTerm term, DateTimeOffset lastCheck) => term.Active?.RenewalDue is { } due && due > lastCheck
+        ? TimeSpan.FromTicks(Math.Clamp((due - context.Now).Ticks, 0, s_maintenanceInterval.Ticks)) : s_maintenanceInterval;
+
+    /// <summary>Initializes the CA or repairs its provider, and renews the intermediate after half of its lifetime.</summary>
+    private async ValueTask CheckAsync(CaTerm term)
+    {
+        // A secondary datacenter can do nothing until it has the primary's roots.
+        if (!context.IsPrimary && term.PrimaryRoots.FindActive() is null) return;
+        string? error = await term.RunAsync(
+            async () => await (context.IsPrimary ? InitializePrimaryAsync(term) : AdoptAsync(term)) ?? await RenewAsync(term));
+        term.Error = error;
+        if (error is null || term.Ended.IsCancellationRequested) return;
+        if (term.Active is null) ConnectLog.NotInitialized(logger, error);
+        else ConnectLog.CheckFailed(logger, error);
+    }
+
+    private async ValueTask<string?> RenewAsync(CaTerm term)
+    {
+        if (term.Active is not { } active || context.Now < active.RenewalDue) return null;
+        string? error = context.IsPrimary
+            ? await InstallAsync(term, active.Provider, context.State.ActiveCaRoot!, change: null, isRenewal: true)
+            : await SignUnderPrimaryAsync(term, active.Provider, change: null, isRenewal: true);
+        if (error is null) ConnectLog.IntermediateRenewed(logger);
+        return error is null ? null : "error renewing intermediate certs: " + error;
+    }
+
+    private async Task PruneAsync(CancellationToken leading)
+    {
+        while (await context.Server.Time.SleepAsync(s_maintenanceInterval, leading))
+        {
+            if (_term is { } term && await term.RunAsync(PruneAsync) is { } error) ConnectLog.NotPruned(logger, error);
+        }
+    }
+
+    /// <summary>Removes expired intermediates, and roots that were rotated out so long ago that all their leaves have expired.</summary>
+    private async ValueTask<string?> PruneAsync()
+    {
+        RpcResult<ProviderSettings> settings = ProviderSettings.Read(context.State.CaConfiguration(watches: null)?.Config);
+        if (settings.Error is { } error) return error;
+        var roots = context.State.CaRoots(watches: null);
+        GoTime limit = GoTime.From((context.Now - (settings.Value.LeafLifetime * 2)).UtcDateTime);
+        CARoot[] retained = [.. roots.Value.Where(root => root.Active || root.RotatedOutAt.IsZero || !root.RotatedOutAt.IsBefore(limit))];
+        foreach (CARoot old in roots.Value.Except(retained)) ConnectLog.RootPruned(logger, old.Id);
+        retained = [.. retained.Select(root => RootRecord.WithoutExpired(root, context.Now))];
+        if (retained.SequenceEqual(roots.Value)) return null;
+        return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = retained })).Error;
+    }
+}
