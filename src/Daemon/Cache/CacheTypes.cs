@@ -47,6 +47,13 @@ internal static class CacheTypes
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
         CacheRules.Refreshed("intention-upstreams"), MeshViewMethods.IntentionUpstreams, CacheKeys.ForExactService);
 
+    public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionDestinations = new(
+        CacheRules.Refreshed("intention-upstreams-destination"), MeshViewMethods.IntentionUpstreamsDestination, CacheKeys.ForExactService);
+
+    /// <summary>The key omits the kind of the gateways, because only terminating gateways are requested.</summary>
+    public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceGateways = new(
+        CacheRules.Refreshed("service-gateways"), MeshViewMethods.ServiceGateways, CacheKeys.ForExactService);
+
     public static readonly CacheType<ServiceSpecificRequest, IReadOnlyList<GatewayService>> GatewayServices = new(
         CacheRules.Refreshed("gateway-services"), MeshViewMethods.GatewayServices, CacheKeys.ForExactService);
 

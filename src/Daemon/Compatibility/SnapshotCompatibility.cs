@@ -62,7 +62,7 @@ internal sealed class SnapshotCompatibility
                 ObserveService(service);
                 break;
             case IConfigEntry entry:
-                ObserveConfigEntry(entry);
+                Add(InactiveSettings.Describe(entry));
                 break;
         }
     }
@@ -88,19 +88,6 @@ internal sealed class SnapshotCompatibility
         else if (service is { Kind.Length: > 0, Proxy: { } proxy })
             Add(InactiveSettings.DescribeProxy($"service {GoText.Quote(service.Service)}", proxy));
     }
-
-    private void ObserveConfigEntry(IConfigEntry entry)
-    {
-        Add(InactiveSettings.Describe(entry));
-        string name = GoText.Quote(entry.Name);
-        if (entry is ServiceConfigEntry { Destination: not null })
-            Add($"destination {name} will be unreachable, because gateways do not route to destinations outside the catalog");
-        if (entry is ServiceIntentionsConfigEntry intentions && RequiresJwt(intentions))
-            Add($"callers of service {name} that need a JWT will be denied on Consul.Fast agents; Consul's agents still verify them");
-    }
-
-    private static bool RequiresJwt(ServiceIntentionsConfigEntry entry) => entry.Jwt is not null
-        || (entry.Sources ?? []).SelectMany(static source => source.Permissions ?? []).Any(static permission => permission.Jwt is not null);
 
     private void Add(string? sentence)
     {

@@ -11,7 +11,9 @@ internal static class EffectNotes
         IReadOnlyList<string> keys = loaded.NotYetEffective;
         if (keys.Contains("peering")) yield return $"peering.enabled has no effect: {Unsupported.Peering}";
         if (keys.Contains("cloud")) yield return "cloud has no effect: this binary does not connect to HCP";
-        string[] others = [.. keys.Where(static key => key is not ("peering" or "cloud"))];
+        if (keys.Contains("primary_gateways"))
+            yield return "primary_gateways has no effect: WAN federation through mesh gateways is not supported; use retry_join_wan";
+        string[] others = [.. keys.Where(static key => key is not ("peering" or "cloud" or "primary_gateways"))];
         if (others.Length > 0) yield return $"these keys have no effect here: {string.Join(", ", others)}";
     }
 }

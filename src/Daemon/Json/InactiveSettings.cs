@@ -5,11 +5,15 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// Describes the mesh settings that are stored but not implemented. These are the kinds that Consul 1.10 lacks, and the fields with a state
-/// level that are not listed as active. A new field is therefore reported by default.
+/// Describes the mesh settings that are stored but not implemented. These are the kinds that Consul 1.10 lacks and the fields with a state
+/// level, unless they are listed as active. A new kind or field is therefore reported by default.
 /// </summary>
 internal static class InactiveSettings
 {
+    private const string Extensions = nameof(ServiceProxy.EnvoyExtensions);
+
+    private static readonly string[] s_activeKinds = [ConfigEntryKinds.JwtProvider];
+
     private static readonly string[] s_active =
     [
         "AllowEnablingPermissiveMutualTLS", "ValidateClusters", "TLS", "HTTP",
@@ -18,7 +22,7 @@ internal static class InactiveSettings
         "RequestTimeout", "Targets", "CaseInsensitive", "Contains", "IgnoreCase", "IdleTimeout", "RetryOn",
         "RequestHeaders", "ResponseHeaders", "Defaults", "SDS", "TLSMinVersion", "TLSMaxVersion", "CipherSuites",
         "MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests", "PassiveHealthCheck", "DisableAutoHostRewrite",
-        "AccessLogs", "MutualTLSMode",
+        "AccessLogs", "MutualTLSMode", "JWT", "Destination",
     ];
 
     /// <returns>A sentence that names the entry, or null if the entry has no such settings.</returns>
@@ -31,22 +35,31 @@ internal static class InactiveSettings
             $"config entry {entry.EntryKind}/{entry.Name}", FindMissing(full.RootElement, reduced.RootElement).Except(s_active));
     }
 
-    public static string DescribeKind(string kind, string name) =>
-        $"config entry {kind}/{name} is stored but has no effect, because its kind is not supported";
+    /// <summary>Describes an entry of a kind that Consul 1.10 lacks. Null if the kind is implemented.</summary>
+    public static string? DescribeKind(string kind, string name) =>
+        s_activeKinds.Contains(kind) ? null : $"config entry {kind}/{name} is stored but has no effect, because its kind is not supported";
 
     /// <param name="owner">Names the registration.</param>
     /// <returns>A sentence, or null if the proxy has no such settings.</returns>
     public static string? DescribeProxy(string owner, ServiceProxy proxy)
     {
         List<string> fields = [];
-        if (proxy.EnvoyExtensions is not null) fields.Add(nameof(proxy.EnvoyExtensions));
+        if (proxy.EnvoyExtensions is not null) fields.Add(Extensions);
         if (proxy.Upstreams?.Any(static upstream => upstream.DestinationPeer.Length > 0) == true) fields.Add("DestinationPeer");
         return DescribeFields(owner, fields);
     }
 
-    private static string? DescribeFields(string owner, IEnumerable<string> fields) =>
-        string.Join(", ", fields.Order(StringComparer.Ordinal)) is { Length: > 0 } names
-            ? $"{owner} has fields that are stored but have no effect, because they are not supported: {names}" : null;
+    /// <summary>Extensions have their own clause, because they are not without effect: proxies fail closed.</summary>
+    private static string? DescribeFields(string owner, IEnumerable<string> fields)
+    {
+        SortedSet<string> names = new(fields, StringComparer.Ordinal);
+        List<string> clauses = [];
+        if (names.Remove(Extensions))
+            clauses.Add($"has {Extensions}, which are not supported: proxies omit the listeners that an extension might restrict");
+        if (names.Count > 0)
+            clauses.Add($"has fields that are stored but have no effect, because they are not supported: {string.Join(", ", names)}");
+        return clauses.Count > 0 ? $"{owner} {string.Join("; it also ", clauses)}" : null;
+    }
 
     /// <summary>Returns the names of the non-empty properties, at any depth, that the reduced value lacks.</summary>
     private static IEnumerable<string> FindMissing(JsonElement full, JsonElement reduced) => full.ValueKind switch

@@ -118,6 +118,9 @@ internal sealed class ApiVersion
     /// <summary>Whether the services of a gateway that has none are an empty list instead of null.</summary>
     public bool ListsNoGatewayServicesAsEmpty => _is121;
 
+    /// <summary>Whether a server reports <c>ServiceKind</c> for all of a gateway's services, and not only for destinations.</summary>
+    public bool MarksGatewayServices => _is121;
+
     /// <summary>Returns the version with the given <see cref="Name"/>, or null if there is none.</summary>
     public static ApiVersion? Find(string name) => name == V110.Name ? V110 : name == V121.Name ? V121 : null;
 

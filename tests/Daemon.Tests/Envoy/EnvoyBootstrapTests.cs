@@ -99,6 +99,13 @@ public sealed class EnvoyBootstrapTests
             """{"token":"secret","port":8502,"ns":"default","ca":"a\nb\n","clusters":[1,{},{}]}""", Generate(config.ToJsonString()).ToJsonString());
     }
 
+    [Fact]
+    public void Admin_API_has_the_access_log_of_the_proxy_and_that_of_the_flag()
+    {
+        BootstrapSettings settings = s_settings with { AccessLogs = new() { Enabled = true }, AdminAccessLog = "/admin.log" };
+        Assert.Equal(["Consul Listener Filter Log", "envoy.access_loggers.file"], Select(Generate("{}", settings)["admin"]!["access_log"], "name"));
+    }
+
     [Theory]
     [InlineData("""{"envoy_tracing_json": "{"}""", "envoy_tracing_json is not valid JSON")]
     [InlineData("""{"envoy_extra_static_clusters_json": "{},"}""", "envoy_extra_static_clusters_json is not valid JSON")]

@@ -49,7 +49,8 @@ internal static partial class EnvoyRules
         "ring_hash_lb_config" when ((long?)value!["minimum_ring_size"] ?? DefaultMinimumRingSize)
             > ((long?)value["maximum_ring_size"] ?? DefaultMaximumRingSize) => "minimum_ring_size > maximum_ring_size",
         "always_eject_one_host" => "the only endpoint can be ejected",
-        "type" when $"{value}" == "LOGICAL_DNS" && version.Minor >= 36 => "the cluster's own DNS fields are deprecated",
+        "type" when $"{value}" == "LOGICAL_DNS" && version.Minor >= 36 && value!.Parent!["dns_refresh_rate"] is not null =>
+            "the cluster's own DNS fields are deprecated",
         "typed_config" when value!.Parent!.GetPath() == "$.cluster_type" && value["type_url"] is not null => "untyped cluster extension",
         _ => null,
     };

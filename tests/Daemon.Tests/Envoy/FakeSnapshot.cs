@@ -120,6 +120,7 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
                 OverrideMeshGateway = chain.MeshGatewayMode,
             },
             watches: null).Value.Chain,
+        AllowedDestinationsQuery => Array.Empty<ServiceName>(),
         InstancesQuery or PreparedInstancesQuery or MeshGatewaysQuery => Array.Empty<CheckServiceNode>(),
         _ => null,
     };

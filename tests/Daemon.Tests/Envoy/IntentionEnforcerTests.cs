@@ -17,9 +17,14 @@ public sealed class IntentionEnforcerTests : IDisposable
     private static readonly string[] s_paths = ["/", "/a", "/a/b", "/b"];
     private static readonly string[] s_values = ["x.y", "X.Y", "x-y", "ax.y", "x.yb", "z,x.y,z"];
     private static readonly string[] s_methods = ["GET", "PUT", "POST"];
-    private static readonly IntentionJwtRequirement s_jwt = new() { Providers = [new() { Name = "okta" }] };
+
+    /// <summary>The last provider has no config entry.</summary>
+    private static readonly string[] s_providers = ["p1", "p2", "missing"];
 
     private readonly FakeSnapshot _snapshot = new();
+
+    public IntentionEnforcerTests() => _snapshot.Write(s_providers[..^1].Select(static name =>
+        $$"""{"Kind":"jwt-provider","Name":"{{name}}","Issuer":"{{name}}","JSONWebKeySet":{"Local":{"Filename":"/keys"} } }"""));
 
     public void Dispose() => _snapshot.Dispose();
 
@@ -35,12 +40,12 @@ public sealed class IntentionEnforcerTests : IDisposable
             _snapshot.Agent = _snapshot.Agent with { IntentionsAllowByDefault = defaultAllow };
             JsonObject chain = Protect(new(_snapshot, intentions, null, version), isHttp);
             JsonNode config = chain["filters"]![0]!["typed_config"]!;
-            JsonNode rules = (isHttp ? config["http_filters"]![0]!["typed_config"]! : config)["rules"]!;
             foreach (string source in s_sources.SelectMany(static source => Enumerable.Repeat(source, 4)))
             {
                 RbacModel request = CreateRequest(new SpiffeService("td.consul", "dc2", source).ToString(), random);
                 bool expected = Decide(IntentionDecision.Find(intentions, source, "web"), isHttp ? request : null) ?? defaultAllow;
-                if (expected != request.IsAllowedBy(rules)) Assert.Fail($"{request} should be allowed: {expected}\n{rules}");
+                bool actual = isHttp ? request.IsAllowedByFilters(config["http_filters"]!) : request.IsAllowedBy(config["rules"]!);
+                if (expected != actual) Assert.Fail($"{request} should be allowed: {expected}\n{config}");
             }
         },
         rounds: 500);
@@ -67,14 +72,6 @@ public sealed class IntentionEnforcerTests : IDisposable
             Assert.False(summary.MayLoseAccess(summary) || AccessSummary.DenyAll.MayLoseAccess(next));
         },
         rounds: 300);
-
-    [Fact]
-    public void Jwt_requirement_is_reported()
-    {
-        Intention intention = new() { SourceName = "a", DestinationName = "web", Action = "allow", Jwt = s_jwt };
-        Protect(new(_snapshot, [intention], null, EnvoyVersion.Latest), isHttp: true);
-        Assert.Contains("JWT requirements are not supported", Assert.Single(_snapshot.Warnings));
-    }
 
     [Fact]
     public void Paths_are_normalized_unless_the_mesh_entry_disables_it()
@@ -116,6 +113,7 @@ public sealed class IntentionEnforcerTests : IDisposable
         Intention? edited = (chosen.Permissions, random.Next(4)) switch
         {
             (_, 0) => null,
+            (_, 3) when random.Next(2) == 0 => chosen with { Jwt = CreateRequirement(random, odds: 1) },
             (null, _) => chosen with { Action = chosen.Action == "allow" ? "deny" : "allow" },
             ({ } permissions, 1) => chosen with { Permissions = [CreatePermission(random), .. permissions] },
             ({ } permissions, 2) => chosen with { Permissions = [.. permissions, CreatePermission(random)] },
@@ -128,7 +126,14 @@ public sealed class IntentionEnforcerTests : IDisposable
     {
         var headers = new Dictionary<string, string> { [":method"] = Pick(random, s_methods) };
         if (random.Next(5) > 0) headers["h"] = Pick(random, s_values);
-        return new RbacModel(principal, Pick(random, s_paths), headers);
+        Dictionary<string, JsonObject> tokens = s_providers.Where(_ => random.Next(3) > 0).ToDictionary(
+            static provider => provider,
+            provider => new JsonObject
+            {
+                ["iss"] = random.Next(8) > 0 ? provider : "other",
+                ["a"] = new JsonObject { ["b"] = Pick<JsonNode?>(random, ["x", "x", "y", new JsonArray("x"), null]) },
+            });
+        return new RbacModel(principal, Pick(random, s_paths), headers) { Tokens = tokens };
     }
 
     private static JsonObject Protect(IntentionEnforcer enforcer, bool isHttp)
@@ -144,11 +149,29 @@ public sealed class IntentionEnforcerTests : IDisposable
     private static bool? Decide(Intention? intention, RbacModel? request)
     {
         if (intention is null) return null;
-        if (intention.Jwt is not null) return false;
+        if (!Satisfies(intention.Jwt, request)) return false;
         if (intention.Permissions is not { } permissions) return intention.Action == "allow";
-        if (request is null || permissions.Any(static permission => permission.Jwt is not null)) return false;
-        return permissions.FirstOrDefault(permission => Matches(permission.Http!, request)) is { } first ? first.Action == "allow" : null;
+        if (request is null) return false;
+        return permissions.FirstOrDefault(permission => Matches(permission.Http!, request)) is { } first
+            ? first.Action == "allow" && Satisfies(first.Jwt, request) : null;
     }
+
+    private static bool Satisfies(IntentionJwtRequirement? jwt, RbacModel? request) => jwt is null || jwt.Providers!.Any(provider =>
+        provider.Name != "missing" && request?.Tokens.GetValueOrDefault(provider.Name) is { } claims && (string?)claims["iss"] == provider.Name
+        && (provider.VerifyClaims ?? []).All(claim => claims["a"]!["b"] is JsonValue value && (string?)value == claim.Value));
+
+    /// <param name="odds">One in this many results is a requirement.</param>
+    private static IntentionJwtRequirement? CreateRequirement(Random random, int odds) => random.Next(odds) > 0 ? null : new()
+    {
+        Providers =
+        [
+            .. random.GetItems(s_providers, random.Next(1, 3)).Select(name => new IntentionJwtProvider
+            {
+                Name = name,
+                VerifyClaims = [.. random.GetItems(["x", "y"], random.Next(3)).Select(static value => new IntentionJwtClaim { Path = ["a", "b"], Value = value })],
+            }),
+        ],
+    };
 
     private static bool Matches(IntentionHttpPermission http, RbacModel request) =>
         (http.PathExact == "" || request.Path == http.PathExact)
@@ -180,7 +203,7 @@ public sealed class IntentionEnforcerTests : IDisposable
             Precedence = (destination == "*" ? 6 : 9) - (source == "*" ? 1 : 0),
             Action = hasPermissions ? "" : Pick(random, ["allow", "deny"]),
             Permissions = hasPermissions ? [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => CreatePermission(random))] : null,
-            Jwt = random.Next(20) == 0 ? s_jwt : null,
+            Jwt = CreateRequirement(random, odds: 4),
         };
     }
 
@@ -200,7 +223,7 @@ public sealed class IntentionEnforcerTests : IDisposable
             Header = random.Next(3) > 0 ? [Pick(random, headers)] : null,
             Methods = random.Next(3) == 0 ? random.GetItems(s_methods, 2) : null,
         };
-        return new IntentionPermission(Pick(random, ["allow", "deny"]), http) { Jwt = random.Next(30) == 0 ? s_jwt : null };
+        return new IntentionPermission(Pick(random, ["allow", "deny"]), http) { Jwt = CreateRequirement(random, odds: 3) };
     }
 
     private static T Pick<T>(Random random, T[] items) => items[random.Next(items.Length)];

@@ -8,6 +8,18 @@ namespace Consul.Fast.Daemon.Tests.Envoy;
 /// <param name="Headers">Includes <c>:method</c>.</param>
 internal sealed record RbacModel(string Principal, string Path, IReadOnlyDictionary<string, string> Headers)
 {
+    /// <summary>The claims of the request's valid token for each JWT provider.</summary>
+    public IReadOnlyDictionary<string, JsonObject> Tokens { get; init; } = new Dictionary<string, JsonObject>();
+
+    /// <summary>Evaluates a connection manager's filters: only the tokens that a JWT filter has verified before RBAC have an effect.</summary>
+    public bool IsAllowedByFilters(JsonNode filters)
+    {
+        JsonNode[] configs = [.. filters.AsArray().Select(static filter => filter!["typed_config"]!)];
+        JsonObject providers = configs[0]["providers"]?.AsObject() ?? [];
+        RbacModel verified = this with { Tokens = Tokens.Where(token => providers.ContainsKey(token.Key)).ToDictionary() };
+        return verified.IsAllowedBy(configs[providers.Count > 0 ? 1 : 0]["rules"]!);
+    }
+
     public bool IsAllowedBy(JsonNode rules)
     {
         bool isMatch = (rules["policies"]?.AsObject() ?? []).Any(policy =>
@@ -20,12 +32,24 @@ internal sealed record RbacModel(string Principal, string Path, IReadOnlyDiction
         ("any", var value) => (bool)value!,
         ("and_ids", var set) => set!["ids"]!.AsArray().All(Matches),
         ("and_rules", var set) => set!["rules"]!.AsArray().All(Matches),
+        ("or_ids", var set) => set!["ids"]!.AsArray().Any(Matches),
+        ("or_rules", var set) => set!["rules"]!.AsArray().Any(Matches),
+        ("metadata", var matcher) => MatchesMetadata(matcher!),
         ("not_id" or "not_rule", var inner) => !Matches(inner),
         ("authenticated", var matcher) => MatchesText(matcher!["principal_name"]!, Principal),
         ("url_path", var matcher) => MatchesText(matcher!["path"]!, Path),
         ("header", var matcher) => MatchesHeader(matcher!.AsObject()),
         var other => throw new NotSupportedException(other.Key),
     };
+
+    /// <summary>A string matcher matches neither a missing value nor a list.</summary>
+    private bool MatchesMetadata(JsonNode matcher)
+    {
+        Assert.Equal("envoy.filters.http.jwt_authn", (string?)matcher["filter"]);
+        JsonNode? value = new JsonObject(Tokens.Select(static token => KeyValuePair.Create($"jwt_payload_{token.Key}", (JsonNode?)token.Value.DeepClone())));
+        foreach (JsonNode? step in matcher["path"]!.AsArray()) value = (value as JsonObject)?[(string)step!["key"]!];
+        return value is JsonValue claim && claim.TryGetValue(out string? text) && MatchesText(matcher["value"]!["string_match"]!, text);
+    }
 
     private bool MatchesHeader(JsonObject matcher)
     {

@@ -10,8 +10,14 @@ public sealed class EntryWarningTests
     [InlineData(
         """{"Kind":"tcp-route","Name":"a"}""", "config entry tcp-route/a is stored but has no effect, because its kind is not supported")]
     [InlineData(
-        """{"Kind":"proxy-defaults","Name":"global","AccessLogs":{"Enabled":true}}""",
-        "config entry proxy-defaults/global has fields that are stored but have no effect, because they are not supported: AccessLogs")]
+        """{"Kind":"mesh","Peering":{"PeerThroughMeshGateways":true}}""",
+        "config entry mesh/mesh has fields that are stored but have no effect, because they are not supported: Peering")]
+    [InlineData(
+        """{"Kind":"proxy-defaults","Name":"global","EnvoyExtensions":[{"Name":"builtin/lua"}]}""",
+        "config entry proxy-defaults/global has EnvoyExtensions, which are not supported: "
+        + "proxies omit the listeners that an extension might restrict")]
+    [InlineData("""{"Kind":"proxy-defaults","Name":"global","AccessLogs":{"Enabled":true},"MutualTLSMode":"strict"}""", null)]
+    [InlineData("""{"Kind":"jwt-provider","Name":"a","JSONWebKeySet":{"Local":{"Filename":"k"}}}""", null)]
     [InlineData("""{"Kind":"service-defaults","Name":"a","MaxInboundConnections":5}""", null)]
     public async Task Only_a_successful_write_of_an_inactive_setting_has_a_warning(string entry, string? expected)
     {

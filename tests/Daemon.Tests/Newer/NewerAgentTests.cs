@@ -78,6 +78,20 @@ public sealed class NewerAgentTests
         Assert.DoesNotContain("outside", names);
     }
 
+    [Theory]
+    [InlineData("1.10", "")]
+    [InlineData("1.21", "service")]
+    public async Task Sidecar_finds_the_gateway_of_a_destination_and_the_gateway_its_kind(string apiVersion, string catalogKind)
+    {
+        await using TestServer server = await RestoreAsync(apiVersion);
+        Assert.Equal(
+            Assert.Single(ReadReply(MeshViewMethods.ServiceGateways)).Service.Id,
+            Assert.Single(await ReplayAsync(server, MeshViewMethods.ServiceGateways)).Service.Id);
+        Assert.Equal(
+            [("legacy", catalogKind), ("outside", ReadReply(MeshViewMethods.GatewayServices)[1].ServiceKind)],
+            (await ReplayAsync(server, MeshViewMethods.GatewayServices)).Select(static link => (link.Service, link.ServiceKind)));
+    }
+
     [Fact]
     public async Task Exported_services_entry_has_its_kind()
     {

@@ -103,6 +103,7 @@ public sealed class MethodDeclarationTests
         Internal.PeeredUpstreams Read rate:Read queues
         Internal.ServiceBriefs Read rate:Read queues
         Internal.ServiceDump Read rate:Read queues
+        Internal.ServiceGateways Read rate:Read queues
         Internal.ServiceSummaries Read rate:Read queues
         Internal.ServiceTopology Read rate:Read queues
         KVS.Apply Leader rate:Write write audited queues

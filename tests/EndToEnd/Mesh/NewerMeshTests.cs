@@ -8,16 +8,17 @@ public sealed class NewerMeshTests
     [Fact]
     public async Task Settings_without_effect_are_logged_and_reported_by_doctor()
     {
-        const string Entry = "config entry service-defaults/web has fields that are stored but have no effect, "
-            + "because they are not supported: MutualTLSMode\n";
+        const string Entry = "config entry service-defaults/web has EnvoyExtensions, which are not supported: "
+            + "proxies omit the listeners that an extension might restrict\n";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true}}""" });
         (await agent.Api.Put("/v1/config", """
-            {"Kind":"service-defaults","Name":"web","MutualTLSMode":"strict","MaxInboundConnections":5,"LocalConnectTimeoutMs":5}
+            {"Kind":"service-defaults","Name":"web","EnvoyExtensions":[{"Name":"builtin/lua"}],"MaxInboundConnections":5}
             """)).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"ordinary","Protocol":"http"}""")).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"tcp-route","Name":"route"}""")).Expect(200);
         (await agent.Api.Put("/v1/agent/service/register", """
-            {"Name":"api-proxy","Kind":"connect-proxy","Port":1,"Proxy":{"DestinationServiceName":"api","AccessLogs":{"Enabled":true}}}
+            {"Name":"api-proxy","Kind":"connect-proxy","Port":1,
+             "Proxy":{"DestinationServiceName":"api","Upstreams":[{"DestinationName":"db","DestinationPeer":"other","LocalBindPort":2}]}}
             """)).Expect(200);
         await Until.True(() => agent.Output.Contains(Entry) && agent.Output.Contains("service api-proxy has fields"), "the warnings are logged");
         string report = (await agent.Run("doctor")).Out;

@@ -116,6 +116,26 @@ internal static class MeshScenario
 
     private static readonly string[] s_newerEntries =
     [
+        """{"Kind": "mesh", "AllowEnablingPermissiveMutualTLS": true}""",
+        """{"Kind": "proxy-defaults", "Name": "global", "AccessLogs": {"Enabled": true}, "MutualTLSMode": "permissive"}""",
+        """{"Kind": "service-defaults", "Name": "site", "Protocol": "http", "Destination": {"Addresses": ["a.example"], "Port": 80}}""",
+        """{"Kind": "service-defaults", "Name": "vault", "Destination": {"Addresses": ["b.example", "192.0.2.1"], "Port": 443}}""",
+        """{"Kind": "terminating-gateway", "Name": "out", "Services": [{"Name": "*"}, {"Name": "ext", "CAFile": "/ca.pem", "SNI": "e.example"}]}""",
+        """
+        {"Kind": "jwt-provider", "Name": "local", "Issuer": "a", "Audiences": ["b"], "JSONWebKeySet": {"Local": {"Filename": "/keys"}},
+         "Locations": [{"Header": {"Name": "c", "ValuePrefix": "d "}}, {"QueryParam": {"Name": "e"}}, {"Cookie": {"Name": "f"}}],
+         "Forwarding": {"HeaderName": "g"}, "CacheConfig": {"Size": 10}}
+        """,
+        """
+        {"Kind": "jwt-provider", "Name": "remote", "Issuer": "a", "JSONWebKeySet": {"Remote": {"URI": "https://idp.example/keys",
+         "CacheDuration": "60s", "RetryPolicy": {"RetryPolicyBackOff": {"MaxInterval": "5s"}},
+         "JWKSCluster": {"DiscoveryType": "LOGICAL_DNS", "TLSCertificates": {"TrustedCA": {"Filename": "/ca.pem"}}}}}}
+        """,
+        """
+        {"Kind": "service-intentions", "Name": "rpc", "JWT": {"Providers": [{"Name": "local"}, {"Name": "remote"}]},
+         "Sources": [{"Name": "db", "Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/a"},
+           "JWT": {"Providers": [{"Name": "local", "VerifyClaims": [{"Path": ["a", "b"], "Value": "c"}]}]}}]}]}
+        """,
         """
         {"Kind": "service-defaults", "Name": "web", "Protocol": "http", "MaxInboundConnections": 10, "LocalConnectTimeoutMs": 100,
          "LocalRequestTimeoutMs": 200, "BalanceInboundConnections": "exact_balance",

@@ -44,7 +44,12 @@ internal sealed class MeshDiagnosis(DoctorClient client, Diagnosis diagnosis, Re
             : decoded is null ? null : InactiveSettings.Describe(decoded);
         if (inactive is not null) yield return new Finding(Areas.Settings, Severity.Advisory, inactive, remedy);
         if (EnvoyEntryRules.FindProblems(decoded).FirstOrDefault() is not { } problem) yield break;
-        string effect = kind == ConfigEntryKinds.ServiceIntentions ? "so the source is denied" : "so proxies omit or adjust it";
+        string effect = kind switch
+        {
+            ConfigEntryKinds.ServiceIntentions => "so the source is denied",
+            ConfigEntryKinds.JwtProvider => "so intentions accept none of its tokens",
+            _ => "so proxies omit or adjust it",
+        };
         string message = $"{kind} {name} has a value that Envoy rejects, {effect}: {problem}";
         yield return new Finding(Areas.Settings, Severity.Warning, message, remedy);
     }

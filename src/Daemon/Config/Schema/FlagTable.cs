@@ -56,8 +56,7 @@ internal static class FlagTable
         new("non-voting-server", "read_replica", "DEPRECATED: -read-replica should be used instead."),
         new("pid-file", "pid_file", "Path to file to store agent PID."),
         new("primary-gateway", "primary_gateways",
-            "Address of a mesh gateway in the primary datacenter to use to bootstrap WAN federation at start time. Can be specified "
-            + "multiple times."),
+            "Has no effect, because WAN federation through mesh gateways is not supported. Use -retry-join-wan."),
         new("protocol", "protocol", "Sets the protocol version."),
         new("raft-protocol", "raft_protocol", "Sets the Raft protocol version."),
         new("read-replica", "read_replica", "Makes the server a read replica, which does not participate in the Raft quorum."),

@@ -39,6 +39,9 @@ internal static class Assignments
         });
     }
 
+    /// <summary>Builds an <c>LbEndpoint</c> without health or weight.</summary>
+    public static JsonObject Endpoint(JsonObject address) => new() { ["endpoint"] = new JsonObject { ["address"] = address } };
+
     /// <summary>Builds the <c>load_assignment</c> of a static or DNS cluster with one endpoint.</summary>
     public static JsonObject Inline(string cluster, JsonObject lbEndpoint) => new()
     {

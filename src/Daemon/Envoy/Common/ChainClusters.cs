@@ -61,14 +61,9 @@ internal static class ChainClusters
     private static JsonObject Create(ProxyContext proxy, CompiledDiscoveryChain chain, DiscoveryGraphNode node, UpstreamConfig config)
     {
         string name = chain.GetClusterName(chain.GetTarget(node));
-        JsonObject cluster = Clusters.Eds(proxy, name, node.Resolver!.ConnectTimeoutNs, config.PassiveHealthCheck);
-        cluster["alt_stat_name"] = name;
+        JsonObject cluster = Clusters.Upstream(proxy, name, chain.Protocol, node.Resolver!.ConnectTimeoutNs, config.PassiveHealthCheck);
         cluster["circuit_breakers"] = Clusters.CircuitBreakers(config.Limits);
-
-        // A threshold of zero stops Envoy from using unhealthy endpoints when few are healthy.
-        cluster["common_lb_config"] = new JsonObject { ["healthy_panic_threshold"] = new JsonObject() };
         Clusters.SetLoadBalancer(cluster, node.LoadBalancer);
-        Clusters.SetProtocol(cluster, chain.Protocol);
         return cluster;
     }
 }

@@ -30,6 +30,20 @@ internal static class Clusters
         return cluster;
     }
 
+    /// <summary>Builds the EDS cluster of an upstream, without its transport socket.</summary>
+    /// <param name="connectTimeoutNs">Zero for the default.</param>
+    public static JsonObject Upstream(
+        ProxyContext proxy, string name, string protocol, long connectTimeoutNs = 0, PassiveHealthCheck? check = null)
+    {
+        JsonObject cluster = Eds(proxy, name, connectTimeoutNs, check);
+        cluster["alt_stat_name"] = name;
+
+        // A threshold of zero stops Envoy from using unhealthy endpoints when few are healthy.
+        cluster["common_lb_config"] = new JsonObject { ["healthy_panic_threshold"] = new JsonObject() };
+        SetProtocol(cluster, protocol);
+        return cluster;
+    }
+
     /// <summary>Omits <c>always_eject_one_host</c>, which would also eject a service's only instance or gateway.</summary>
     public static JsonObject OutlierDetection(PassiveHealthCheck? check) => new()
     {

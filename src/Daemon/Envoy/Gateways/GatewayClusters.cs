@@ -34,17 +34,30 @@ internal static class GatewayClusters
         ProxyLayoutBuilder layout, ProxyContext proxy, string name, GatewayTarget target, long connectTimeoutNs = 0,
         Action<JsonObject>? customize = null)
     {
-        if (connectTimeoutNs <= 0) connectTimeoutNs = proxy.Config.Milliseconds("connect_timeout_ms") ?? 0;
+        if (connectTimeoutNs <= 0) connectTimeoutNs = ReadConnectTimeout(proxy);
         TargetSummary? summary = proxy.Snapshot.Get(target);
         JsonObject cluster = summary?.Hostname is { } endpoint
-            ? CreateDns(proxy, name, connectTimeoutNs, endpoint) : Clusters.Eds(proxy, name, connectTimeoutNs);
+            ? CreateDns(proxy, name, connectTimeoutNs, endpoint.ToJson()) : Clusters.Eds(proxy, name, connectTimeoutNs);
         if (summary is { HasOtherAddresses: true })
             proxy.Warn($"cluster {name} uses only {summary.Hostname?.Address}; a host name cannot be combined with other addresses");
         customize?.Invoke(cluster);
         layout.AddCluster(cluster, summary?.Hostname is null ? new GatewayAssignmentQuery(name, target) : null);
     }
 
-    private static JsonObject CreateDns(ProxyContext proxy, string name, long connectTimeoutNs, LbEndpoint endpoint)
+    /// <summary>Builds the cluster for one address of a destination.</summary>
+    public static JsonObject ForDestination(ProxyContext proxy, DestinationAddress address)
+    {
+        JsonObject endpoint = Assignments.Endpoint(Addresses.Socket(address.Host, address.Port));
+        if (!address.IsIp) return CreateDns(proxy, address.Sni, ReadConnectTimeout(proxy), endpoint);
+        JsonObject cluster = Clusters.Create(address.Sni, "STATIC", ReadConnectTimeout(proxy));
+        cluster["outlier_detection"] = Clusters.OutlierDetection(check: null);
+        cluster["load_assignment"] = Assignments.Inline(address.Sni, endpoint);
+        return cluster;
+    }
+
+    private static long ReadConnectTimeout(ProxyContext proxy) => proxy.Config.Milliseconds("connect_timeout_ms") ?? 0;
+
+    private static JsonObject CreateDns(ProxyContext proxy, string name, long connectTimeoutNs, JsonObject endpoint)
     {
         bool isStrict = proxy.Config.Text("envoy_dns_discovery_type").Equals("strict_dns", StringComparison.OrdinalIgnoreCase);
         JsonObject cluster = Clusters.Create(name, isStrict ? "STRICT_DNS" : "LOGICAL_DNS", connectTimeoutNs);
@@ -60,7 +73,7 @@ internal static class GatewayClusters
         dns["dns_refresh_rate"] = "10s";
         dns["dns_lookup_family"] = "V4_ONLY";
         cluster["outlier_detection"] = Clusters.OutlierDetection(check: null);
-        cluster["load_assignment"] = Assignments.Inline(name, endpoint.ToJson());
+        cluster["load_assignment"] = Assignments.Inline(name, endpoint);
         return cluster;
     }
 }

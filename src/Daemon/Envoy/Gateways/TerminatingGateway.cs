@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Rbac;
 using Consul.Fast.Daemon.Envoy.Schema;
+using Consul.Fast.Daemon.Envoy.Sidecar;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
@@ -29,7 +31,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         foreach (GatewayService link in links)
         {
             if (GatewayLinks.FindSettings(configured, static service => service.Name, link) is { } settings)
-                gateway.AddService(settings with { Name = link.Service });
+                gateway.AddService(settings with { Name = link.Service }, isInCatalog: link.ServiceKind != GatewayService.DestinationKind);
         }
 
         foreach ((string bind, ServiceAddress address) in GatewayListeners.FindAddresses(proxy)) gateway.AddListener(bind, address);
@@ -37,7 +39,7 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
     }
 
     /// <summary>Adds nothing unless the token can load the service's certificate, intentions and settings.</summary>
-    private void AddService(LinkedService service)
+    private void AddService(LinkedService service, bool isInCatalog)
     {
         IMeshSnapshot snapshot = proxy.Snapshot;
         var certificate = new LeafQuery(service.Name);
@@ -47,49 +49,81 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
         ServiceConfigResponse? settings = snapshot.Get(new CentralConfigQuery(service.Name));
         IReadOnlyList<IConfigEntry>? resolvers = snapshot.Get(new ConfigEntriesQuery(ConfigEntryKinds.ServiceResolver, service.Name));
         if (leaf is null || intentions is null || settings is null || resolvers is null) return;
+        if (JwtProviders.AreLoading(snapshot, intentions) || IsBlockedByExtension(service.Name, settings)) return;
 
-        ServiceResolverConfigEntry resolver = resolvers is [ServiceResolverConfigEntry entry] ? entry : new();
-        string protocol = new OpaqueConfig(settings.ProxyConfig, proxy.Warn, $"{service.Name}.Config").Text("protocol").ToLowerInvariant();
-        bool isHttp = AppProtocols.IsHttp(protocol);
-        string stats = $"upstream.{service.Name}.default.{proxy.Datacenter}";
+        if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
         var enforcer = new IntentionEnforcer(snapshot, intentions, proxy.Mesh, proxy.Version);
-        WarnOfIgnoredSettings(service, settings);
-        foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, service.Name, resolver, connect: false))
+        var backend = new TerminatedService(service, AppProtocols.Read(proxy, service.Name, settings), leaf, enforcer);
+        if (backend.IsHttp) JwksClusters.Add(_layout, proxy, enforcer.Providers);
+        if (isInCatalog) AddInstances(backend, resolvers is [ServiceResolverConfigEntry resolver] ? resolver : new());
+        foreach (DestinationAddress address in DestinationAddress.FindAll(proxy, service.Name, settings.Destination))
+        {
+            JsonObject cluster = GatewayClusters.ForDestination(proxy, address);
+            Connect(cluster, backend);
+            _layout.AddCluster(cluster);
+            AddChain(address.Sni, backend, action: []);
+        }
+    }
+
+    /// <summary>An extension of a linked service applies to the gateway only if it names the gateway's kind.</summary>
+    private bool IsBlockedByExtension(string service, ServiceConfigResponse settings)
+    {
+        foreach (EnvoyExtension extension in settings.EnvoyExtensions ?? [])
+        {
+            bool blocks = UnsupportedSettings.MustFailClosed(extension)
+                && new OpaqueConfig(extension.Arguments, proxy.Warn, extension.Name).Text("ProxyType") == proxy.Service.Kind;
+            proxy.Warn(blocks
+                ? $"omitting {service}, because the Envoy extension {extension.Name} is not supported; remove the extension"
+                : $"ignoring the Envoy extension {extension.Name} of {service}, which is not supported");
+            if (blocks) return true;
+        }
+
+        return false;
+    }
+
+    private void AddInstances(TerminatedService backend, ServiceResolverConfigEntry resolver)
+    {
+        foreach ((string name, ServiceTarget target) in GatewayClusters.ForService(proxy, backend.Link.Name, resolver, connect: false))
         {
             GatewayClusters.Add(_layout, proxy, name, target, resolver.ConnectTimeoutNs, cluster =>
             {
                 Clusters.SetLoadBalancer(cluster, resolver.LoadBalancer);
-                Clusters.SetProtocol(cluster, protocol);
-                cluster["transport_socket"] = service.CaFile.Length > 0 ? OriginateTls(service) : null;
+                Connect(cluster, backend);
             });
-            if (isHttp) AddRoutes(name, service, resolver);
-            JsonObject chain = Listeners.FilterChain(isHttp
-                ? ConnectionManagers.WithRds(proxy, stats, protocol, name).WithTracing(proxy).WithClientCertificate(proxy, protocol)
-                : Listeners.TcpProxy(stats, name));
-            chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, leaf);
-            enforcer.Protect(chain, isHttp);
-            // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
-            _chains.TryAdd(name, chain.ForServerNames(name));
+            AddChain(name, backend, new JsonObject
+            {
+                ["auto_host_rewrite"] = backend.Link.DisableAutoHostRewrite ? null : true,
+                ["hash_policy"] = ChainRoutes.HashPolicies(resolver.LoadBalancer),
+                ["timeout"] = resolver.RequestTimeoutNs > 0 ? ProtoJson.Duration(resolver.RequestTimeoutNs) : null,
+            });
         }
     }
 
-    private void WarnOfIgnoredSettings(LinkedService service, ServiceConfigResponse settings)
+    /// <summary>Sets the protocol and the TLS settings with which a cluster connects to the service.</summary>
+    private void Connect(JsonObject cluster, TerminatedService backend)
     {
-        if (service is { CaFile: "", Sni.Length: > 0 }) proxy.Warn($"ignoring the SNI of {service.Name}; TLS requires CAFile");
-        if (settings.Destination is not null) proxy.Warn($"ignoring the Destination of {service.Name}; register its instances instead");
-        if (settings.EnvoyExtensions is { Count: > 0 }) proxy.Warn($"ignoring the EnvoyExtensions of {service.Name}");
+        Clusters.SetProtocol(cluster, backend.Protocol);
+        cluster["transport_socket"] = backend.Link.CaFile.Length > 0 ? OriginateTls(backend.Link) : null;
     }
 
-    private void AddRoutes(string cluster, LinkedService service, ServiceResolverConfigEntry resolver)
+    /// <summary>Adds the filter chain, and for HTTP the routes, that lead to the cluster with this name.</summary>
+    /// <param name="action">The settings of the route's action, without the cluster.</param>
+    private void AddChain(string name, TerminatedService backend, JsonObject action)
     {
-        JsonObject route = Routes.Route(new JsonObject
+        (string protocol, string stats) = (backend.Protocol, $"upstream.{backend.Link.Name}.default.{proxy.Datacenter}");
+        if (backend.IsHttp)
         {
-            ["cluster"] = cluster,
-            ["auto_host_rewrite"] = service.DisableAutoHostRewrite ? null : true,
-            ["hash_policy"] = ChainRoutes.HashPolicies(resolver.LoadBalancer),
-            ["timeout"] = resolver.RequestTimeoutNs > 0 ? ProtoJson.Duration(resolver.RequestTimeoutNs) : null,
-        });
-        _layout.AddRoutes(Routes.Configuration(proxy, cluster, Routes.VirtualHost(cluster, new JsonArray(route))));
+            action["cluster"] = name;
+            _layout.AddRoutes(Routes.Configuration(proxy, name, Routes.VirtualHost(name, new JsonArray(Routes.Route(action)))));
+        }
+
+        JsonObject chain = Listeners.FilterChain(backend.IsHttp
+            ? ConnectionManagers.WithRds(proxy, stats, protocol, name).WithTracing(proxy).WithClientCertificate(proxy, protocol)
+            : Listeners.TcpProxy(stats, name));
+        chain["transport_socket"] = TlsContexts.MeshDownstream(proxy, backend.Leaf);
+        backend.Enforcer.Protect(chain, backend.IsHttp);
+        // Like the cluster, the chain belongs to the first service if a subset and a service with a dot have the same name.
+        _chains.TryAdd(name, chain.ForServerNames(name));
     }
 
     private JsonObject OriginateTls(LinkedService service)
@@ -116,5 +150,11 @@ internal sealed class TerminatingGateway(ProxyContext proxy)
             .Append(Listeners.FilterChain(Listeners.TcpProxy($"terminating_gateway.{name}", cluster: "")));
         JsonObject listener = Listeners.Create(name, address.Address, address.Port, Listeners.Inbound, chains);
         _layout.AddListener(listener.WithTlsInspector().WithAccessLogs(proxy));
+    }
+
+    /// <summary>A linked service, with the identity and the intentions that all its filter chains share.</summary>
+    private sealed record TerminatedService(LinkedService Link, string Protocol, IssuedCert Leaf, IntentionEnforcer Enforcer)
+    {
+        public bool IsHttp => AppProtocols.IsHttp(Protocol);
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Schema;
 using Consul.Fast.Daemon.Envoy.Snapshot;
@@ -13,7 +14,12 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 internal sealed class IntentionEnforcer(
     IMeshSnapshot snapshot, IReadOnlyList<Intention> intentions, MeshConfigEntry? mesh, EnvoyVersion version)
 {
-    private readonly RbacRules _rules = new(snapshot.Agent.IntentionsAllowByDefault, version);
+    private readonly JwtProviders _providers = new(snapshot);
+
+    /// <summary>The JWT providers of the HTTP rules. The caller adds their clusters.</summary>
+    public IReadOnlyList<JwtProviderConfigEntry> Providers => _providers.FindAll(EnforcedIntentions);
+
+    private RbacRules Rules => new(snapshot.Agent.IntentionsAllowByDefault, _providers, version);
 
     /// <summary>Intentions for cluster peers are left out: no peer's CA is trusted, so its services cannot connect.</summary>
     private IEnumerable<Intention> EnforcedIntentions =>
@@ -36,19 +42,30 @@ internal sealed class IntentionEnforcer(
         else Insert(filterChain, "filters", RbacFilters.CreateDiscoveredFilter(configSource));
     }
 
-    public JsonObject BuildRules(bool isHttp) => _rules.Build(EnforcedIntentions, isHttp);
+    public JsonObject BuildRules(bool isHttp)
+    {
+        foreach (Intention intention in intentions)
+        {
+            if (!isHttp && intention is { Jwt: not null, Action: SourceIntention.Allow })
+                WarnOfDenial(intention, "a JWT can be verified only if the protocol is http, http2 or grpc");
+        }
+
+        return Rules.Build(EnforcedIntentions, isHttp);
+    }
 
     /// <summary>Returns what the result of <see cref="BuildRules"/> allows.</summary>
-    public AccessSummary Summarize(bool isHttp) => _rules.Summarize(EnforcedIntentions, isHttp);
+    public AccessSummary Summarize(bool isHttp) => Rules.Summarize(EnforcedIntentions, isHttp);
 
     private void ProtectRequests(JsonObject manager, JsonObject rules)
     {
-        JsonObject filter = RbacFilters.CreateHttpFilter(rules);
-        Insert(manager, "http_filters", filter);
+        List<JsonObject> filters = [RbacFilters.CreateHttpFilter(rules)];
+        if (Providers is [_, ..] providers) filters.Insert(0, JwtFilter.Create(providers));
+        Insert(manager, "http_filters", filters);
         // The filters of an upgrade replace the connection manager's filters.
         foreach (JsonObject upgrade in ListenerJson.GetItems(manager, "upgrade_configs"))
         {
-            if (upgrade["filters"] is JsonArray { Count: > 0 }) Insert(upgrade, "filters", filter.DeepClone());
+            if (upgrade["filters"] is JsonArray { Count: > 0 })
+                Insert(upgrade, "filters", filters.Select(static filter => filter.DeepClone().AsObject()));
         }
 
         NormalizeRequests(manager, mesh?.Http?.Incoming?.RequestNormalization ?? new());
@@ -65,10 +82,10 @@ internal sealed class IntentionEnforcer(
     }
 
     /// <summary>As in Consul, only the gRPC filters stay ahead of RBAC, so that they also count and translate denied requests.</summary>
-    private static void Insert(JsonObject message, string field, JsonNode filter)
+    private static void Insert(JsonObject message, string field, params IEnumerable<JsonObject> filters)
     {
         int position = ListenerJson.GetItems(message, field).TakeWhile(IsGrpcFilter).Count();
-        (message[field] ??= new JsonArray()).AsArray().Insert(position, filter);
+        foreach (JsonObject filter in filters) (message[field] ??= new JsonArray()).AsArray().Insert(position++, filter);
     }
 
     private static bool IsGrpcFilter(JsonObject filter) => ProtoJson.GetMessageName(filter["typed_config"])
@@ -77,11 +94,13 @@ internal sealed class IntentionEnforcer(
     /// <summary>A value that Envoy rejects would block the whole listener, and with it the intentions of every other source.</summary>
     private Intention DenyIfUnenforceable(Intention intention)
     {
-        bool needsJwt = intention.Jwt is not null || (intention.Permissions ?? []).Any(static permission => permission.Jwt is not null);
-        string? reason = needsJwt ? "JWT requirements are not supported" : EnvoyValues.FindProblems(intention.Permissions).FirstOrDefault();
+        string? reason = JwtValues.FindProblems(intention.Jwt).Concat(EnvoyValues.FindProblems(intention.Permissions)).FirstOrDefault();
         if (reason is null) return intention;
-        snapshot.Warn($"the intention from {GoText.Quote(intention.SourceName)} to {GoText.Quote(intention.DestinationName)} "
-            + $"denies all requests, because {reason}");
-        return intention with { Action = SourceIntention.Deny, Permissions = null };
+        WarnOfDenial(intention, reason);
+        return intention with { Action = SourceIntention.Deny, Permissions = null, Jwt = null };
     }
+
+    private void WarnOfDenial(Intention intention, string reason) => snapshot.Warn(
+        $"the intention from {GoText.Quote(intention.SourceName)} to {GoText.Quote(intention.DestinationName)} "
+        + $"denies all requests, because {reason}");
 }

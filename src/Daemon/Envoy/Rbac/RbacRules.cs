@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Storage.ConfigEntries;
@@ -9,22 +10,28 @@ namespace Consul.Fast.Daemon.Envoy.Rbac;
 /// Translates intentions, of which the first match decides, into RBAC policies, which have no order. The policies list the exceptions to
 /// the default action, and each excludes what takes precedence over it.
 /// </summary>
-internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
+/// <remarks>A JWT requirement only narrows an allow: without the token, the request is denied, whatever the default action.</remarks>
+internal sealed class RbacRules(bool defaultAllow, JwtProviders providers, EnvoyVersion version)
 {
     private const string AnySegment = "[^/]+";
 
+    // Permissions and principals have the same operators under different names, such as and_rules and and_ids.
+    private const string Rule = "rule";
+    private const string Id = "id";
+
     /// <param name="intentions">Local sources only, highest precedence first.</param>
-    /// <param name="isHttp">Whether permissions can be evaluated. Otherwise an intention with permissions denies.</param>
+    /// <param name="isHttp">Whether requests can be inspected. Otherwise an intention with permissions or a JWT denies.</param>
     public JsonObject Build(IEnumerable<Intention> intentions, bool isHttp)
     {
         var policies = new JsonObject();
         var connectionPrincipals = new List<JsonNode?>();
         var earlierSources = new List<string>();
-        foreach ((string source, JsonArray requests, bool isLayer7) in FindExceptions(intentions, isHttp))
+        foreach ((string source, JsonArray requests, bool isLayer7, IntentionJwtRequirement? jwt) in FindExceptions(intentions, isHttp))
         {
             if (requests.Count > 0)
             {
                 JsonNode principal = source == ConfigEntryKinds.Wildcard ? MatchOtherSources(earlierSources) : MatchSource(source);
+                if (jwt is not null) principal = MatchAll([principal, MatchToken(jwt, Id)], Id);
                 string name = $"consul-intentions-layer7-{policies.Count + connectionPrincipals.Count}";
                 if (isLayer7) policies[name] = Policy([principal], requests);
                 else connectionPrincipals.Add(principal);
@@ -41,26 +48,42 @@ internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
     public AccessSummary Summarize(IEnumerable<Intention> intentions, bool isHttp) => new(
         defaultAllow,
         FindExceptions(intentions, isHttp).ToDictionary(
-            static found => found.Source, static found => found.Requests.Select(static matcher => matcher!.ToJsonString()).ToArray()));
+            static found => found.Source,
+            found => found.Requests.Select(matcher => matcher!.ToJsonString() + Describe(found.Jwt)).ToArray()));
 
-    /// <summary>Returns each source's matchers of the requests that differ from the default action, highest precedence first.</summary>
-    private IEnumerable<(string Source, JsonArray Requests, bool IsLayer7)> FindExceptions(IEnumerable<Intention> intentions, bool isHttp)
+    private string Describe(IntentionJwtRequirement? jwt) => jwt is null ? "" : MatchToken(jwt, Id).ToJsonString();
+
+    /// <summary>Returns the exceptions of each source, highest precedence first.</summary>
+    private IEnumerable<SourceExceptions> FindExceptions(IEnumerable<Intention> intentions, bool isHttp)
     {
         foreach (Intention intention in intentions.DistinctBy(static intention => intention.SourceName))
         {
-            if (isHttp && intention.Permissions is { Count: > 0 } permissions)
-            {
-                yield return (intention.SourceName, MatchExceptions(permissions), true);
-            }
-            else
-            {
-                bool isException = IsException(intention.Permissions is { Count: > 0 } ? SourceIntention.Deny : intention.Action);
-                yield return (intention.SourceName, isException ? new JsonArray(MatchAll([])) : [], false);
-            }
+            yield return FindExceptions(intention, isHttp);
 
             // The wildcard matches every source, so the intentions after it never apply.
             if (intention.SourceName == ConfigEntryKinds.Wildcard) yield break;
         }
+    }
+
+    private SourceExceptions FindExceptions(Intention intention, bool isHttp)
+    {
+        bool isPerRequest = IntentionDecision.IsPerRequest(intention);
+        if (!isHttp || !isPerRequest)
+        {
+            bool isException = IsException(isPerRequest ? SourceIntention.Deny : intention.Action);
+            return new(intention.SourceName, isException ? new JsonArray(MatchAll([])) : [], IsLayer7: false);
+        }
+
+        IReadOnlyList<IntentionPermission> permissions = intention.Permissions ?? [];
+        JsonArray requests = MatchExceptions(permissions);
+        if (defaultAllow)
+        {
+            if (intention.Jwt is { } jwt) requests.Insert(0, MatchOthers(MatchToken(jwt, Rule)));
+            return new(intention.SourceName, requests, IsLayer7: true);
+        }
+
+        bool isLayer7 = permissions.Count > 0;
+        return new(intention.SourceName, isLayer7 ? requests : new JsonArray(MatchAll([])), isLayer7, intention.Jwt);
     }
 
     private static JsonObject Policy(JsonNode?[] principals, JsonArray permissions) =>
@@ -68,13 +91,9 @@ internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
 
     private bool IsException(string action) => (action == SourceIntention.Allow) != defaultAllow;
 
-    private JsonObject MatchOtherSources(List<string> excluded)
-    {
-        JsonObject any = MatchSource(ConfigEntryKinds.Wildcard);
-        if (excluded.Count == 0) return any;
-        JsonNode[] ids = [any, .. Enumerable.Reverse(excluded).Select(source => new JsonObject { ["not_id"] = MatchSource(source) })];
-        return new JsonObject { ["and_ids"] = new JsonObject { ["ids"] = new JsonArray(ids) } };
-    }
+    private JsonNode MatchOtherSources(List<string> excluded) => MatchAll(
+        [MatchSource(ConfigEntryKinds.Wildcard), .. Enumerable.Reverse(excluded).Select(source => MatchOthers(MatchSource(source), Id))],
+        Id);
 
     /// <summary>Matches the URI in the source's certificate, in any trust domain and datacenter.</summary>
     private JsonObject MatchSource(string source)
@@ -86,14 +105,37 @@ internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
     }
 
     /// <summary>Matches the requests whose first matching permission differs from the default action.</summary>
-    private JsonArray MatchExceptions(IReadOnlyList<IntentionPermission> permissions) => new(
-    [
-        .. permissions.Index().Where(entry => IsException(entry.Item.Action)).Select(entry => MatchAll(
-        [
-            MatchRequest(entry.Item.Http),
-            .. permissions.Take(entry.Index).Reverse().Select(earlier => new JsonObject { ["not_rule"] = MatchRequest(earlier.Http) }),
-        ])),
-    ]);
+    private JsonArray MatchExceptions(IReadOnlyList<IntentionPermission> permissions)
+    {
+        JsonArray exceptions = [];
+        foreach ((int index, IntentionPermission permission) in permissions.Index())
+        {
+            JsonNode? token = permission is { Action: SourceIntention.Allow, Jwt: { } jwt } ? MatchToken(jwt, Rule) : null;
+            if (token is null && !IsException(permission.Action)) continue;
+
+            // A request that an earlier permission matches never reaches this one, whether it has that permission's token or not.
+            IEnumerable<JsonNode> earlier = permissions.Take(index).Reverse().Select(other => MatchOthers(MatchRequest(other.Http)));
+            JsonNode request = MatchAll([MatchRequest(permission.Http), .. earlier]);
+            exceptions.Add(token is null ? request : MatchAll([request, defaultAllow ? MatchOthers(token) : token]));
+        }
+
+        return exceptions;
+    }
+
+    /// <summary>Matches a valid token of any of the providers that has all the claims required for that provider.</summary>
+    private JsonNode MatchToken(IntentionJwtRequirement jwt, string kind)
+    {
+        List<JsonNode> alternatives = [];
+        foreach (IntentionJwtProvider required in jwt.Providers ?? [])
+        {
+            if (providers.Find(required.Name) is not { } provider) continue;
+            IEnumerable<JsonNode> claims =
+                (required.VerifyClaims ?? []).Select(claim => JwtFilter.MatchClaim(provider, claim.Path ?? [], claim.Value));
+            alternatives.Add(MatchAll([JwtFilter.MatchClaim(provider, ["iss"], provider.Issuer), .. claims], kind));
+        }
+
+        return alternatives.Count == 0 ? MatchOthers(MatchAll([]), kind) : Combine("or", [.. alternatives], kind);
+    }
 
     private JsonNode MatchRequest(IntentionHttpPermission? http)
     {
@@ -111,10 +153,15 @@ internal sealed class RbacRules(bool defaultAllow, EnvoyVersion version)
         return MatchAll([.. rules]);
     }
 
-    private static JsonNode MatchAll(JsonNode[] rules) => rules switch
-    {
-        [] => new JsonObject { ["any"] = true },
-        [var only] => only,
-        _ => new JsonObject { ["and_rules"] = new JsonObject { ["rules"] = new JsonArray(rules) } },
-    };
+    private static JsonNode MatchAll(JsonNode[] matchers, string kind = Rule) =>
+        matchers.Length == 0 ? new JsonObject { ["any"] = true } : Combine("and", matchers, kind);
+
+    private static JsonObject MatchOthers(JsonNode matcher, string kind = Rule) => new() { [$"not_{kind}"] = matcher };
+
+    private static JsonNode Combine(string operation, JsonNode[] matchers, string kind) => matchers is [var only]
+        ? only : new JsonObject { [$"{operation}_{kind}s"] = new JsonObject { [$"{kind}s"] = new JsonArray(matchers) } };
+
+    /// <param name="Requests">The matchers of the source's requests that differ from the default action.</param>
+    /// <param name="Jwt">The token that each of those requests must also have, if any.</param>
+    private sealed record SourceExceptions(string Source, JsonArray Requests, bool IsLayer7, IntentionJwtRequirement? Jwt = null);
 }

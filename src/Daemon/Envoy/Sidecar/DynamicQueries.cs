@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Storage.ConfigEntries;
@@ -21,6 +22,7 @@ internal sealed record DynamicResourcesQuery(string ProxyId, EnvoyVersion Versio
         string service = registration.Proxy.DestinationServiceName;
         IReadOnlyList<Intention>? intentions = snapshot.Get(new IntentionsQuery(service));
         if (snapshot.Get(new LeafQuery(service)) is not { } leaf || intentions is null) return null;
+        if (JwtProviders.AreLoading(snapshot, intentions)) return null;
         return new DynamicResources(
             snapshot.Get(new RootsSecretQuery()), snapshot.Get(new LeafSecretQuery(service)),
             UnsupportedSettings.Check(proxy).Inbound ? null : new PublicListener(proxy, leaf, intentions).CreateDynamic(RouteName));

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Consul.Fast.Daemon.Envoy.Common;
 using Consul.Fast.Daemon.Envoy.EscapeHatches;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -23,10 +24,12 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
     public void AddLocalCluster() => layout.AddCluster(proxy.Config.Text(LocalClusterKey) is { Length: > 0 } json
         ? EscapeHatch.Cluster(LocalClusterKey, json) : CreateCluster(LocalCluster, _settings.LocalServicePort, _protocol));
 
-    /// <summary>Adds the public listener, unless <see cref="DynamicResourcesQuery"/> creates it.</summary>
+    /// <summary>Adds the public listener, unless <see cref="DynamicResourcesQuery"/> creates it, and the clusters for JWT keys.</summary>
     public void AddPublicListener(IssuedCert leaf, IReadOnlyList<Intention> intentions)
     {
-        if (!DynamicUpdates.IsEnabled(proxy)) layout.AddListener(new PublicListener(proxy, leaf, intentions).CreateInline());
+        var listener = new PublicListener(proxy, leaf, intentions);
+        JwksClusters.Add(layout, proxy, listener.Providers);
+        if (!DynamicUpdates.IsEnabled(proxy)) layout.AddListener(listener.CreateInline());
     }
 
     /// <summary>Adds a listener for one path, without TLS or intentions.</summary>
@@ -67,7 +70,7 @@ internal sealed class InboundResources(ProxyLayoutBuilder layout, ProxyContext p
             ? Addresses.Pipe(_settings.LocalServiceSocketPath)
             : Addresses.Socket(_settings.LocalServiceAddress.Length > 0 ? _settings.LocalServiceAddress : Addresses.Loopback, port);
         JsonObject cluster = Clusters.Create(name, "STATIC", proxy.Config.Milliseconds("local_connect_timeout_ms") ?? 0);
-        cluster["load_assignment"] = Assignments.Inline(name, new JsonObject { ["endpoint"] = new JsonObject { ["address"] = address } });
+        cluster["load_assignment"] = Assignments.Inline(name, Assignments.Endpoint(address));
         Clusters.SetProtocol(cluster, protocol);
         return cluster;
     }

@@ -17,6 +17,7 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
     private const string OriginalDestination = "original-destination";
 
     private readonly List<(string[] Addresses, JsonObject Filter)> _chains = [];
+    private readonly List<(long Port, string Host, JsonObject Filter)> _destinations = [];
     private readonly HashSet<string> _virtualIps = [];
     private readonly Dictionary<string, (ulong Index, DiscoveryTarget Target)> _dialed = [];
 
@@ -53,24 +54,71 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
         }
     }
 
+    /// <summary>Sends connections to a port through a filter, unless their address belongs to a service in the mesh.</summary>
+    /// <param name="host">An IP address, a TLS server name, or empty for all other connections to the port.</param>
+    public void AddDestination(long port, string host, JsonObject filter) => _destinations.Add((port, host, filter));
+
     /// <summary>Adds the listener and its clusters, unless the listener would have no filter chain.</summary>
     public void AddTo(ProxyLayoutBuilder layout)
     {
         foreach (var service in _dialed.Where(pair => !_virtualIps.Contains(pair.Key)).GroupBy(static pair => Name(pair.Value.Target)))
             AddPassthrough(layout, service.First().Value.Target, service.Select(static pair => pair.Key));
 
-        List<JsonObject> chains = [.. _chains.OrderBy(static chain => chain.Addresses[0], StringComparer.Ordinal).Select(CreateChain)];
+        List<JsonObject> chains = [.. CreateMeshChains(port: null), .. CreateDestinationChains()];
+        JsonObject? fallback = null;
         if (!proxy.Mesh.TransparentProxy.MeshDestinationsOnly)
         {
             layout.AddCluster(CreateCluster(OriginalDestination, connectTimeoutNs: 0));
-            chains.Add(Listeners.FilterChain(Listeners.TcpProxy($"upstream.{OriginalDestination}", OriginalDestination)));
+            JsonObject unchanged = Listeners.FilterChain(Listeners.TcpProxy($"upstream.{OriginalDestination}", OriginalDestination));
+
+            // On a port that any chain names, Envoy falls back only to the default chain.
+            if (_destinations.Count > 0) fallback = unchanged;
+            else chains.Add(unchanged);
         }
 
         if (chains.Count == 0) return;
         long port = proxy.Service.Proxy.TransparentProxy.OutboundListenerPort is > 0 and long configured ? configured : DefaultPort;
         JsonObject listener = Listeners.Create("outbound_listener", Addresses.Loopback, port, Listeners.Outbound, chains);
-        listener["listener_filters"] = new JsonArray(Listeners.OriginalDestinationFilter());
+        listener["default_filter_chain"] = fallback;
+        listener["listener_filters"] = new[] { Listeners.OriginalDestinationFilter(), CreateTlsInspector() }.ToJsonArray();
         layout.AddListener(listener.WithAccessLogs(proxy));
+    }
+
+    /// <param name="port">Null for the ports that no chain names.</param>
+    private IEnumerable<JsonObject> CreateMeshChains(long? port) =>
+        _chains.OrderBy(static chain => chain.Addresses[0], StringComparer.Ordinal)
+            .Select(chain => CreateChain(chain.Filter, port, chain.Addresses, serverName: null));
+
+    private IEnumerable<JsonObject> CreateDestinationChains()
+    {
+        HashSet<string> meshAddresses = [.. _chains.SelectMany(static chain => chain.Addresses)];
+        foreach ((long port, string host, JsonObject filter) in _destinations)
+        {
+            if (meshAddresses.Contains(host)) proxy.Warn($"ignoring the destination address {host}, which belongs to an upstream");
+            else yield return CreateChain(filter, port, Addresses.IsIp(host) ? [host] : [], IsServerName(host) ? host : null);
+        }
+
+        // Envoy matches the port first and does not backtrack, so a destination would hide the upstreams on its port.
+        foreach (JsonObject chain in _destinations.Select(static chain => chain.Port).Distinct().SelectMany(port => CreateMeshChains(port)))
+            yield return chain;
+    }
+
+    /// <summary>
+    /// Builds the filter that reads the server name, or null if no chain needs it. The filter waits for the client's first bytes, which
+    /// stalls protocols in which the server speaks first, so it applies only to the ports of those chains.
+    /// </summary>
+    private JsonObject? CreateTlsInspector()
+    {
+        JsonObject[] ports =
+        [
+            .. from port in _destinations.Where(static chain => IsServerName(chain.Host)).Select(static chain => chain.Port).Distinct()
+               select new JsonObject { ["destination_port_range"] = new JsonObject { ["start"] = port, ["end"] = port + 1 } },
+        ];
+        if (ports.Length == 0) return null;
+        JsonObject filter = Listeners.Filter("listener.tls_inspector", "TlsInspector");
+        JsonObject any = ports is [var only] ? only : new() { ["or_match"] = new JsonObject { ["rules"] = ports.ToJsonArray() } };
+        filter["filter_disabled"] = new JsonObject { ["not_match"] = any };
+        return filter;
     }
 
     private void AddPassthrough(ProxyLayoutBuilder layout, DiscoveryTarget target, IEnumerable<string> addresses)
@@ -88,11 +136,17 @@ internal sealed class OutboundListener(ProxyContext proxy, IssuedCert leaf)
 
     private static string Name(DiscoveryTarget target) => $"{target.Service}.{target.Namespace}.{target.Datacenter}";
 
-    private static JsonObject CreateChain((string[] Addresses, JsonObject Filter) definition)
+    private static bool IsServerName(string host) => host.Length > 0 && !Addresses.IsIp(host);
+
+    private static JsonObject CreateChain(JsonObject filter, long? port, string[] addresses, string? serverName)
     {
-        JsonObject chain = Listeners.FilterChain(definition.Filter);
-        JsonArray ranges = definition.Addresses.Select(static address => Addresses.Range(address)).ToJsonArray();
-        chain["filter_chain_match"] = new JsonObject { ["prefix_ranges"] = ranges };
+        JsonObject chain = Listeners.FilterChain(filter.DeepClone().AsObject());
+        chain["filter_chain_match"] = new JsonObject
+        {
+            ["destination_port"] = port,
+            ["prefix_ranges"] = addresses.Select(static address => Addresses.Range(address)).ToJsonArray(),
+            ["server_names"] = serverName is null ? null : new JsonArray(serverName),
+        };
         return chain;
     }
 

@@ -18,6 +18,9 @@ internal sealed class PublicListener(ProxyContext proxy, IssuedCert leaf, IReadO
     private readonly string _protocol = proxy.Config.Text("protocol").ToLowerInvariant();
     private readonly IntentionEnforcer _enforcer = new(proxy.Snapshot, intentions, proxy.Mesh, proxy.Version);
 
+    /// <summary>The JWT providers whose tokens the listener verifies.</summary>
+    public IReadOnlyList<JwtProviderConfigEntry> Providers => IsHttp ? _enforcer.Providers : [];
+
     private bool IsHttp => AppProtocols.IsHttp(_protocol);
 
     private bool IsPermissive => proxy.Service.Proxy.MutualTlsMode == "permissive";

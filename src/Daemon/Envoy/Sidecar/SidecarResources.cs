@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Envoy.Common;
+using Consul.Fast.Daemon.Envoy.Jwt;
 using Consul.Fast.Daemon.Envoy.Resources;
 using Consul.Fast.Daemon.Envoy.Snapshot;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -10,7 +11,7 @@ namespace Consul.Fast.Daemon.Envoy.Sidecar;
 /// <summary>Generates the resources of a <c>connect-proxy</c>.</summary>
 internal static class SidecarResources
 {
-    /// <returns>Null until the certificates, the intentions and the mesh config entry have been loaded.</returns>
+    /// <returns>Null until the certificates, the intentions, their JWT providers and the mesh config entry have been loaded.</returns>
     public static ProxyLayout? Generate(IMeshSnapshot snapshot, NodeService service, EnvoyVersion version)
     {
         ServiceProxy settings = service.Proxy;
@@ -21,7 +22,8 @@ internal static class SidecarResources
         IReadOnlyList<ExposePath>? checks =
             settings.Expose.Checks ? snapshot.Get(new ExposedChecksQuery(settings.DestinationServiceId)) : [];
         IReadOnlyList<Upstream> upstreams = Upstream.LoadAll(snapshot, service, isTransparent, out bool isPartial);
-        if (proxy is null || leaf is null || intentions is null) return null;
+        var destinations = isTransparent && proxy is not null ? DestinationResources.Load(proxy, ref isPartial) : [];
+        if (intentions is null || JwtProviders.AreLoading(snapshot, intentions) || proxy is null || leaf is null) return null;
 
         var layout = new ProxyLayoutBuilder();
         var inbound = new InboundResources(layout, proxy);
@@ -46,6 +48,8 @@ internal static class SidecarResources
                 proxy.Warn($"ignoring upstream {upstream.Id}: {ex.Message}");
             }
         }
+
+        if (outbound is not null) new DestinationResources(layout, proxy, leaf, outbound).AddAll(destinations);
 
         // An outbound listener that lacks an upstream would replace the complete one, and close that upstream's connections.
         if (!isPartial) outbound?.AddTo(layout);

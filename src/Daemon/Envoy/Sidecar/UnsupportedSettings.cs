@@ -17,7 +17,7 @@ internal static class UnsupportedSettings
         {
             var arguments = new OpaqueConfig(extension.Arguments, proxy.Warn, $"{extension.Name}.Arguments");
             if (arguments.Text("ProxyType").EndsWith("-gateway", StringComparison.Ordinal)) continue;
-            if (!extension.Required && !MayRestrictTraffic(extension))
+            if (!MustFailClosed(extension))
             {
                 proxy.Warn($"ignoring the Envoy extension {extension.Name}, which is not supported");
                 continue;
@@ -33,6 +33,7 @@ internal static class UnsupportedSettings
         return (inbound, outbound);
     }
 
-    private static bool MayRestrictTraffic(EnvoyExtension extension) =>
-        extension.Name is not ("builtin/otel-access-logging" or "builtin/aws/lambda" or "builtin/property-override");
+    /// <summary>Returns whether traffic must not flow without the extension, because it is required or may restrict traffic.</summary>
+    public static bool MustFailClosed(EnvoyExtension extension) =>
+        extension.Required || extension.Name is not ("builtin/otel-access-logging" or "builtin/aws/lambda" or "builtin/property-override");
 }

@@ -22,6 +22,12 @@ internal sealed record IntentionsQuery(string Service) : MeshQuery<IReadOnlyList
 /// <summary>The services that the intentions allow a service to connect to.</summary>
 internal sealed record AllowedUpstreamsQuery(string Service) : MeshQuery<IReadOnlyList<ServiceName>>;
 
+/// <summary>The destinations outside the catalog that the intentions allow a service to connect to.</summary>
+internal sealed record AllowedDestinationsQuery(string Service) : MeshQuery<IReadOnlyList<ServiceName>>;
+
+/// <summary>The instances of the terminating gateways that link a destination.</summary>
+internal sealed record DestinationGatewaysQuery(string Service) : MeshQuery<IReadOnlyList<CheckServiceNode>>;
+
 /// <summary>A discovery chain. The optional members override the config entries.</summary>
 internal sealed record ChainQuery(
     string Service, string Datacenter, string Protocol = "", long ConnectTimeoutNs = 0, string MeshGatewayMode = "")

@@ -18,10 +18,11 @@ internal static class EnvoyEntryRules
 
     public static IEnumerable<string> FindProblems(IConfigEntry? entry) => entry switch
     {
-        ServiceIntentionsConfigEntry intentions =>
+        ServiceIntentionsConfigEntry intentions => JwtValues.FindProblems(intentions.Jwt).Concat(
             from source in intentions.Sources ?? []
             from problem in EnvoyValues.FindProblems(source.Permissions)
-            select $"source {GoText.Quote(source.Name)}: {problem}",
+            select $"source {GoText.Quote(source.Name)}: {problem}"),
+        JwtProviderConfigEntry provider => JwtValues.FindProblems(provider),
         ServiceRouterConfigEntry router => (router.Routes ?? []).SelectMany(static route => EnvoyValues.FindProblems(route.Match?.Http)
             .Concat(FindProblems(route.Destination?.RequestHeaders, route.Destination?.ResponseHeaders))),
         ServiceSplitterConfigEntry splitter =>

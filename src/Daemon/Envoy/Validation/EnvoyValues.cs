@@ -18,7 +18,8 @@ internal static class EnvoyValues
     private const int CommandLengthMin = 3;
 
     public static IEnumerable<string> FindProblems(IEnumerable<IntentionPermission>? permissions) =>
-        (permissions ?? []).SelectMany(static permission => CheckMatch(permission.Http?.PathRegex ?? "", permission.Http?.Header));
+        (permissions ?? []).SelectMany(static permission =>
+            CheckMatch(permission.Http?.PathRegex ?? "", permission.Http?.Header).Concat(JwtValues.FindProblems(permission.Jwt)));
 
     public static IEnumerable<string> FindProblems(ServiceRouteHttpMatch? match) => CheckMatch(match?.PathRegex ?? "", match?.Header)
         .Concat((match?.QueryParam ?? []).Select(static parameter => CheckRegex(parameter.Regex)).OfType<string>());
@@ -42,10 +43,14 @@ internal static class EnvoyValues
     {
         if (name.StartsWith(':') || name.Equals("host", StringComparison.OrdinalIgnoreCase))
             return $"the header {GoText.Quote(name)} cannot be changed; Host and pseudo-headers are read-only";
-        return CheckHeaderName(name) ?? (HasLineBreak(value) || Encoding.UTF8.GetByteCount(value) > HeaderBytesMax
+        return CheckHeader(name, value);
+    }
+
+    /// <summary>Returns why a header cannot have this name or value, or null.</summary>
+    public static string? CheckHeader(string name, string value) =>
+        CheckHeaderName(name) ?? (HasLineBreak(value) || Encoding.UTF8.GetByteCount(value) > HeaderBytesMax
             ? $"the value of the header {GoText.Quote(name)} has a line break or a null character, or exceeds {HeaderBytesMax} bytes"
             : null);
-    }
 
     /// <summary>Returns whether each percent sign of a value is doubled, or belongs to a command such as <c>%REQ(x):9%</c>.</summary>
     /// <param name="commands">Receives the names of the commands.</param>

@@ -27,6 +27,15 @@ internal static class MeshViewMethods
         Access = new("service:read, node:read") { Allows = MayRead, Filter = ServiceInfo.Shown },
     };
 
+    /// <summary>Lists the instances of the gateways of one kind that link a service or a destination.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceGateways = new(
+        "Internal.ServiceGateways", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.List("Nodes", CheckServiceNodeCodec.Write, CheckServiceNodeCodec.Read))
+    {
+        Access = new("service:read, node:read") { Allows = MayRead, Filter = static (filter, instances) => filter.Instances(instances) },
+    };
+
     /// <summary>Lists the intentions for the services behind a gateway.</summary>
     public static readonly ServiceMethod<IntentionQueryRequest, IndexedIntentions> GatewayIntentions = new(
         "Internal.GatewayIntentions", MethodRoute.Read, RpcScheduling.ThreadPool,

@@ -11,7 +11,6 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -33,9 +32,10 @@ internal sealed class ServerSource(
         RootsQuery => FollowAsync(CacheTypes.ConnectCaRoots, new DcSpecificRequest(), static roots => roots.Roots.Count > 0 ? roots : null),
         LeafQuery leaf => FollowLeafAsync(leaf),
         IntentionsQuery intentions => FollowIntentionsAsync(intentions.Service),
-        AllowedUpstreamsQuery upstreams => FollowAsync(
-            CacheTypes.IntentionUpstreams, new ServiceSpecificRequest { ServiceName = upstreams.Service },
-            fallback: static error => RpcErrors.IsUnknownMethod(error) ? Array.Empty<ServiceName>() : null),
+        AllowedUpstreamsQuery upstreams => FollowNewerListAsync(CacheTypes.IntentionUpstreams, new() { ServiceName = upstreams.Service }),
+        AllowedDestinationsQuery allowed => FollowNewerListAsync(CacheTypes.IntentionDestinations, new() { ServiceName = allowed.Service }),
+        DestinationGatewaysQuery destination => FollowNewerListAsync(
+            CacheTypes.ServiceGateways, new() { ServiceName = destination.Service, ServiceKind = ServiceKinds.TerminatingGateway }),
         ChainQuery chain => FollowAsync(CacheTypes.DiscoveryChain, CreateRequest(chain)),
         InstancesQuery instances => FollowInstancesAsync(instances),
         PreparedInstancesQuery prepared => FollowPreparedAsync(prepared),
@@ -111,6 +111,10 @@ internal sealed class ServerSource(
         (request.Token, request.MinQueryIndex, request.MaxQueryTime, request.Cancellation) = (token, index, SourceLoop.Wait, stop);
         return request;
     }
+
+    /// <summary>Follows a list that is empty if the servers are too old to know its method.</summary>
+    private Task FollowNewerListAsync<T>(CacheType<ServiceSpecificRequest, IReadOnlyList<T>> type, ServiceSpecificRequest request) =>
+        FollowAsync(type, request, fallback: static error => RpcErrors.IsUnknownMethod(error) ? Array.Empty<T>() : null);
 
     private Task FollowLeafAsync(LeafQuery query)
     {

@@ -6,6 +6,12 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct]
 public sealed record GatewayService
 {
+    /// <summary>The <see cref="ServiceKind"/> of a service that has instances.</summary>
+    public const string CatalogKind = "service";
+
+    /// <summary>The <see cref="ServiceKind"/> of a service that has no instances, but a <c>Destination</c>.</summary>
+    public const string DestinationKind = "destination";
+
     [Field(Internal = true)]
     public string Gateway { get; init; } = "";
 
@@ -56,6 +62,10 @@ public sealed record GatewayService
     /// <summary>The link comes from a wildcard in the config entry rather than from the service's name.</summary>
     [Field(OmitEmpty = true)]
     public bool FromWildcard { get; init; }
+
+    /// <summary><c>destination</c> for a service outside the catalog, <c>service</c> for one with instances, or empty.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true, NotInFilter = true)]
+    public string ServiceKind { get; init; } = "";
 
     public ulong CreateIndex { get; init; }
 

@@ -208,15 +208,4 @@ public sealed class InboundTests : SidecarFixture
         Assert.Equal(left, string.Join(' ', Names(ResourceType.Listener).Select(static listener => listener.Split(':')[0])));
         if (!arguments.Contains("gateway", StringComparison.Ordinal)) AssertWarns(name);
     }
-
-    [Fact]
-    public void Permissive_mode_and_access_logs_are_reported_and_change_nothing()
-    {
-        ProxyResources? before = Generate();
-        Proxy = Proxy with { MutualTlsMode = "permissive", AccessLogs = new() { Enabled = true } };
-
-        Assert.Equal(before, Generate());
-        AssertWarns("ignoring MutualTLSMode");
-        AssertWarns("ignoring AccessLogs");
-    }
 }

@@ -72,11 +72,14 @@ public sealed class ServerSourceTests : IDisposable
         Script(MeshViewMethods.IntentionUpstreams, RpcResult<IReadOnlyList<ServiceName>>.Fail("rpc: can't find method Internal.X"));
         Script(FederationMethods.ListMeshGateways, RpcResult<DatacenterIndexedCheckServiceNodes>.Fail("rpc: can't find service X.Y"));
         Script(ConfigEntryMethods.Get, RpcResult<IConfigEntry?>.Fail("invalid config entry kind: mesh"));
+        Script(MeshViewMethods.ServiceGateways, RpcResult<IReadOnlyList<CheckServiceNode>>.Fail("rpc: can't find method Internal.X"));
         Follow(new AllowedUpstreamsQuery("web"));
+        Follow(new DestinationGatewaysQuery("ext"));
         Follow(new FederatedGatewaysQuery());
         Follow(new ConfigEntriesQuery("mesh", "mesh"));
 
-        await Until.True(() => _sink.Values.Count == 3);
+        await Until.True(() => _sink.Values.Count == 4);
+        Assert.Contains(_sink.Values, static value => value is IReadOnlyList<CheckServiceNode> and []);
         Assert.Contains(_sink.Values, static value => value is IReadOnlyList<ServiceName> and []);
         Assert.Contains(_sink.Values, static value => value is DatacenterIndexedCheckServiceNodes { DatacenterNodes: null });
         Assert.Contains(_sink.Values, static value => value is IReadOnlyList<IConfigEntry> and []);

@@ -18,6 +18,7 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
     public void AddTo(MethodTable table) => table
         .Serve(MeshViewMethods.GatewayServices, GatewayServicesAsync)
         .Serve(MeshViewMethods.GatewayServiceDump, GatewayServiceDumpAsync)
+        .Serve(MeshViewMethods.ServiceGateways, ServiceGatewaysAsync)
         .Serve(MeshViewMethods.GatewayIntentions, GatewayIntentionsAsync)
         .Serve(MeshViewMethods.ServiceTopology, TopologyAsync)
         .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync)
@@ -29,11 +30,21 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
     private ValueTask<RpcResult<IReadOnlyList<GatewayService>>> GatewayServicesAsync(ServiceSpecificRequest request) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<GatewayService>>(GatewayMissing) : queries.RunAsync(
             request,
-            request.ServiceName,
-            static (state, gateway, watches) =>
+            (request.ServiceName, server.Config.ApiVersion.MarksGatewayServices),
+            static (state, a, watches) =>
             {
-                QueryResult<IReadOnlyList<GatewayService>> found = state.ServicesOfGateway(gateway, watches);
+                QueryResult<IReadOnlyList<GatewayService>> found = state.BackendsOfGateway(a.ServiceName, a.MarksGatewayServices, watches);
                 return new QueryOutcome<IReadOnlyList<GatewayService>>(found.Index, Unset.IfEmpty(found.Value));
+            });
+
+    private ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ServiceGatewaysAsync(ServiceSpecificRequest request) =>
+        request.ServiceName.Length == 0 ? Fail<IReadOnlyList<CheckServiceNode>>(ServiceMissing) : queries.RunAsync(
+            request,
+            (request.ServiceName, request.ServiceKind),
+            static (state, a, watches) =>
+            {
+                QueryResult<IReadOnlyList<CheckServiceNode>> found = state.GatewaysOfService(a.ServiceName, a.ServiceKind, watches);
+                return new QueryOutcome<IReadOnlyList<CheckServiceNode>>(found.Index, found.Value);
             });
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceInfo>>> GatewayServiceDumpAsync(ServiceSpecificRequest request) =>

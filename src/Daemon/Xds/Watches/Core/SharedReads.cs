@@ -34,7 +34,7 @@ internal static class SharedReads
         MeshGatewaysQuery gateways => gateways.Datacenter == datacenter,
         VirtualIpsQuery addresses => addresses.Datacenter == datacenter,
         DialedInstancesQuery dialed => dialed.Instances.Datacenter == datacenter,
-        AllowedUpstreamsQuery => true,
+        AllowedUpstreamsQuery or AllowedDestinationsQuery or DestinationGatewaysQuery or DestinationAssignmentQuery => true,
         _ => false,
     };
 }
