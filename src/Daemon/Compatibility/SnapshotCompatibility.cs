@@ -83,9 +83,7 @@ internal sealed class SnapshotCompatibility
     private void ObserveService(NodeService service)
     {
         _hasMeshServices |= service.Kind.Length > 0 || service.Connect is { Native: true };
-        if (service.Kind == ConfigEntryKinds.ApiGateway)
-            Add($"API gateway {GoText.Quote(service.Service)} will get no configuration, because API gateways are not supported");
-        else if (service is { Kind.Length: > 0, Proxy: { } proxy })
+        if (service is { Kind.Length: > 0, Proxy: { } proxy })
             Add(InactiveSettings.DescribeProxy($"service {GoText.Quote(service.Service)}", proxy));
     }
 

@@ -12,7 +12,11 @@ internal static class InactiveSettings
 {
     private const string Extensions = nameof(ServiceProxy.EnvoyExtensions);
 
-    private static readonly string[] s_activeKinds = [ConfigEntryKinds.JwtProvider];
+    private static readonly string[] s_activeKinds =
+    [
+        ConfigEntryKinds.JwtProvider, ConfigEntryKinds.ApiGateway, ConfigEntryKinds.BoundApiGateway, ConfigEntryKinds.HttpRoute,
+        ConfigEntryKinds.TcpRoute, ConfigEntryKinds.InlineCertificate, ConfigEntryKinds.FileSystemCertificate,
+    ];
 
     private static readonly string[] s_active =
     [

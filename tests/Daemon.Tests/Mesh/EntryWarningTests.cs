@@ -8,7 +8,8 @@ public sealed class EntryWarningTests
 {
     [Theory]
     [InlineData(
-        """{"Kind":"tcp-route","Name":"a"}""", "config entry tcp-route/a is stored but has no effect, because its kind is not supported")]
+        """{"Kind":"exported-services","Name":"default"}""",
+        "config entry exported-services/default is stored but has no effect, because its kind is not supported")]
     [InlineData(
         """{"Kind":"mesh","Peering":{"PeerThroughMeshGateways":true}}""",
         "config entry mesh/mesh has fields that are stored but have no effect, because they are not supported: Peering")]

@@ -15,7 +15,7 @@ public sealed class NewerMeshTests
             {"Kind":"service-defaults","Name":"web","EnvoyExtensions":[{"Name":"builtin/lua"}],"MaxInboundConnections":5}
             """)).Expect(200);
         (await agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"ordinary","Protocol":"http"}""")).Expect(200);
-        (await agent.Api.Put("/v1/config", """{"Kind":"tcp-route","Name":"route"}""")).Expect(200);
+        (await agent.Api.Put("/v1/config", """{"Kind":"exported-services","Name":"default"}""")).Expect(200);
         (await agent.Api.Put("/v1/agent/service/register", """
             {"Name":"api-proxy","Kind":"connect-proxy","Port":1,
              "Proxy":{"DestinationServiceName":"api","Upstreams":[{"DestinationName":"db","DestinationPeer":"other","LocalBindPort":2}]}}
@@ -24,8 +24,8 @@ public sealed class NewerMeshTests
         string report = (await agent.Run("doctor")).Out;
         Assert.Contains("settings: " + Entry, report, StringComparison.Ordinal);
         Assert.Contains("services: api-proxy on n1 has fields that are stored but have no effect", report, StringComparison.Ordinal);
-        Assert.Contains("settings: config entry tcp-route/route is stored but has no effect", report, StringComparison.Ordinal);
-        Assert.Contains("config entry tcp-route/route is stored but has no effect", agent.Output.Text, StringComparison.Ordinal);
+        Assert.Contains("settings: config entry exported-services/default is stored but has no effect", report, StringComparison.Ordinal);
+        Assert.Contains("config entry exported-services/default is stored but has no effect", agent.Output.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("ordinary", report, StringComparison.Ordinal);
     }
 

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Envoy.ApiGateways;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -31,6 +32,7 @@ internal static class EnvoyEntryRules
         IngressGatewayConfigEntry ingress => (ingress.Listeners ?? []).SelectMany(static listener => listener.Services ?? [])
             .SelectMany(static service => FindProblems(service.RequestHeaders, service.ResponseHeaders)),
         ProxyConfigEntry proxies => AccessLogFormats.FindProblems(proxies.AccessLogs).Select(static problem => $"AccessLogs: {problem}"),
+        HttpRouteConfigEntry or ApiGatewayConfigEntry => ApiGatewayProblems.Find(entry),
         _ => [],
     };
 
