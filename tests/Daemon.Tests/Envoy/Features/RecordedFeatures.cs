@@ -87,7 +87,7 @@ internal static partial class RecordedFeatures
     private static void RemoveFilter(JsonNode? filters, string name) =>
         (filters as JsonArray)?.RemoveAll(filter => (string?)filter!["name"] == name);
 
-    private static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "gateway", name);
+    private static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "features", name);
 
     [GeneratedRegex(@"[0-9a-f-]{36}\.consul")]
     private static partial Regex TrustDomain();
