@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -9,6 +10,7 @@ internal sealed class FakePkiMount(TimeProvider time)
 {
     private const string SubjectAlternativeName = "2.5.29.17";
 
+    private static readonly Asn1Tag UriTag = new(TagClass.ContextSpecific, 6);
     private static readonly TimeSpan CaLifetime = TimeSpan.FromDays(365), LeafLifetime = TimeSpan.FromHours(72);
 
     private readonly Dictionary<string, ECDsa> _keys = [];
@@ -60,9 +62,11 @@ internal sealed class FakePkiMount(TimeProvider time)
     {
         string id = Guid.NewGuid().ToString();
         ECDsa key = _keys[id] = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddUri(new Uri(GetText(body, "uri_sans")));
-        return (id, CreateRequest(new X500DistinguishedName($"CN={GetText(body, "common_name")}"), new(key), [names.Build()], isCa: true));
+        // SubjectAlternativeNameBuilder would append a slash to the URI.
+        var names = new AsnWriter(AsnEncodingRules.DER);
+        using (names.PushSequence()) names.WriteCharacterString(UniversalTagNumber.IA5String, GetText(body, "uri_sans"), UriTag);
+        var extension = new X509Extension(SubjectAlternativeName, names.Encode(), critical: false);
+        return (id, CreateRequest(new X500DistinguishedName($"CN={GetText(body, "common_name")}"), new(key), [extension], isCa: true));
     }
 
     private FakeVaultResponse GenerateRoot(JsonElement body)

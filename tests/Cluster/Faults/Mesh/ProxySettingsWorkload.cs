@@ -112,7 +112,9 @@ internal sealed class ProxySettingsWorkload(Round round) : Workload
         string path = (await round.ReadAsync("config/proxy-defaults/global")).GetProperty("AccessLogs").GetProperty("Path").GetString()!;
         string issuer = (await round.ReadAsync($"config/jwt-provider/{_provider}")).GetProperty("Issuer").GetString()!;
         JsonElement mode = (await round.ReadAsync($"config/service-defaults/{_service}")).GetProperty("MutualTLSMode");
-        return dataplane.Held.PublicListener is { } listener && Mentions(listener.Encoded, path) && Mentions(FindRules(listener), issuer)
+        if (dataplane.Held.PublicListener is not { } listener) return false;
+        byte[] rules = FindRules(listener);
+        return Mentions(rules, _source) && Mentions(rules, issuer) && Mentions(listener.Encoded, path)
             && Mentions(listener.Encoded, "permissive_public_listener") == mode.ValueEquals(Permissive);
     }
 }
