@@ -198,7 +198,7 @@ public sealed class VaultCaTests : IDisposable
         {
             ["iss"] = "kubernetes/serviceaccount",
             ["sub"] = "system:serviceaccount:default:consul",
-            ["aud"] = "vault",
+            ["aud"] = (string[])["vault"],
             ["iat"] = now,
             ["exp"] = now + 3600,
             ["kubernetes.io"] = new { @namespace = "default", serviceaccount = new { name = "consul", uid = "u1" } },

@@ -18,7 +18,8 @@ public sealed class VaultProviderTests : IAsyncLifetime
     private const string Incompatible = "new configuration is incompatible with previous configuration: failed to parse new CA config: ";
     private const string Denied = "1 error occurred:\n\t* permission denied\n\n";
 
-    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    /// <summary>Starts in the past, so that certificates from an advanced clock also verify in real time.</summary>
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow.AddHours(-1));
     private readonly LogLines _log = new();
     private readonly List<ServerTags> _servers = [];
     private readonly StubVault _vault;
