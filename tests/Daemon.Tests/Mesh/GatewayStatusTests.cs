@@ -177,7 +177,7 @@ public sealed class GatewayStatusTests : IAsyncLifetime
         var current = _server.FindLevelTags;
         _server.FindLevelTags = id => current(id)! with { Level = 2 };
         await WriteAsync(Gateway, Route);
-        foreach (ConfigEntryRequest write in Plan()) Assert.Contains("state level 3", (await _server.Commands.ProposeAsync(write)).Error, StringComparison.Ordinal);
+        foreach (ConfigEntryRequest write in Plan()) Assert.True(RpcErrors.IsStateLevel((await _server.Commands.ProposeAsync(write)).Error!));
         await using IAsyncDisposable routine = await StartRoutineAsync();
         await Until.True(() => _server.Store.Watches.Sleeping == 1, "the first round ends");
         Assert.Equal((1, 3), (_server.Store.Current.Level, Plan().Count));

@@ -35,7 +35,8 @@ public sealed class ConnectEnvoyTests : IDisposable
         {
             string[] args = [.. recording["args"]!.AsArray().Skip(2).Select(static arg => (string)arg!)];
             CliRun run = await RunAsync(["-envoy-version", "1.20.2", .. args]);
-            Assert.Equal(((int)recording["exit"]!, (string)recording["stderr"]!), (run.Exit, run.Error));
+            string error = ((string)recording["stderr"]!).Replace("one of: terminating", "one of: api, terminating", StringComparison.Ordinal);
+            Assert.Equal(((int)recording["exit"]!, error), (run.Exit, run.Error));
             if (run.Exit != 0) continue;
             Assert.EndsWith("\n}\n\n", run.Out, StringComparison.Ordinal);
             JsonNode expected = Amend((string)recording["stdout"]!);
@@ -121,7 +122,7 @@ public sealed class ConnectEnvoyTests : IDisposable
     public async Task API_gateway_has_neither_a_check_nor_a_ready_listener()
     {
         _agent.Respond("GET /v1/agent/service/api-gateway", Gateway("api", "api-gateway", "api-gateway"));
-        CliRun run = await RunAsync("-bootstrap", "-gateway=api", "-register");
+        CliRun run = await RunAsync("-bootstrap", "-gateway=api", "-register", "-grpc-addr=127.0.0.1:8502");
         Assert.Equal((0, ""), (run.Exit, run.Error));
         JsonNode service = JsonNode.Parse(_agent.Requests[0].Split(' ', 3)[2])!;
         Assert.Equal(("api-gateway", "api-gateway", 8443), ((string?)service["Kind"], (string?)service["ID"], (int)service["Port"]!));

@@ -104,8 +104,7 @@ internal sealed class DeltaCore
         ?? (_roots.HasUnsentChanges ? null : Send(_leaf, upserts: true, removals: false));
 
     /// <summary>Sends one certificate of an API gateway. Envoy rejects one whose files it cannot read, so that is retried.</summary>
-    private DeltaResponse? SendCertificate() => _certificates.FindChanges(upserts: true, removals: false) is { Resources: [var first, ..] }
-        ? Send(_certificates, new DeltaChanges([first], [])) : Retry(_certificates);
+    private DeltaResponse? SendCertificate() => Send(_certificates, _certificates.FindOneUpsert()) ?? Retry(_certificates);
 
     /// <summary>
     /// Envoy acknowledges clusters only once it has their endpoints. So endpoints do not wait for that, and a target that failed to load

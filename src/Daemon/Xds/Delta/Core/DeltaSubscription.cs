@@ -116,6 +116,15 @@ internal sealed class DeltaSubscription(ResourceType type, bool trustsReportedVe
         InFlight is null && _mayHaveUpserts && Resources.Items.Where(IsDue).Where(select).ToList() is { Count: > 0 } changed
             ? new DeltaChanges(changed, []) : null;
 
+    /// <summary>Returns one changed resource, or null if there is none or a response is in flight.</summary>
+    public DeltaChanges? FindOneUpsert()
+    {
+        if (InFlight is not null || !_mayHaveUpserts) return null;
+        XdsResource? due = Resources.Items.FirstOrDefault(IsDue);
+        _mayHaveUpserts = due is not null;
+        return due is null ? null : new DeltaChanges([due], []);
+    }
+
     /// <summary>
     /// Returns placeholders for the needed resources that do not exist, or null. A placeholder never replaces a real resource that the
     /// client holds. Call only after all upserts have been sent.
