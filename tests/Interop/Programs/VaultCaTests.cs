@@ -246,7 +246,7 @@ public sealed class VaultCaTests : IDisposable
     /// <summary>Acts as the Kubernetes API for Vault, and accepts one token review.</summary>
     private Socket ServeTokenReviews()
     {
-        const string Review = """{"status":{"authenticated":true,"user":{"username":"system:serviceaccount:default:consul","uid":"u1"}}}""";
+        const string Review = """{"status":{"authenticated":true,"audiences":["vault"],"user":{"username":"system:serviceaccount:default:consul","uid":"u1"}}}""";
         Socket listener = _lab.Programs.Network.CreateSocket();
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 6443));
         listener.Listen();
