@@ -15,6 +15,12 @@ public static class IntentionList
         return (entry.Sources ?? []).Select(source => Flatten(entry, source));
     }
 
+    /// <summary>Returns the entry's intentions whose source is a service or the wildcard.</summary>
+    internal static IEnumerable<Intention> FlattenFrom(ServiceIntentionsConfigEntry entry, string service) =>
+        from source in entry.Sources ?? []
+        where source.Name == service || source.Name == ConfigEntryKinds.Wildcard
+        select Flatten(entry, source);
+
     /// <summary>Sorts intentions by descending precedence, then by name.</summary>
     public static IReadOnlyList<Intention> Sorted(IEnumerable<Intention> intentions) =>
     [

@@ -39,7 +39,7 @@ public sealed partial class ClusterState
         }
 
         IEnumerable<Intention> found = isSource
-            ? IntentionEntries(watches).SelectMany(IntentionList.Flatten).Where(intention => IsFor(intention.SourceName))
+            ? IntentionEntries(watches).SelectMany(entry => IntentionList.FlattenFrom(entry, service))
             : new HashSet<string> { service, ConfigEntryKinds.Wildcard }
                 .Select(name => IntentionEntry(name, watches)).OfType<ServiceIntentionsConfigEntry>().SelectMany(IntentionList.Flatten);
         return new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(found.Where(static one => one.SourcePeer.Length == 0)));

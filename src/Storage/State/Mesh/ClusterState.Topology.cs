@@ -9,6 +9,9 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Service topology queries.</summary>
 public sealed partial class ClusterState
 {
+    /// <summary>Built once for all readers, because each registration wakes the query of every service with a transparent proxy.</summary>
+    private string[]? _upstreamCandidates;
+
     /// <summary>Returns a service's upstreams and downstreams.</summary>
     /// <param name="kind">Empty for a typical service, or the ingress gateway kind.</param>
     /// <param name="datacenter">The local datacenter.</param>
@@ -36,15 +39,11 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<string>> PossibleUpstreams(string service, bool defaultAllow, WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
-        SortedSet<string> names = NamesInMesh(withIngress: false);
         QueryResult<IReadOnlyList<string>> destinations = FindDestinations(watches);
-        names.UnionWith(
-        [
-            .. Rows(VirtualIpPool.Assigned, [], watches).Where(static row => row.Service.Peer.Length == 0)
-                .Select(static row => row.Service.ServiceName.Name)
-                .Except([.. names, .. destinations.Value, GatewayServices.Consul], StringComparer.OrdinalIgnoreCase),
-        ]);
-        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, names, watches);
+        IEnumerable<string> withVirtualIps = Rows(VirtualIpPool.Assigned, [], watches)
+            .Where(static row => row.Service.Peer.Length == 0).Select(static row => row.Service.ServiceName.Name);
+        _upstreamCandidates ??= ListUpstreamCandidates(withVirtualIps, destinations.Value);
+        var allowed = SelectAllowed(service, isCaller: true, defaultAllow, _upstreamCandidates, watches);
         ulong index = Math.Max(allowed.Index, Math.Max(IndexOf(IndexNames.Services), IndexOf(IndexNames.VirtualIps)));
         return new(Math.Max(index, destinations.Index), [.. allowed.Value.Select(static upstream => upstream.Key)]);
     }
@@ -56,6 +55,13 @@ public sealed partial class ClusterState
         QueryResult<IReadOnlyList<string>> destinations = FindDestinations(watches);
         var allowed = SelectAllowed(service, isCaller: true, defaultAllow, destinations.Value, watches);
         return new(Math.Max(allowed.Index, destinations.Index), [.. allowed.Value.Select(static destination => destination.Key)]);
+    }
+
+    private string[] ListUpstreamCandidates(IEnumerable<string> withVirtualIps, IReadOnlyList<string> destinations)
+    {
+        SortedSet<string> names = NamesInMesh(withIngress: false);
+        names.UnionWith([.. withVirtualIps.Except([.. names, .. destinations, GatewayServices.Consul], StringComparer.OrdinalIgnoreCase)]);
+        return [.. names];
     }
 
     /// <summary>Returns the names whose <c>service-defaults</c> define a destination outside the catalog.</summary>
