@@ -45,7 +45,8 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
     /// <param name="proxy">Further members of <c>Proxy</c>, each with a leading comma.</param>
     internal static async Task RegisterAsync(Agent server, string service, int number = 0, string proxy = "", string node = Node) =>
         (await server.Api.Put("/v1/catalog/register?token=root", $$"""
-            {"Node":"{{node}}","Address":"127.0.0.1","SkipNodeUpdate":true,"Service":{"Kind":"connect-proxy","ID":"{{service}}-{{number}}",
+            {"Node":"{{node}}","Address":"127.0.0.1","SkipNodeUpdate":true,"NodeMeta":{"synthetic-node":"true"},
+             "Service":{"Kind":"connect-proxy","ID":"{{service}}-{{number}}",
              "Service":"{{service}}-sidecar-proxy","Address":"127.0.0.2","Port":{{number + 1}},
              "Proxy":{"DestinationServiceName":"{{service}}","LocalServicePort":8080{{proxy}} } } }
             """)).Expect(200);

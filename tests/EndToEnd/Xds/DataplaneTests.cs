@@ -175,6 +175,7 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         Assert.Equal((0, 4), await QueryAsync("api.service.consul", Tcp, token));
         Assert.Equal((NameError, 0), await QueryAsync("api.service.consul", Tcp, ""));
         Assert.Equal((0, 3), await QueryAsync("api.service.consul", Udp, token));
+        Assert.Equal((0, 1), await QueryAsync("idle.virtual.consul", Udp, token));
         Assert.Equal((NameError, 0), await QueryAsync("missing.service.consul", Udp, token));
         Assert.Equal((Refused, 0), await QueryAsync("kubernetes.default.svc.cluster.local", Udp, token));
         Assert.Equal("3", (await cluster.Grpc.CallAsync("dns.DNSService/Query", Proto.Field(1, "abc"))).Status);
@@ -237,9 +238,10 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         int[] ports = [Ports.Free(), Ports.Free()];
         using ServerGroup group = await ServerGroup.FoundAsync(1, Config(ports[0]));
         for (int i = 0; i < 4; i++) await DataplaneCluster.RegisterAsync(group.Running[0], "web", i);
+        Assert.Contains("consul-virtual", (await group.Running[0].Api.Get("/v1/catalog/connect/web")).Text, StringComparison.Ordinal);
         using DeltaClient a = Connect(0, 0), b = Connect(0, 1), c = Connect(0, 2), d = Connect(0, 3);
         DeltaClient[] proxies = [a, b, c, d];
-        foreach (DeltaClient proxy in proxies) await proxy.FollowAsync();
+        await Task.WhenAll(proxies.Select(static proxy => proxy.FollowAsync()));
 
         using var grpc = new GrpcClient(ports[0]);
         using HttpResponseMessage servers = await grpc.StartAsync("serverdiscovery.ServerDiscoveryService/WatchServers", []);
@@ -254,7 +256,7 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
 
         DeltaClient Connect(int server, int number) => new(new AdsTarget(ports[server]), $"web-{number}") { NodeName = DataplaneCluster.Node };
 
-        static string Config(int port) => $$""" "connect":{"enabled":true},"ports":{"grpc":{{port}}} """;
+        static string Config(int port) => $$""" "connect":{"enabled":true},"xds":{"update_max_per_second":20},"ports":{"grpc":{{port}}} """;
     }
 
     private static string Upstream(string service, int port) => $$""","Upstreams":[{"DestinationName":"{{service}}","LocalBindPort":{{port}}}]""";

@@ -77,7 +77,7 @@ internal sealed class CatalogService
             return RpcResult<bool>.Fail(error);
         RpcResult<bool> outcome = Outcome(await _commands.ProposeAsync(request));
         _registered.RecordSince(start);
-        if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request.Service)) await _virtualIps.EnableOrWarnAsync();
+        if (outcome.Error is null && VirtualIpSwitch.IsNeededBy(request)) await _virtualIps.EnableOrWarnAsync();
         return outcome;
     }
 

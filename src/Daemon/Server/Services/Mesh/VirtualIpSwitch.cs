@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Enables virtual IPs when they are first needed, so that a mesh without transparent proxies stays at state level 0. Thread safe.
+/// Enables virtual IPs when they are first needed, so that a mesh that does not use them stays at state level 0. Thread safe.
 /// </summary>
 internal sealed partial class VirtualIpSwitch(IServerContext server, CommandProposer commands, ILogger logger)
 {
@@ -18,6 +18,10 @@ internal sealed partial class VirtualIpSwitch(IServerContext server, CommandProp
     private string? _loggedError;
 
     public static bool IsNeededBy(NodeService? service) => service?.Proxy.Mode == TransparentMode;
+
+    /// <summary>A synthetic node belongs to consul-k8s or consul-ecs, whose pods may resolve virtual IPs in any proxy mode.</summary>
+    public static bool IsNeededBy(RegisterRequest request) => IsNeededBy(request.Service)
+        || (request is { Service.Kind: ServiceKinds.ConnectProxy, NodeMeta: { } meta } && meta.TryGetValue("synthetic-node", out _));
 
     public static bool IsNeededBy(IConfigEntry entry) =>
         entry is ServiceConfigEntry { Mode: TransparentMode } or ProxyConfigEntry { Mode: TransparentMode };
