@@ -18,7 +18,7 @@ public sealed class EnvoyRulesTests
     [InlineData("""{"ring_hash_lb_config":{"maximum_ring_size":100}}""", "minimum_ring_size >")]
     [InlineData("""{"ring_hash_lb_config":{"minimum_ring_size":16,"maximum_ring_size":64}}""", null)]
     [InlineData("""{"outlier_detection":{"always_eject_one_host":true}}""", "only endpoint")]
-    [InlineData("""{"type":"LOGICAL_DNS"}""", "deprecated")]
+    [InlineData("""{"type":"LOGICAL_DNS","dns_refresh_rate":"10s"}""", "deprecated")]
     [InlineData($$"""{"cluster_name":"a","endpoints":[{{Endpoint}},{{Endpoint}}]}""", "repeated address")]
     [InlineData($$"""{"name":"a","eds_cluster_config":{},"transport_socket":{} },{"cluster_name":"a","endpoints":[{{Endpoint}}]}""", "SNI")]
     public void Finds_what_Envoy_rejects_or_mishandles(string resources, string? expected)

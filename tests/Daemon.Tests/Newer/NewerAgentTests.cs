@@ -85,8 +85,8 @@ public sealed class NewerAgentTests
     {
         await using TestServer server = await RestoreAsync(apiVersion);
         Assert.Equal(
-            Assert.Single(ReadReply(MeshViewMethods.ServiceGateways)).Service.Id,
-            Assert.Single(await ReplayAsync(server, MeshViewMethods.ServiceGateways)).Service.Id);
+            ReadReply(MeshViewMethods.ServiceGateways).Select(static gateway => (gateway.Node.Name, gateway.Service.Id)),
+            (await ReplayAsync(server, MeshViewMethods.ServiceGateways)).Select(static gateway => (gateway.Node.Name, gateway.Service.Id)));
         Assert.Equal(
             [("legacy", catalogKind), ("outside", ReadReply(MeshViewMethods.GatewayServices)[1].ServiceKind)],
             (await ReplayAsync(server, MeshViewMethods.GatewayServices)).Select(static link => (link.Service, link.ServiceKind)));

@@ -19,8 +19,9 @@ public sealed class AccessLogTests : FeatureFixture
     {
         Snapshot.Write(
             """{"Kind":"service-defaults","Name":"db"}""",
-            """{"Kind":"terminating-gateway","Name":"tgw","Services":[{"Name":"db"}]}""",
-            """{"Kind":"ingress-gateway","Name":"tgw","Listeners":[{"Port":1,"Services":[{"Name":"db"}]}]}""");
+            kind == ServiceKinds.TerminatingGateway
+                ? """{"Kind":"terminating-gateway","Name":"tgw","Services":[{"Name":"db"}]}"""
+                : """{"Kind":"ingress-gateway","Name":"tgw","Listeners":[{"Port":1,"Services":[{"Name":"db"}]}]}""");
         Link("db");
         Snapshot.Set(new GatewayServicesQuery("tgw"), [new() { Service = "db", Port = 1, Protocol = "tcp" }]);
         Snapshot.Set(new ServiceNamesQuery(), []);
