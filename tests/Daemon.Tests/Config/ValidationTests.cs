@@ -34,6 +34,7 @@ public sealed class ValidationTests
     [InlineData("alt_domain = \"node.x\"", "alt_domain cannot start with {service,connect,node,query,addr,dc1}")]
     [InlineData("config_entries { bootstrap = [{ kind = \"service-defaults\", name = \"a\" }, { kind = \"x\" }] }", "config_entries.bootstrap[1]: invalid config entry kind: x")]
     [InlineData("config_entries { bootstrap { kind = \"service-resolver\", name = \"a\", redirect {} } }", "config_entries.bootstrap[0]: Redirect is empty")]
+    [InlineData("config_entries { bootstrap { kind = \"bound-api-gateway\", name = \"a\" } }", "config_entries.bootstrap[0]: bound-api-gateway entries are written only by the leader")]
     [InlineData("server = false\nbootstrap = true", "'bootstrap = true' requires 'server = true'")]
     [InlineData("bootstrap_expect = -1", "bootstrap_expect cannot be -1. Must be greater than or equal to zero")]
     [InlineData("server = false\nbootstrap_expect = 3", "'bootstrap_expect > 0' requires 'server = true'")]
