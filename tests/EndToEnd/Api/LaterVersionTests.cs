@@ -72,7 +72,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
             """
             peering.enabled has no effect: cluster peering is not supported
             cloud has no effect: this binary does not connect to HCP
-            these keys have no effect here: raft_boltdb, raft_logstore
+            these keys have no effect here: raft_logstore, raft_boltdb
 
             """,
             result.Error);
