@@ -16,7 +16,7 @@ internal sealed class DnsGrpcService(PendingQueries queries)
     private const int Tcp = 1, Udp = 2;
 
     [ThreadStatic]
-    private static ReplyWriter? s_writer;
+    private static ReplyWriter? _writer;
 
     public void AddTo(GrpcRouter router) => router.Add("/hashicorp.consul.dns.DNSService/Query", Read, QueryAsync);
 
@@ -42,9 +42,10 @@ internal sealed class DnsGrpcService(PendingQueries queries)
 
         // A lookup must not stall the connection's read loop, which also serves xDS.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var request = new DnsRequest(
-            stream.RemoteEndPoint is { } client ? PeerAddress.From(client) : default, query.Protocol == Tcp,
-            stream.FindHeader(GrpcRouter.TokenHeader));
+        var request = new DnsRequest(stream.RemoteEndPoint is { } client ? PeerAddress.From(client) : default, query.Protocol == Tcp)
+        {
+            Token = stream.FindHeader(GrpcRouter.TokenHeader),
+        };
         ReadOnlyMemory<byte> response = Respond(request, query.Message, out PendingQuery? pending);
         if (pending is not null) response = await FinishAsync(pending, query.Message, stream.Aborted);
         return response.IsEmpty
@@ -55,8 +56,8 @@ internal sealed class DnsGrpcService(PendingQueries queries)
     private byte[] Respond(in DnsRequest request, byte[] message, out PendingQuery? pending)
     {
         using IMemoryOwner<byte> buffer = PinnedBlockPool.Large.Rent();
-        s_writer ??= new ReplyWriter((ulong)Random.Shared.NextInt64());
-        return buffer.Memory.Span[..queries.Responder.TryRespond(request, message, s_writer, buffer.Memory.Span, out pending)].ToArray();
+        _writer ??= new ReplyWriter((ulong)Random.Shared.NextInt64());
+        return buffer.Memory.Span[..queries.Responder.TryRespond(request, message, _writer, buffer.Memory.Span, out pending)].ToArray();
     }
 
     private async Task<ReadOnlyMemory<byte>> FinishAsync(PendingQuery pending, byte[] message, CancellationToken aborted)

@@ -5,8 +5,11 @@ namespace Consul.Fast.Daemon.Dns;
 
 /// <summary>The client and transport of a DNS message.</summary>
 /// <param name="IsStream">Whether the message arrived over TCP.</param>
-/// <param name="Token">The client's own ACL token; empty for the agent's DNS token.</param>
-internal readonly record struct DnsRequest(PeerAddress Client, bool IsStream, string Token = "");
+internal readonly record struct DnsRequest(PeerAddress Client, bool IsStream)
+{
+    /// <summary>The client's own ACL token; empty for the agent's DNS token.</summary>
+    public string Token { get => field ?? ""; init; }
+}
 
 /// <summary>A DNS query whose lookup is pending.</summary>
 /// <param name="start">The arrival time, in <see cref="System.Diagnostics.Stopwatch"/> ticks.</param>
