@@ -25,10 +25,8 @@ def pod(number):
 
 
 class MeshCluster(SecuredCluster):
-    """Three servers with the shortest Raft timeouts, as `init` configures them."""
-
     def __init__(self, program, options):
-        super().__init__(program, options.level, raft_multiplier=1, ports={"https": HTTPS_PORT, "grpc_tls": GRPC_PORT},
+        super().__init__(program, options.level, options.mesh_raft_multiplier, ports={"https": HTTPS_PORT, "grpc_tls": GRPC_PORT},
                          connect={"enabled": True, "ca_config": {"csr_max_per_second": options.csr_rate}})
         self._version = 0
 
@@ -132,7 +130,8 @@ def measure(options, program, count):
 def section(options, programs):
     count = min(options.dataplanes, connections_allowed())
     limit = f"{options.csr_rate} certificates per second" if options.csr_rate else "no limit on certificates"
-    return columns(f"{thousands(count)} dataplanes, {limit}", programs[:1], lambda program: measure(options, program, count))
+    title = f"{thousands(count)} dataplanes, {limit}, `raft_multiplier = {options.mesh_raft_multiplier}`"
+    return columns(title, programs[:1], lambda program: measure(options, program, count))
 
 
 def measure_without_streams(options, program):

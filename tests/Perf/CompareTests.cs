@@ -9,7 +9,11 @@ public sealed class CompareTests
     public async Task Dataplanes_start_follow_changes_survive_a_lost_server_and_log_out()
     {
         // This project runs at the lowest priority, at which the servers could miss their heartbeats.
-        string[] arguments = ["-n", "-19", "python3", "-B", "perf/compare", "--only", "dataplanes", "--dataplanes=6", "--idle=0", "--dry"];
+        string[] arguments =
+        [
+            "-n", "-19", "python3", "-B", "perf/compare", "--only", "dataplanes", "--dataplanes=6", "--mesh-raft-multiplier=3", "--idle=0",
+            "--dry",
+        ];
         using Process process = Process.Start(new ProcessStartInfo("nice", arguments)
         {
             WorkingDirectory = Checkout.Root(),
