@@ -5,6 +5,9 @@ namespace Consul.Fast.Net.Tasks;
 /// <summary>Waits for which a timeout or a cancellation is a normal outcome, so they do not throw.</summary>
 public static class Waits
 {
+    /// <summary>Timers round down to this, so a shorter wait would not wait at all, and a loop that awaits a deadline would spin.</summary>
+    private static readonly TimeSpan TimerResolution = TimeSpan.FromMilliseconds(1);
+
     /// <returns>False if the caller was cancelled.</returns>
     public static async ValueTask<bool> SleepAsync(this TimeProvider time, TimeSpan delay, CancellationToken cancellation)
     {
@@ -14,5 +17,6 @@ public static class Waits
 
     /// <summary>Waits for a task without observing its outcome. The caller checks whether it has completed.</summary>
     public static ConfiguredTaskAwaitable WaitAtMostAsync(this Task task, TimeSpan limit, TimeProvider time, CancellationToken stop) =>
-        task.WaitAsync(limit, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        task.WaitAsync(limit > TimeSpan.Zero && limit < TimerResolution ? TimerResolution : limit, time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }
