@@ -65,6 +65,7 @@ public sealed partial class LeftoverTests
     [GeneratedRegex(@"\b(TODO|FIXME|XXX|HACK)\b")]
     private static partial Regex Promise();
 
-    [GeneratedRegex(@"(?<![\w/.*])(/root|/home/\w+|/Users)/\w|[A-Z]:\\Users\\")]
+    // Vault's PKI API has the paths root/generate and root/sign-self-issued.
+    [GeneratedRegex(@"(?<![\w/.*])(/root(?!/generate/|/sign-)|/home/\w+|/Users)/\w|[A-Z]:\\Users\\")]
     private static partial Regex OutsidePath();
 }

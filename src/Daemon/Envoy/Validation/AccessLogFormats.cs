@@ -55,7 +55,8 @@ internal static class AccessLogFormats
         try
         {
             var format = JsonElement.Parse(config.JsonFormat, new() { AllowDuplicateProperties = false, MaxDepth = DepthMax });
-            return format.ValueKind == JsonValueKind.Object ? [.. FindTexts(format).SelectMany(CheckText)] : ["JSONFormat is not an object"];
+            return format.ValueKind == JsonValueKind.Object
+                ? [.. FindTexts(format).SelectMany(CheckText)] : ["JSONFormat is not an object"];
         }
         // A string with an unpaired surrogate causes an InvalidOperationException when it is read.
         catch (Exception ex) when (ex is JsonException or InvalidOperationException)

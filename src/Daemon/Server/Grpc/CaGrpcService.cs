@@ -56,9 +56,11 @@ internal sealed class CaGrpcService(IServerContext server, LeaderGate gate, Serv
         _ when RpcErrors.IsPermissionDenied(error) => new(GrpcCode.PermissionDenied, error),
         _ when RpcErrors.IsTokenNotFound(error) => new(GrpcCode.Unauthenticated, error),
         _ when ConnectCaMethods.IsRateLimited(error) => new(GrpcCode.ResourceExhausted, error),
-        _ when error.Contains("SPIFFE ID in CSR", StringComparison.Ordinal) || !IsWellFormed(csr) => new(GrpcCode.InvalidArgument, error),
+        _ when IsWrongIdentity(error) || !IsWellFormed(csr) => new(GrpcCode.InvalidArgument, error),
         _ => GrpcErrors.ToStatus(error, GrpcCode.Internal),
     };
+
+    private static bool IsWrongIdentity(string error) => error.Contains("SPIFFE ID in CSR", StringComparison.Ordinal);
 
     private static bool IsWellFormed(string csr)
     {

@@ -43,14 +43,14 @@ internal sealed class FakePkiMount(TimeProvider time)
     private static string GetText(JsonElement body, string name) => body.GetProperty(name).GetString()!;
 
     /// <summary>Returns a request with the subject, the key and the alternative names, and the extensions that Vault adds.</summary>
-    private static CertificateRequest CreateRequest(X500DistinguishedName name, PublicKey key, IEnumerable<X509Extension> given, bool isCa)
+    private static CertificateRequest CreateRequest(X500DistinguishedName name, PublicKey key, IEnumerable<X509Extension> requested, bool isCa)
     {
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
         X509KeyUsageFlags usage = isCa ? X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign : X509KeyUsageFlags.DigitalSignature;
         X509Extension[] extensions =
         [
-            .. given.Where(extension => extension.Oid!.Value == SubjectAlternativeName),
-            given.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() ?? new(key, critical: false),
+            .. requested.Where(extension => extension.Oid!.Value == SubjectAlternativeName),
+            requested.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() ?? new(key, critical: false),
             new X509BasicConstraintsExtension(isCa, hasPathLengthConstraint: false, 0, critical: true),
             new X509KeyUsageExtension(usage, critical: true),
         ];
