@@ -60,6 +60,12 @@ internal static class CacheTypes
     public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceName>> ServiceNames = new(
         CacheRules.Refreshed("catalog-services-list"), CatalogMethods.ServiceList, CacheKeys.ForDatacenter);
 
+    public static readonly CacheType<DcSpecificRequest, IReadOnlyList<PeeredServiceName>> PeeredUpstreams = new(
+        CacheRules.Refreshed("peered-upstreams"), MeshViewMethods.PeeredUpstreams, CacheKeys.ForDatacenter);
+
+    public static readonly CacheType<DcSpecificRequest, IndexedExportedServiceList> ExportedPeeredServices = new(
+        CacheRules.Refreshed("exported-peered-services"), MeshViewMethods.ExportedPeeredServices, CacheKeys.ForDatacenter);
+
     public static readonly CacheType<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
         CacheRules.Refreshed("service-dump"), InternalMethods.ServiceDump, CacheKeys.ForServiceKind);
 

@@ -54,18 +54,11 @@ public abstract class QueryRequest : IDatacenterRequest
     public virtual QuerySource Source { get; set; } = QuerySource.None;
 
     /// <summary>
-    /// The cluster peer whose catalog a newer agent queries. Only <see cref="NamesPeer"/> is retained, and the field is never sent.
+    /// The cluster peer whose imported catalog is read, in lowercase; empty for the local catalog. A method rejects it unless the method
+    /// declares <see cref="ServiceMethod{TRequest, TReply}.MatchesPeer"/>.
     /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
-    public string PeerName
-    {
-        get => "";
-        set => NamesPeer = value.Length > 0;
-    }
-
-    /// <summary>Whether the request is for a cluster peer. Servers reject it instead of replying with local data.</summary>
-    [Field(Internal = true)]
-    public bool NamesPeer { get; set; }
+    public string PeerName { get; set => field = value.Length == 0 ? "" : value.ToLowerInvariant(); } = "";
 
     /// <summary>Allows the agent cache to serve the request. Servers ignore all cache options.</summary>
     public bool UseCache { get; set; }
@@ -167,7 +160,7 @@ public abstract class QueryRequest : IDatacenterRequest
         Filter = "";
         NodeMetaFilters = null;
         Source = QuerySource.None;
-        NamesPeer = false;
+        PeerName = "";
         UseCache = false;
         MaxAge = default;
         MustRevalidate = false;

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -38,6 +39,9 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
 
     public IReadOnlyList<ServiceTags> Services(IReadOnlyList<ServiceTags> rows) => _allServices
         ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Service);
+
+    public IReadOnlyList<ServiceName> ServiceNames(IReadOnlyList<ServiceName> rows) => _allServices
+        ? rows : Keep(rows, static (filter, row) => filter.Service(row.Name), "service", static row => row.Name);
 
     public IReadOnlyList<ServiceInstance> Instances(IReadOnlyList<ServiceInstance> rows) => authorizer.ReadsCatalog ? rows : Keep(
         rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",

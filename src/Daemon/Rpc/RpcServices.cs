@@ -16,7 +16,19 @@ internal sealed class RpcServices(IMethodBinder binder, ISnapshots snapshots)
     public ISnapshots Snapshots => snapshots;
 
     /// <summary>Makes an RPC. Completes synchronously, without allocating, if the result is available locally.</summary>
-    public ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
+    public ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request) =>
+        request is QueryRequest { PeerName: { Length: > 0 } peer } ? CallForPeerAsync(method, request, peer) : SendAsync(method, request);
+
+    /// <summary>Makes a read that names a cluster peer. It fails rather than return local data, whichever servers it passes.</summary>
+    private async ValueTask<RpcResult<TReply>> CallForPeerAsync<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, TRequest request, string peer)
+    {
+        if (method.MatchesPeer is not { } matches) return RpcResult<TReply>.Fail(PeerLookups.FormatUnsupported(method.Name));
+        RpcResult<TReply> result = await SendAsync(method, request);
+        return result.Error is not null || matches(result.Value, peer) ? result : RpcResult<TReply>.Fail(PeerLookups.IgnoredByServer);
+    }
+
+    private ValueTask<RpcResult<TReply>> SendAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         Delegate?[] bound = _bound;
         // The cast is safe: each slot belongs to one method, which determines the delegate type.

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Rpc.Overload;
 using Consul.Fast.Daemon.Rpc.Overload.Core;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc;
@@ -102,6 +101,12 @@ internal class ServiceMethod<TRequest, TReply>(
     public Func<TRequest, string?>? Check { get; init; }
 
     /// <summary>
+    /// Returns whether a reply holds only data of the cluster peer that the request names. Null if the method rejects
+    /// <see cref="QueryRequest.PeerName"/>. Consul 1.10 ignores that field, and replies with local data.
+    /// </summary>
+    public Func<TReply, string, bool>? MatchesPeer { get; init; }
+
+    /// <summary>
     /// Lets a server redirect a request, such as an ACL RPC, to the datacenter that owns its object, or reject it. Null for methods that
     /// need neither.
     /// </summary>
@@ -145,12 +150,7 @@ internal class ServiceMethod<TRequest, TReply>(
             readRequest,
             (request, stopping) =>
             {
-                if (request is QueryRequest query)
-                {
-                    if (query.NamesPeer) return new(RpcResult<TReply>.Fail(Unsupported.Peering));
-                    query.Cancellation = stopping;
-                }
-
+                if (request is QueryRequest query) query.Cancellation = stopping;
                 return ServeAsync(request, services, sent);
             },
             WriteReply)

@@ -50,7 +50,7 @@ public sealed class NewerUpstreamTests
     {
         await using TestServer server = await TestServer.StartAsync();
         var request = new DcSpecificRequest { MinQueryIndex = 1, MaxQueryTime = TimeSpan.FromMilliseconds(20) };
-        RpcResult<bool> result = await server.PortServices.CallAsync(MeshViewMethods.PeeredUpstreams, request);
+        var result = await server.PortServices.CallAsync(MeshViewMethods.PeeredUpstreams, request);
         Assert.Equal((null, 1UL), (result.Error, result.Meta.Index));
     }
 }

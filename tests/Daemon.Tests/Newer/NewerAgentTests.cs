@@ -55,18 +55,17 @@ public sealed class NewerAgentTests
         Assert.Equal((SourceIntention.Deny, null), (actual.Action, actual.Permissions));
     }
 
-    [Theory]
-    [InlineData(false, (byte)0x80)]
-    [InlineData(true, (byte)0x90)]
-    public async Task Lists_of_exported_services_are_empty(bool isForPeer, byte emptyValue)
+    [Fact]
+    public async Task Lists_of_exported_services_match_the_recording()
     {
-        await using TestServer server = await TestServer.StartAsync();
-        var method = isForPeer ? MeshViewMethods.ExportedServicesForPeer : MeshViewMethods.ExportedPeeredServices;
-        DcSpecificRequest request = ReadRequest(method);
-        request.MinQueryIndex = 0;
-        RpcResult<bool> reply = await server.PortServices.CallAsync(method, request);
-        Assert.Equal((null, 1UL), (reply.Error, reply.Meta.Index));
-        Assert.True(Encode(reply, method.WriteReply).AsSpan().IndexOf((ReadOnlySpan<byte>)[.. "Services"u8, emptyValue]) > 0);
+        await using TestServer server = await RestoreAsync();
+        Assert.Equal(
+            ReadReply(MeshViewMethods.ExportedServicesForPeer), await ReplayAsync(server, MeshViewMethods.ExportedServicesForPeer));
+        Assert.Equal(
+            List(ReadReply(MeshViewMethods.ExportedPeeredServices)), List(await ReplayAsync(server, MeshViewMethods.ExportedPeeredServices)));
+
+        static string[] List(IndexedExportedServiceList exported) =>
+            [.. exported.Services!.SelectMany(static peer => peer.Value!.Select(service => $"{peer.Key} {service.Name}"))];
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal static class NewerRecording
         where TRequest : QueryRequest
     {
         TRequest received = Decode(Find(method.Name, "request"), method.ReadRequest);
-        Assert.False(received.NamesPeer, "the RPC port would reject the request");
+        Assert.True(received.PeerName.Length == 0 || method.MatchesPeer is not null, "the RPC port would reject the request");
         return Decode(Encode(received, method.WriteRequest), method.ReadRequest);
     }
 

@@ -87,21 +87,6 @@ internal static class ReplyForm
             (ref reader) => ReadFirst(ref reader, read),
             missing: null);
 
-    /// <summary>A reply whose map or list is always empty.</summary>
-    public static ReplyForm<bool> NoItems(string key, bool isMap) => Value<bool>(
-        key,
-        (writer, _) =>
-        {
-            if (isMap) writer.WriteMapHeader(0);
-            else writer.WriteArrayHeader(0);
-        },
-        static (ref reader) =>
-        {
-            reader.Skip();
-            return true;
-        },
-        missing: true);
-
     /// <summary>Creates an encoding for an optional value. A missing value is encoded as nil.</summary>
     public static ReplyForm<T?> Optional<T>(string key, MsgPackCollections.ItemWriter<T?> write, MsgPackCollections.ItemReader<T> read)
         where T : class => Value<T?>(key, write, (ref reader) => reader.TryReadNil() ? null : read(ref reader), missing: null);

@@ -23,6 +23,7 @@ internal static class TxnMethods
         TxnReadRequestCodec.Write, PeerProbes.ReadReadOnlyTxn, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)
     {
         Access = new("by operation") { IsByService = true },
+        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
     };
 
     private static long MeasureValues(TxnRequest request)

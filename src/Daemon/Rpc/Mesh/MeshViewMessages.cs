@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
@@ -33,6 +34,22 @@ public sealed record ServiceInfo(
         static (filter, row) => GatewayLinks.MayRead(filter, row.GatewayService) && (row.Node is null || filter.Node(row.Node.Name)),
         "service",
         static row => row.GatewayService?.Service ?? "");
+}
+
+/// <summary>The exported services that are part of the service mesh, by the name of the cluster peer.</summary>
+[ConsulStruct(IsReply = true)]
+public sealed record IndexedExportedServiceList(SortedMap<IReadOnlyList<ServiceName>?>? Services)
+{
+    /// <summary>Applies ACL filtering. Peers with no visible services are omitted.</summary>
+    internal static IndexedExportedServiceList Shown(ReplyFilter filter, IndexedExportedServiceList found)
+    {
+        if (filter.Authorizer.ReadsServices || found.Services is not { } all) return found;
+        return new(SortedMap<IReadOnlyList<ServiceName>?>.Create(
+            from peer in all
+            let shown = filter.ServiceNames(peer.Value ?? [])
+            where shown.Count > 0
+            select KeyValuePair.Create(peer.Key, (IReadOnlyList<ServiceName>?)shown)));
+    }
 }
 
 /// <summary>ACL filters for the links between gateways and services.</summary>

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -66,51 +65,47 @@ internal static class MeshViewMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreamsDestination =
         AllowedUpstreams("Internal.IntentionUpstreamsDestination");
 
-    /// <summary>Lists the services imported from cluster peers. There are none, so the reply has only the query metadata.</summary>
-    public static readonly ServiceMethod<DcSpecificRequest, bool> PeeredUpstreams = new(
+    /// <summary>Lists the imported services that have a virtual IP, of all cluster peers. Transparent proxies need this list.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<PeeredServiceName>> PeeredUpstreams = new(
         "Internal.PeeredUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
-        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Metadata)
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("Services", PeeredServiceNameCodec.Write, PeeredServiceNameCodec.Read))
     {
         Access = new("service:write") { Allows = static (authorizer, _) => authorizer.MayWriteAny(AccessResource.Service) },
         Redirect = PrimaryRouting.Mesh,
     };
 
-    /// <summary>
-    /// Lists the exported services by cluster peer. There are none, but an agent of a newer Consul configures no mesh gateway until it has
-    /// this reply.
-    /// </summary>
-    public static readonly ServiceMethod<DcSpecificRequest, bool> ExportedPeeredServices =
-        NoExports("Internal.ExportedPeeredServices", ReplyForm.NoItems("Services", isMap: true));
-
-    /// <summary>Lists the services that are exported to one cluster peer. There are none.</summary>
-    public static readonly ServiceMethod<DcSpecificRequest, bool> ExportedServicesForPeer =
-        NoExports("Internal.ExportedServicesForPeer", ReplyForm.NoItems("Services", isMap: false));
-
-    /// <summary>Declares a method whose list is always empty, and therefore discloses nothing.</summary>
-    private static ServiceMethod<DcSpecificRequest, bool> NoExports(string name, ReplyForm<bool> reply) => new(
-        name, MethodRoute.Read, RpcScheduling.ThreadPool, DcSpecificRequestCodec.Write, ReadExportsRequest, reply)
+    /// <summary>Lists the exported services that a mesh gateway has to serve, by cluster peer.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IndexedExportedServiceList> ExportedPeeredServices = new(
+        "Internal.ExportedPeeredServices", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        IndexedExportedServiceListCodec.WriteReply, IndexedExportedServiceListCodec.ReadReply)
     {
-        Access = new("any valid token") { Allows = static (_, _) => true },
+        Access = new("service:read") { Filter = IndexedExportedServiceList.Shown },
     };
 
-    /// <summary>Here a peer's name selects local services, not the peer's catalog, so it is no reason to reject the request.</summary>
-    private static DcSpecificRequest ReadExportsRequest(ref MsgPackReader reader)
+    /// <summary>Lists the local services that are exported to the cluster peer that the request names.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceName>> ExportedServicesForPeer = new(
+        "Internal.ExportedServicesForPeer", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
     {
-        DcSpecificRequest request = DcSpecificRequestCodec.Read(ref reader);
-        request.NamesPeer = false;
-        return request;
-    }
+        Access = new("service:read or mesh:write")
+        {
+            Filter = static (filter, services) =>
+                filter.Authorizer.MayWrite(AccessResource.Mesh) ? services : filter.ServiceNames(services),
+        },
+        Check = static request => request.PeerName.Length == 0 ? "must provide PeerName" : null,
+        // Every server that has the method knows the field.
+        MatchesPeer = static (_, _) => true,
+    };
 
     private static ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> AllowedUpstreams(string name) => new(
         name, MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
     {
-        Access = new("service:read")
-        {
-            Filter = static (filter, services) => filter.Keep(
-                services, static (filter, service) => filter.Service(service.Name), "service", static service => service.Name),
-        },
+        Access = new("service:read") { Filter = static (filter, services) => filter.ServiceNames(services) },
         Redirect = PrimaryRouting.Mesh,
     };
 

@@ -119,7 +119,7 @@ public sealed class ServiceSpecificRequest : QueryRequest
     internal bool HasRequiredTags(NodeService service) =>
         RequiredTags?.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true) ?? true;
 
-    internal override int HashTarget() => HashCode.Combine(ServiceName);
+    internal override int HashTarget() => HashCode.Combine(ServiceName, PeerName);
 }
 
 [ConsulStruct]
@@ -154,6 +154,10 @@ public sealed class SessionSpecificRequest : QueryRequest
 public sealed class TxnReadRequest : QueryRequest
 {
     public IReadOnlyList<TxnOp> Ops { get; set; } = [];
+
+    /// <inheritdoc cref="TxnRequest.NamesPeer"/>
+    [Field(Internal = true)]
+    public bool NamesPeer { get; set; }
 
     /// <summary>Hashes only the KV operations, because the others return one small row each.</summary>
     internal override int HashTarget()

@@ -23,9 +23,9 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
         .Serve(MeshViewMethods.ServiceTopology, TopologyAsync)
         .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync)
         .Serve(MeshViewMethods.IntentionUpstreamsDestination, DestinationsAsync)
-        .Serve(MeshViewMethods.PeeredUpstreams, ListNothingAsync)
-        .Serve(MeshViewMethods.ExportedPeeredServices, ListNothingAsync)
-        .Serve(MeshViewMethods.ExportedServicesForPeer, ListNothingAsync);
+        .Serve(MeshViewMethods.PeeredUpstreams, request => ListNothingAsync(request, Unset.List<PeeredServiceName>()))
+        .Serve(MeshViewMethods.ExportedPeeredServices, request => ListNothingAsync(request, new IndexedExportedServiceList(null)))
+        .Serve(MeshViewMethods.ExportedServicesForPeer, request => ListNothingAsync(request, Unset.List<ServiceName>()));
 
     private ValueTask<RpcResult<IReadOnlyList<GatewayService>>> GatewayServicesAsync(ServiceSpecificRequest request) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<GatewayService>>(GatewayMissing) : queries.RunAsync(
@@ -142,8 +142,8 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
             });
 
     /// <summary>There are no peerings. The list never changes, so a blocking query waits until its timeout.</summary>
-    private ValueTask<RpcResult<bool>> ListNothingAsync(DcSpecificRequest request) =>
-        queries.RunAsync(request, 0, static (_, _, _) => new QueryOutcome<bool>(1, true));
+    private ValueTask<RpcResult<T>> ListNothingAsync<T>(DcSpecificRequest request, T empty) =>
+        queries.RunAsync(request, empty, static (_, value, _) => new QueryOutcome<T>(1, value));
 
     private static ValueTask<RpcResult<T>> Fail<T>(string error) => new(RpcResult<T>.Fail(error));
 }
