@@ -16,13 +16,15 @@ public static class CommonNames
     private const int ProviderLength = 32;
 
     /// <summary>
-    /// Returns the common name of a service or agent. Returns null for a CA, whose name cannot be derived from its ID alone.
+    /// Returns the common name of a leaf certificate. Returns null for a CA, whose name cannot be derived from its ID alone.
     /// </summary>
     public static string? Read(SpiffeId id) => id switch
     {
         SpiffeService service => $"{Cut(Plain(service.Service), NameLength - SpiffeService.DefaultNamespace.Length)}"
             + $".svc.{SpiffeService.DefaultNamespace}.{Domain(service.Host)}",
         SpiffeAgent agent => $"{Cut(Plain(agent.Node), NameLength)}.agnt.{Domain(agent.Host)}",
+        SpiffeMeshGateway gateway => $"mesh.gtwy.{Domain(gateway.Host)}",
+        SpiffeServer server => $"peering.srvr.{Domain(server.Host)}",
         _ => null,
     };
 

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>
-/// The identity in a Connect certificate: a service, an agent, or the signing CA. It is encoded as a URI SAN, with the trust domain as the
-/// host and the rest as the path.
+/// The identity in a Connect certificate: a service, a mesh gateway, an agent, a server, or the signing CA. It is encoded as a URI SAN,
+/// with the trust domain as the host and the rest as the path.
 /// </summary>
 public abstract record SpiffeId
 {
@@ -50,6 +50,22 @@ public sealed record SpiffeAgent(string TrustDomain, string Datacenter, string N
     public override string Host => TrustDomain;
 
     protected override string Path => string.Create(CultureInfo.InvariantCulture, $"/agent/client/dc/{Datacenter}/id/{Node}");
+}
+
+/// <summary>The identity shared by the mesh gateways of a datacenter, with which they terminate connections from cluster peers.</summary>
+public sealed record SpiffeMeshGateway(string TrustDomain, string Datacenter) : SpiffeId
+{
+    public override string Host => TrustDomain;
+
+    protected override string Path => "/gateway/mesh/dc/" + Datacenter;
+}
+
+/// <summary>The identity shared by the servers of a datacenter, which they present to cluster peers.</summary>
+public sealed record SpiffeServer(string TrustDomain, string Datacenter) : SpiffeId
+{
+    public override string Host => TrustDomain;
+
+    protected override string Path => "/agent/server/dc/" + Datacenter;
 }
 
 /// <summary>The identity of a cluster's CA, used by its roots and intermediates.</summary>

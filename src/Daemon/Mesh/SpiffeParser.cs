@@ -50,6 +50,8 @@ internal static class SpiffeParser
         {
             [_, "ns", var name, "dc", var datacenter, "svc", var service] => new SpiffeService(host, name, datacenter, service),
             [_, "agent", "client", "dc", var datacenter, "id", var node] => new SpiffeAgent(host, datacenter, node),
+            [_, "agent", "server", "dc", var datacenter] => new SpiffeServer(host, datacenter),
+            [_, "gateway", "mesh", "dc", var datacenter] => new SpiffeMeshGateway(host, datacenter),
             _ => null,
         };
     }

@@ -79,6 +79,8 @@ internal sealed class ActiveCa
         if (!leaf.PublicKey.EncodedKeyValue.RawData.AsSpan().SequenceEqual(request.Key.EncodedKeyValue.RawData))
             return "it does not have the CSR's public key";
         if (CertificateChains.IsCa(leaf)) return "it is a CA certificate";
+        // Vault adds the CSR's common name to the DNS names, so the signed certificate is checked as well as the request.
+        if (ReservedNames.Check(SubjectNames.From(leaf.Extensions), id) is { } reserved) return reserved;
         // Vault cannot replace the placeholder for the trust domain in an agent's first CSR.
         bool hasIdentity = SubjectNames.From(leaf.Extensions).Uris is [var uri]
             && (uri == id.ToString() || (id is SpiffeAgent && request.Names.Uris.Contains(uri)));

@@ -39,7 +39,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         return new(Math.Max(found.Index, configuration?.ModifyIndex ?? 0), new IndexedCARoots(active, domain, roots));
     }
 
-    /// <summary>Signs a leaf certificate for a service or an agent. The caller must already have authorized the request.</summary>
+    /// <summary>Signs a leaf certificate. The caller must already have authorized the request.</summary>
     public async ValueTask<RpcResult<IssuedCert>> SignAsync(SigningRequest request, SpiffeId id)
     {
         if (await ca.ActiveAsync() is not { } active)
@@ -49,6 +49,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         if (id is SpiffeAgent agent) id = agent with { TrustDomain = trustDomain };
         else if (!id.IsOfDomain(trustDomain))
             return RpcResult<IssuedCert>.Fail($"SPIFFE ID in CSR from a different trust domain: {id.Host}, we are {trustDomain}");
+        if (ReservedNames.Check(request.Names, id) is { } reserved) return RpcResult<IssuedCert>.Fail(reserved);
         ProviderSettings settings = active.Provider.Settings;
         if (!await _limit.TryEnterAsync(settings.SignaturesPerSecond, settings.SignaturesAtOnce))
             return RpcResult<IssuedCert>.Fail(ConnectCaMethods.RateLimited);
@@ -114,6 +115,10 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
             $"SPIFFE ID in CSR has the namespace {service.Namespace}, but only {SpiffeService.DefaultNamespace} is supported",
         SpiffeService => null,
         SpiffeAgent agent => authorizer.MayWrite(AccessResource.Node, agent.Node) ? null : AccessErrors.PermissionDenied,
+        SpiffeMeshGateway when !authorizer.MayWrite(AccessResource.Mesh) => AccessErrors.PermissionDenied,
+        SpiffeMeshGateway gateway when gateway.Datacenter != context.Server.Datacenter =>
+            $"SPIFFE ID in CSR from a different datacenter: {gateway.Datacenter}, we are {context.Server.Datacenter}",
+        SpiffeMeshGateway => null,
         _ => NotOfLeaf,
     };
 
