@@ -68,6 +68,12 @@ internal sealed class Authorizer
 
     public bool ReadsCatalog => ReadsNodes && ReadsServices;
 
+    /// <summary>
+    /// Whether rows imported from cluster peers are readable. Rules name local nodes and services, so the token must either read all of
+    /// them, or have a rule to write some service, as the token of a proxy does.
+    /// </summary>
+    public bool ReadsImports => ReadsCatalog || _tables[(int)AccessResource.Service]?.GrantsAny(AccessLevel.Write) == true;
+
     /// <summary>Whether a connection that matches no intention is allowed. Depends only on the default policy, not on rules.</summary>
     public bool AllowsByDefault => _isOpen;
 

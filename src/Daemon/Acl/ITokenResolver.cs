@@ -72,6 +72,20 @@ internal sealed class ResolvedToken
         new() { Authorizer = Authorizer.WithDenialRecorder(denial), Error = Error, Token = Token, AccessorId = AccessorId };
 
     /// <summary>
+    /// Returns the token as it applies to a read of the given catalog. It reads either all or none of a cluster peer's rows, so the result
+    /// must authorize nothing but that read.
+    /// </summary>
+    /// <param name="peer">Empty for the local catalog.</param>
+    public ResolvedToken ForCatalog(string peer) => peer.Length == 0 || Authorizer.ReadsCatalog ? this : new()
+    {
+        Authorizer = Authorizer.ReadsImports ? Authorizer.AllowAll : Authorizer.DenyAll,
+        Error = Error,
+        Token = Token,
+        AccessorId = AccessorId,
+        PermissionsVersion = PermissionsVersion,
+    };
+
+    /// <summary>
     /// Returns whether the token has expired. An expired token is invalid immediately, even if it is still cached or stored.
     /// </summary>
     public bool IsExpired(TimeProvider time) =>

@@ -83,8 +83,13 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.Name, text?.ToString() ?? "");
     }
 
-    /// <summary>Returns the part of the key that selects a subset of a service's instances.</summary>
-    public static string GetNarrowing(ServiceSpecificRequest request) => Narrowing(request, null);
+    /// <summary>Returns the part of a response's key that selects a cluster peer, and a subset of a service's instances.</summary>
+    public static string GetNarrowing(ServiceSpecificRequest request)
+    {
+        StringBuilder? text = null;
+        Add(ref text, 'p', request.PeerName);
+        return Narrowing(request, text);
+    }
 
     private static string Narrowing(DcSpecificRequest request, StringBuilder? text)
     {

@@ -18,5 +18,5 @@ internal sealed class CacheType<TRequest, TReply>(
 
     /// <param name="ownDatacenter">The datacenter for requests that do not specify one.</param>
     public CacheKey GetKey(TRequest request, string ownDatacenter) =>
-        getKey(rules.Name, request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter, request);
+        getKey(rules.Name, request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter, request) with { Peer = request.PeerName };
 }

@@ -28,12 +28,13 @@ internal sealed class DnsZone
     public EncodedResponse NoData { get; }
 
     /// <summary>Returns the name <c>subject.kind.datacenter.domain</c>, or null if it is not a valid DNS name.</summary>
+    /// <param name="datacenter">A datacenter, a pair such as <c>east.peer</c>, or empty for neither.</param>
     public byte[]? GetName(string subject, string kind, string datacenter)
     {
         Span<byte> name = stackalloc byte[DnsName.BytesMax];
         int length = 0;
         bool isName = DnsName.TryAppend(subject, name, ref length) && DnsName.TryAppend(kind, name, ref length)
-            && DnsName.TryAppend(datacenter, name, ref length) && length + Domain.Length <= DnsName.BytesMax;
+            && (datacenter.Length == 0 || DnsName.TryAppend(datacenter, name, ref length)) && length + Domain.Length <= DnsName.BytesMax;
         return isName ? [.. name[..length], .. Domain] : null;
     }
 

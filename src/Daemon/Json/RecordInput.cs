@@ -29,18 +29,6 @@ internal static partial class RecordInput
         return check.ScriptArgs is null && script.Length > 0 ? check with { ScriptArgs = [.. PlatformShell.Command(script)] } : check;
     }
 
-    /// <summary>
-    /// Decodes a prepared query's failover policy. Newer client libraries always send <c>Targets</c>, a list of datacenters and cluster
-    /// peers; peers are not supported.
-    /// </summary>
-    public static QueryFailover QueryFailover(JsonFields fields)
-    {
-        QueryFailover failover = QueryFailoverFields(fields);
-        if (failover.Targets?.Any(static target => target.Peer.Length > 0) == true)
-            fields.Fail("Targets names a peer, and there are no cluster peers", "Targets");
-        return failover;
-    }
-
     /// <summary>Decodes a binding rule. Empty variables are dropped, so that they do not raise the rule's state level.</summary>
     public static AclBindingRule AclBindingRule(JsonFields fields)
     {

@@ -27,6 +27,7 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     private ValueTask<RpcResult<TReply>> Invoke(TRequest request, ResolvedToken caller)
     {
         if (caller.Error is { } unresolved) return new(RpcResult<TReply>.Fail(unresolved));
+        if (_access.HasImportRule) caller = caller.ForCatalog(method.AsRead(request)!.PeerName);
         if (_access.Allows is { } allows && !allows(caller.Authorizer, request))
         {
             bool isBare = _access.DeniedError == AccessErrors.PermissionDenied;

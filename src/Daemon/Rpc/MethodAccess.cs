@@ -20,6 +20,12 @@ internal sealed class MethodAccess<TRequest, TReply>(string permissions) : IMeth
     /// <summary>Selects requests that carry their own authorization, so that the token is not checked; null if there are none.</summary>
     public Func<TRequest, bool>? Exempts { get; init; }
 
+    /// <summary>
+    /// Whether a request that names a cluster peer reads only rows imported from it. All checks of such a request, including those of the
+    /// service, then use <see cref="ResolvedToken.ForCatalog"/>.
+    /// </summary>
+    public bool HasImportRule { get; init; }
+
     /// <summary>Decides whether the request is allowed; null if it always is.</summary>
     public Func<Authorizer, TRequest, bool>? Allows { get; init; }
 

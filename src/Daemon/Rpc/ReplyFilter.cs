@@ -54,6 +54,14 @@ internal sealed class ReplyFilter(Authorizer authorizer, ILogger logger)
     public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => authorizer.ReadsCatalog ? rows : Keep(
         rows, static (filter, row) => filter.Node(row.Node) && filter.Service(row.ServiceName), "check", static row => row.CheckId);
 
+    /// <summary>Filters the imported rows of a reply that also has local rows. Returns null if they are hidden.</summary>
+    public IReadOnlyList<T>? Imports<T>(IReadOnlyList<T>? rows)
+    {
+        if (rows is not { Count: > 0 } || authorizer.ReadsImports) return rows;
+        HasHidden = true;
+        return null;
+    }
+
     public IReadOnlyList<Coordinate> Coordinates(IReadOnlyList<Coordinate> rows) => _allNodes
         ? rows : Keep(rows, static (filter, row) => filter.Node(row.Node), "node", static row => row.Node);
 

@@ -87,15 +87,19 @@ internal static class QueryTemplate
             Failover = query.Failover with
             {
                 Datacenters = List(".Failover.Datacenters", query.Failover.Datacenters),
-                Targets = query.Failover.Targets?.Select((target, index) =>
-                    target with { Datacenter = replace($".Failover.Targets[{index}].Datacenter", target.Datacenter) }).ToArray(),
+                Targets = query.Failover.Targets?.Select((target, index) => new QueryFailoverTarget(
+                    Optional($".Failover.Targets[{index}].Peer", target.Peer),
+                    replace($".Failover.Targets[{index}].Datacenter", target.Datacenter))).ToArray(),
             },
             IgnoreCheckIds = List(".IgnoreCheckIDs", query.IgnoreCheckIds),
             Near = replace(".Near", query.Near),
             Tags = List(".Tags", query.Tags),
             NodeMeta = Map(".NodeMeta", query.NodeMeta),
             ServiceMeta = Map(".ServiceMeta", query.ServiceMeta),
+            Peer = Optional(".Peer", query.Peer),
         };
+
+        string Optional(string path, string text) => text.Length == 0 ? text : replace(path, text);
 
         string[]? List(string path, IReadOnlyList<string>? texts) =>
             texts is null ? null : [.. texts.Select((text, index) => replace($"{path}[{index}]", text))];

@@ -33,6 +33,7 @@ public static class TemplateLimits
         [
             query.Template.Regexp, service.Service, service.Near, .. service.Failover.ListedDatacenters, .. service.IgnoreCheckIds ?? [],
             .. service.Tags ?? [], .. GetValues(service.NodeMeta), .. GetValues(service.ServiceMeta),
+            .. (service.Failover.Targets ?? []).Select(static each => each.Peer).Append(service.Peer).Where(static p => p != ""),
         ];
         // An empty string has a cost too.
         return texts.Sum(static text => Math.Max(1L, text.Length));

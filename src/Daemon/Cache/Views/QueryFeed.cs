@@ -47,6 +47,7 @@ internal sealed class QueryFeed(RpcServices services) : IViewFeed
     {
         ServiceName = key.Service,
         Connect = key.Topic == SubscriptionTopic.ServiceHealthConnect,
+        PeerName = key.Peer,
         Datacenter = key.Datacenter,
         Token = key.Token,
         AllowStale = true,

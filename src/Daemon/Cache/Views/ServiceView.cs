@@ -51,7 +51,8 @@ internal sealed class ServiceView : SharedQuery<ViewKey>
     {
         _views = views;
         _loop = new QueryLoop(Retries, views.Time, Stopping);
-        Name = $"{(int)key.Topic} {key.Datacenter.Length} {key.Datacenter} {key.Token.Length} {key.Token} {key.Service}";
+        Name = $"{(int)key.Topic} {key.Datacenter.Length} {key.Datacenter} {key.Token.Length} {key.Token} "
+            + $"{key.Peer.Length} {key.Peer} {key.Service}";
         UsedAt = views.Now;
     }
 

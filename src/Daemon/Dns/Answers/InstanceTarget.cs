@@ -12,7 +12,7 @@ internal readonly record struct InstanceTarget(byte[]? Address, byte[]? Host, bo
     public static InstanceTarget Create(CheckServiceNode instance, string datacenter, DnsLookup lookup)
     {
         string service = AddressChoice.Select(instance.Service, lookup.Type, NodeRecords.IsWan(datacenter, lookup.Settings));
-        string node = AddressChoice.Select(instance.Node, lookup.Type, NodeRecords.IsWan(instance.Node.Datacenter, lookup.Settings));
+        string node = AddressChoice.Select(instance.Node, lookup.Type, NodeRecords.IsWan(instance.Node, lookup.Settings));
         byte[]? nodeAddress = AddressChoice.Parse(node);
         if (service.Length == 0)
             return nodeAddress is null ? ForHost(node) : new InstanceTarget(nodeAddress, null, node == instance.Node.Address);

@@ -32,7 +32,10 @@ internal enum NameKind
 /// <param name="Subject">The node, service, prepared query or address.</param>
 /// <param name="Tag">The service tag; empty for any.</param>
 /// <param name="Datacenter">Empty for the local datacenter.</param>
-internal sealed record QuestionName(NameKind Kind, string Subject = "", string Tag = "", string Datacenter = "")
+/// <param name="Peer">
+/// The cluster peer; empty for none. Only the label after <c>virtual</c> can be either a datacenter or a peer, and then sets both.
+/// </param>
+internal sealed record QuestionName(NameKind Kind, string Subject = "", string Tag = "", string Datacenter = "", string Peer = "")
 {
     private static readonly QuestionName s_none = new(NameKind.None);
 
@@ -51,47 +54,57 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
             NameKind kind = GetKind(words[i]);
             // In web.service.virtual, the last label is a datacenter.
             if (kind == NameKind.Virtual && i > 1 && i == words.Count - 1 && GetKind(words[i - 1]) != NameKind.None) continue;
+            // In web.service.node.peer, the label before the last is a peer.
+            if (i > 0 && i == words.Count - 2 && words[^1] == "peer" && GetKind(words[i - 1]) != NameKind.None) continue;
             bool isShort = kind == NameKind.None && words[i].StartsWith('_');
             // Other query types use the short form only while a resolver walks down to an SRV name.
             if (isShort && type != RecordType.Srv && (i > 1 || words.Take(i).Any(static word => !word.StartsWith('_')))) continue;
             if (kind == NameKind.None && !isShort) continue;
             string[] subject = [.. words[..(isShort ? i + 1 : i)]];
             string[] suffix = [.. words[(i + 1)..]];
-            string? datacenter = suffix.Length <= 1 ? suffix.FirstOrDefault("") : kind switch
-            {
-                NameKind.Address => subject.Length == 0 ? null : "",
-                NameKind.Query => null,
-                _ => ParsePairs(suffix),
-            };
-            if (datacenter is null) return s_none;
+            if (ParseSuffix(suffix, kind, hasSubject: subject.Length > 0) is not var (datacenter, peer)) return s_none;
             if (subject.Length == 0 || (isShort && type != RecordType.Srv)) return new(NameKind.Parent, Datacenter: datacenter);
-            return Make(isShort ? NameKind.Service : kind, subject, datacenter);
+            QuestionName name = Make(isShort ? NameKind.Service : kind, subject, datacenter);
+            return peer.Length == 0 ? name : name with { Peer = peer };
         }
 
-        return ParseParent([.. words]) is { } parent ? new(NameKind.Parent, Datacenter: parent) : s_none;
+        return ParseParent([.. words]) is { } parent ? new(NameKind.Parent, Datacenter: parent.Datacenter) : s_none;
     }
 
-    /// <summary>Returns the datacenter of a name that is only the end of a lookup, such as <c>dc1</c> or <c>ns.dc1.dc</c>.</summary>
-    private static string? ParseParent(string[] words) => words switch
+    /// <summary>Parses the labels after the kind. Returns null if they are invalid for that kind.</summary>
+    private static (string Datacenter, string Peer)? ParseSuffix(string[] suffix, NameKind kind, bool hasSubject) => (suffix, kind) switch
     {
-        ["dc" or "ns" or "ap", ..] when words.Length % 2 == 1 => ParsePairs(words.AsSpan(1)),
-        [string datacenter] => datacenter,
+        ([], _) => ("", ""),
+        ([string label], _) => (label, kind == NameKind.Virtual ? label : ""),
+        (_, NameKind.Address) => hasSubject ? ("", "") : null,
+        (_, NameKind.Query) => null,
+        (_, NameKind.Ingress) when ParsePairs(suffix) is { Peer.Length: > 0 } => null,
+        _ => ParsePairs(suffix),
+    };
+
+    /// <summary>Parses a name that is only the end of a lookup, such as <c>dc1</c> or <c>ns.dc1.dc</c>.</summary>
+    private static (string Datacenter, string Peer)? ParseParent(string[] words) => words switch
+    {
+        ["dc" or "ns" or "ap" or "peer", ..] when words.Length % 2 == 1 => ParsePairs(words.AsSpan(1)),
+        [string datacenter] => (datacenter, ""),
         _ => ParsePairs(words),
     };
 
     /// <summary>Parses labeled pairs in any order, such as <c>default.ns.dc1.dc</c>.</summary>
-    /// <returns>The datacenter, empty for the local one. Null for a peer, a sameness group, or another namespace or partition.</returns>
-    private static string? ParsePairs(ReadOnlySpan<string> words)
+    /// <returns>Null for a sameness group, another namespace or partition, or both a datacenter and a peer.</returns>
+    private static (string Datacenter, string Peer)? ParsePairs(ReadOnlySpan<string> words)
     {
         if (words.Length % 2 == 1) return null;
-        string datacenter = "";
+        string datacenter = "", peer = "";
         for (int i = 0; i < words.Length; i += 2)
         {
-            if (words[i + 1] == "dc" && datacenter.Length == 0) datacenter = words[i];
+            bool isLocated = datacenter.Length + peer.Length > 0;
+            if (words[i + 1] == "dc" && !isLocated) datacenter = words[i];
+            else if (words[i + 1] == "peer" && !isLocated) peer = words[i];
             else if (words[i + 1] is not ("ns" or "ap") || words[i] != "default") return null;
         }
 
-        return datacenter;
+        return (datacenter, peer);
     }
 
     private static NameKind GetKind(string word) => word switch

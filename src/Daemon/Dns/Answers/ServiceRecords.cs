@@ -15,7 +15,7 @@ internal sealed class ServiceRecords(IAliases aliases)
     private const int FollowedMax = 5;
 
     /// <param name="instances">The instances, already filtered by health.</param>
-    /// <param name="datacenter">The datacenter of the instances.</param>
+    /// <param name="datacenter">The datacenter that returned the instances; empty for the local datacenter's imports.</param>
     /// <param name="isShuffled">Whether each response lists the instances in a random order.</param>
     public ValueTask<AnswerSection> MakeAsync(
         IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, DnsLookup lookup) =>
@@ -75,7 +75,7 @@ internal sealed class ServiceRecords(IAliases aliases)
             ushort port = AddressChoice.GetPort(instance.Service, isWan);
             if (!seen.Add((instance.Node.Name, AddressChoice.Select(instance.Service, RecordType.Srv, isWan), port))) continue;
             InstanceTarget target = InstanceTarget.Create(instance, datacenter, lookup);
-            byte[]? node = lookup.Zone.GetName(instance.Node.Name, "node", datacenter);
+            byte[]? node = GetName(instance.Node, datacenter, lookup.Zone);
             // Fall back to an addr name, which is always valid, unlike a node name.
             byte[]? name = target.Host ?? (target.IsNode ? node : null);
             if (name is null && target.Address is not null)
@@ -92,6 +92,11 @@ internal sealed class ServiceRecords(IAliases aliases)
         if (hosts is not null) await FollowAllAsync(hosts, ttl, lookup);
         return new AnswerSection(parts, ServicesMax, isShuffled);
     }
+
+    /// <summary>Returns null if the node has no valid name. A node that another datacenter has imported has none.</summary>
+    private static byte[]? GetName(Node node, string datacenter, DnsZone zone) =>
+        node.PeerName.Length == 0 ? zone.GetName(node.Name, "node", datacenter)
+        : datacenter.Length == 0 ? zone.GetName(node.Name, "node", $"{node.PeerName}.peer") : null;
 
     /// <summary>Resolves the host names concurrently, each only once.</summary>
     private async ValueTask FollowAllAsync(List<(AnswerPart Part, byte[] Host)> hosts, uint ttl, DnsLookup lookup)

@@ -181,7 +181,7 @@ internal sealed class ZoneSearch : IAliases
     {
         RecordType type = lookup.Type;
         if (type is not (RecordType.Any or RecordType.A or RecordType.Aaaa or RecordType.Txt)) return ZoneResult.NoData;
-        var request = new NodeSpecificRequest { Node = name.Subject, Datacenter = name.Datacenter };
+        var request = new NodeSpecificRequest { Node = name.Subject, Datacenter = name.Datacenter, PeerName = name.Peer };
         RpcResult<NodeServiceList> found = await _catalog.ReadAsync(CacheTypes.NodeServices, request, lookup);
         if (found.Error is { } error) return Fail(error, lookup);
         if (found.Value.Node is not { } node) return ZoneResult.Unknown;
@@ -212,6 +212,7 @@ internal sealed class ZoneSearch : IAliases
         {
             ServiceName = name.Subject,
             Datacenter = name.Datacenter,
+            PeerName = name.Peer,
             Connect = name.Kind == NameKind.Connect,
             Ingress = name.Kind == NameKind.Ingress,
             TagFilter = name.Tag.Length > 0,
@@ -223,14 +224,16 @@ internal sealed class ZoneSearch : IAliases
         IReadOnlyList<CheckServiceNode> usable = ServiceHealth.Usable(found.Value, lookup.Settings.Config.OnlyPassing);
         if (usable.Count == 0) return ZoneResult.Unknown;
         uint ttl = lookup.Settings.ServiceTtl(name.Subject);
-        return ZoneResult.Create(await _services.MakeAsync(usable, request.Datacenter, ttl, isShuffled: true, lookup));
+        string datacenter = name.Peer.Length > 0 ? "" : request.Datacenter;
+        return ZoneResult.Create(await _services.MakeAsync(usable, datacenter, ttl, isShuffled: true, lookup));
     }
 
     private async ValueTask<ZoneResult> FindVirtualIpAsync(QuestionName name, DnsLookup lookup)
     {
         // Each datacenter assigns the same range, so another datacenter's address would lead to the wrong local service.
-        if (name.Datacenter.Length > 0 && name.Datacenter != lookup.Settings.Datacenter) return ZoneResult.Unknown;
-        var request = new ServiceSpecificRequest { ServiceName = name.Subject };
+        bool isOwnDatacenter = name.Datacenter == lookup.Settings.Datacenter;
+        if (name is { Datacenter.Length: > 0, Peer: "" } && !isOwnDatacenter) return ZoneResult.Unknown;
+        var request = new ServiceSpecificRequest { ServiceName = name.Subject, PeerName = isOwnDatacenter ? "" : name.Peer };
         RpcResult<string> found = await _catalog.ReadAsync(CatalogMethods.VirtualIpForService, request, lookup);
         if (found.Error is { } error)
             return RpcErrors.IsPermissionDenied(error) || RpcErrors.IsUnknownMethod(error) ? ZoneResult.Unknown : Fail(error, lookup);
@@ -263,15 +266,17 @@ internal sealed class ZoneSearch : IAliases
         uint ttl = GetTtl(result, name, settings);
         if (lookup.Note(lookup.KnownRows is PreparedQueryExecuteResponse known && known.HasSameRows(result) ? known : result))
             return ZoneResult.Empty;
+        // Imported instances have no datacenter, so name the one that executed the query, unless it is the local one.
+        string datacenter = result.PeerName.Length > 0 && name.Datacenter != settings.Datacenter ? name.Datacenter : result.Datacenter;
         IReadOnlyList<int>? ends = result.TieGroupEnds;
-        if (ends is not null && !ServiceRecords.YieldsOneRecordEach(instances, result.Datacenter, lookup))
+        if (ends is not null && !ServiceRecords.YieldsOneRecordEach(instances, datacenter, lookup))
         {
             // The order decides which duplicate or host name is used, so the instances must be shuffled for every query.
             lookup.IsStorable = false;
             (instances, ends) = (TieGroups.Shuffle(instances, ends), null);
         }
 
-        AnswerSection answers = await _services.MakeAsync(instances, result.Datacenter, ttl, isShuffled: ends is not null, lookup);
+        AnswerSection answers = await _services.MakeAsync(instances, datacenter, ttl, isShuffled: ends is not null, lookup);
         return ZoneResult.Create(answers with { GroupEnds = ends }) with { IsForSubnet = true };
     }
 

@@ -18,7 +18,8 @@ internal static class ListCacheKeys
         if (!request.UseCache)
         {
             if (request.MergeCentralConfig) return null;
-            if (!(request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request))) return request.ServiceName;
+            if (!(request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request)))
+                return request.PeerName.Length == 0 ? request.ServiceName : $"{request.ServiceName}\n{request.PeerName}";
             // Blocking queries are woken together, so only they benefit from sharing here.
             if (request.MinQueryIndex == 0) return null;
         }

@@ -22,6 +22,8 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     private static readonly KnownParameters s_parameters = KnownParameters.Read.With(["index", "view", .. s_unsupported])
         .WithHint("wait", "a stream stays open until the client closes it");
 
+    private static readonly ReadStyle s_healthStyle = ReadStyle.Namespaced with { AcceptsPeer = true };
+
     private static readonly ExpensiveReads s_expensive = new();
 
     public void Map(RouteTable routes)
@@ -64,9 +66,9 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     }
 
     /// <summary>Parses the options of all streams. Returns false if an error response has been set.</summary>
-    internal static bool TryParseOptions(HttpExchange exchange, QueryRequest request)
+    internal static bool TryParseOptions(HttpExchange exchange, QueryRequest request, ReadStyle? style = null)
     {
-        if (!ReadStyle.Namespaced.TryParseOptions(exchange, request)) return false;
+        if (!(style ?? ReadStyle.Namespaced).TryParseOptions(exchange, request)) return false;
         if (request.Datacenter == exchange.Options.Datacenter) request.Datacenter = "";
         foreach (string name in s_unsupported)
         {
@@ -119,7 +121,7 @@ internal sealed class StreamEndpoint(EventStreams streams, RpcServices services,
     private async ValueTask StreamHealthAsync(HttpExchange exchange)
     {
         var request = new ServiceSpecificRequest();
-        if (!TryParseOptions(exchange, request) || !DiscoveryParameters.ParseInstances(exchange, request)
+        if (!TryParseOptions(exchange, request, s_healthStyle) || !DiscoveryParameters.ParseInstances(exchange, request)
             || !TryParseFilter(exchange, request, out Predicate<CheckServiceNode>? filter, out bool passing))
             return;
         request.AllowStale = true;

@@ -14,7 +14,7 @@ internal sealed partial class HttpExchange
     /// <summary>The suffix of every error that rejects a namespace.</summary>
     internal const string EnterpriseSuffix = " - Namespaces are a Consul Enterprise feature";
 
-    private static readonly string[] s_peerParameters = ["peer", "sg", "sameness-group"];
+    private static readonly string[] s_groupParameters = ["sg", "sameness-group"];
 
     private KeyRequest? _keyRequest;
 
@@ -39,10 +39,11 @@ internal sealed partial class HttpExchange
     /// Fills a request from the parameters common to all reads. Errors are checked in this order: consistency, <c>Cache-Control</c>, wait,
     /// index.
     /// </summary>
+    /// <param name="acceptsPeer">Whether the route can read the imports of a cluster peer.</param>
     /// <returns>False if a 400 response has been set.</returns>
-    public bool TryParseQueryOptions(QueryRequest request)
+    public bool TryParseQueryOptions(QueryRequest request, bool acceptsPeer = false)
     {
-        if (RejectsPartitionOrPeer()) return false;
+        if (RejectsPartitionOrPeer(acceptsPeer)) return false;
         if (_query.Count == 0 && _options.Http.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
         {
             request.Token = Token();
@@ -115,12 +116,12 @@ internal sealed partial class HttpExchange
         : _query.Get("datacenter") is { Length: > 0 } laterName ? laterName : _query.Get("dc") ?? "";
 
     /// <summary>
-    /// Rejects a request that specifies a namespace, partition or peer, none of which are supported. Ignoring them would silently return
+    /// Rejects a request that specifies a namespace, a partition, or a peer that the route cannot read. Ignoring them would silently return
     /// the local object with the same name. Returns true if the error response has been set.
     /// </summary>
-    public bool RejectsNamespace()
+    public bool RejectsNamespace(bool acceptsPeer = false)
     {
-        if (RejectsPartitionOrPeer()) return true;
+        if (RejectsPartitionOrPeer(acceptsPeer)) return true;
         if (_query.Count > 0 && _query.Get("ns") is { Length: > 0 })
         {
             BadRequest("Invalid query parameter: \"ns\"" + EnterpriseSuffix);
@@ -133,7 +134,7 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>Like <see cref="RejectsNamespace"/>, for endpoints on which Consul ignores the namespace.</summary>
-    public bool RejectsPartitionOrPeer()
+    public bool RejectsPartitionOrPeer(bool acceptsPeer = false)
     {
         if (RequestHeaders["X-Consul-Partition"] is [var header] && Unsupported.CheckPartition(header) is { } headerError)
         {
@@ -148,10 +149,16 @@ internal sealed partial class HttpExchange
             return true;
         }
 
-        foreach (string name in s_peerParameters)
+        if (!acceptsPeer && _query.Get("peer") is { Length: > 0 })
+        {
+            BadRequest("query parameter \"peer\": this endpoint does not support cluster peers");
+            return true;
+        }
+
+        foreach (string name in s_groupParameters)
         {
             if (_query.Get(name) is not { Length: > 0 }) continue;
-            BadRequest($"query parameter {GoText.Quote(name)}: cluster peering is not supported");
+            BadRequest($"query parameter {GoText.Quote(name)}: sameness groups are a Consul Enterprise feature");
             return true;
         }
 
@@ -222,6 +229,7 @@ internal sealed partial class HttpExchange
     {
         request.Token = Token();
         request.Datacenter = Datacenter();
+        request.PeerName = _query.Get("peer") ?? "";
         request.Filter = _query.Get("filter") ?? "";
         if (_query.Has("node-meta")) request.NodeMetaFilters = SortedMap<string>.Create(_query.GetAll("node-meta").Select(NodeMetaPair));
         return true;

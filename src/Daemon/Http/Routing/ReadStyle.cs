@@ -11,6 +11,9 @@ internal sealed record ReadStyle(NamespaceCheck Namespace, MetaHeaders Headers)
     /// <summary>Reads under <c>/v1/internal/ui/</c>.</summary>
     public static readonly ReadStyle Ui = new(NamespaceCheck.BeforeOptions, MetaHeaders.Always);
 
+    /// <summary>Reads under <c>/v1/internal/ui/</c> that can select a cluster peer.</summary>
+    public static readonly ReadStyle PeeredUi = Ui with { AcceptsPeer = true };
+
     /// <summary>Reads of other objects that Consul Enterprise keeps in namespaces.</summary>
     public static readonly ReadStyle Namespaced = new(NamespaceCheck.AfterOptions, MetaHeaders.Always);
 
@@ -23,15 +26,18 @@ internal sealed record ReadStyle(NamespaceCheck Namespace, MetaHeaders Headers)
     /// <summary>Whether a request without <c>?dc</c> names the local datacenter instead of leaving the field empty.</summary>
     public bool NamesDatacenter { get; init; }
 
+    /// <summary>Whether <c>?peer</c> selects the imports of a cluster peer. Otherwise the parameter is rejected.</summary>
+    public bool AcceptsPeer { get; init; }
+
     /// <summary>Writes the response to a failed read, including its headers; null for the usual status codes.</summary>
     public Func<ReadResponse, string, ValueTask>? RenderError { get; init; }
 
     /// <summary>Fills a request from the parameters common to all reads. Returns false if an error response has been set.</summary>
     public bool TryParseOptions(HttpExchange exchange, QueryRequest request)
     {
-        if (Namespace == NamespaceCheck.BeforeOptions && exchange.RejectsNamespace()) return false;
-        if (!exchange.TryParseQueryOptions(request)) return false;
-        if (Namespace == NamespaceCheck.AfterOptions && exchange.RejectsNamespace()) return false;
+        if (Namespace == NamespaceCheck.BeforeOptions && exchange.RejectsNamespace(AcceptsPeer)) return false;
+        if (!exchange.TryParseQueryOptions(request, AcceptsPeer)) return false;
+        if (Namespace == NamespaceCheck.AfterOptions && exchange.RejectsNamespace(AcceptsPeer)) return false;
         if (NamesDatacenter && request.Datacenter.Length == 0) request.Datacenter = exchange.Options.Datacenter;
         return true;
     }

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Http.Streams;
 /// A feed's route to the servers. A feed is silent both when nothing changes and when its server is cut off from the leader, so this class
 /// also checks how current that server is. Thread safe, but only one check may run at a time.
 /// </summary>
-/// <param name="options">Names the datacenter, the token, the consistency mode and the limit on staleness.</param>
+/// <param name="options">Names the datacenter, the peer, the token, the consistency mode and the limit on staleness.</param>
 internal sealed class FeedSource(RpcServices services, LeaderContacts contacts, QueryRequest options)
 {
     /// <summary>A feed is reported as stale beyond this age. A client agent usually moves to another server earlier.</summary>
@@ -37,7 +37,7 @@ internal sealed class FeedSource(RpcServices services, LeaderContacts contacts, 
         where TRequest : ChangesRequest
         where TSet : IChangeSet
     {
-        (request.Datacenter, request.Token) = (options.Datacenter, options.Token);
+        (request.Datacenter, request.PeerName, request.Token) = (options.Datacenter, options.PeerName, options.Token);
         (request.AllowStale, request.MaxStale) = (options.AllowStale, options.MaxStale);
         (request.MinQueryIndex, request.View) = (position.Index, position.RequestView);
         (request.MaxQueryTime, request.Cancellation) = (wait, cancellation);

@@ -47,7 +47,8 @@ internal static class CatalogMethods
         "Catalog.ListNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.SharedList("Nodes", NodeCodec.Write, NodeCodec.Read))
     {
-        Access = new("node:read") { Filter = static (filter, nodes) => filter.Nodes(nodes) },
+        Access = new("node:read") { HasImportRule = true, Filter = static (filter, nodes) => filter.Nodes(nodes) },
+        MatchesPeer = PeerLookups.AreFrom,
         Conditional = ConditionalRead.List<Node>(),
     };
 
@@ -67,11 +68,9 @@ internal static class CatalogMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
         ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
     {
-        Access = new("service:read")
-        {
-            Filter = static (filter, services) => filter.Keep(
-                services, static (filter, service) => filter.Service(service.Name), "service", static service => service.Name),
-        },
+        Access = new("service:read") { HasImportRule = true, Filter = static (filter, services) => filter.ServiceNames(services) },
+        // Names do not show their peer. Only mesh gateways send one, and only for peers that the servers have listed.
+        MatchesPeer = static (_, _) => true,
     };
 
     /// <summary>
@@ -86,10 +85,12 @@ internal static class CatalogMethods
         IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
+            HasImportRule = true,
             Shows = static (authorizer, request) => !request.Connect || authorizer.MayRead(AccessResource.Service, request.ServiceName),
             Nothing = Unset.List<ServiceInstance>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
+        MatchesPeer = PeerLookups.AreFrom,
         Conditional = ConditionalRead.List<ServiceInstance>(RowIdentity.Comparer),
     };
 
@@ -100,8 +101,13 @@ internal static class CatalogMethods
     {
         Access = new("service:read")
         {
-            Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.ServiceName),
+            HasImportRule = true,
+            Allows = static (authorizer, request) =>
+                request.PeerName.Length > 0 || authorizer.MayRead(AccessResource.Service, request.ServiceName),
+            Shows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.ServiceName),
+            Nothing = "",
         },
+        MatchesPeer = PeerLookups.IsNeverIgnored,
     };
 
     /// <summary>Like <see cref="NodeServiceList"/>, but in the older format. Returns null for an unknown node.</summary>
@@ -112,7 +118,8 @@ internal static class CatalogMethods
             "NodeServices", NodeServicesCodec.Write,
             static (ref reader) => reader.TryReadNil() ? null : NodeServicesCodec.Read(ref reader), missing: null))
     {
-        Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServices.Filter(filter, found) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = Messages.NodeServices.Filter },
+        MatchesPeer = static (found, peer) => PeerLookups.IsFrom(found?.Node, peer),
     };
 
     /// <summary>Returns a node and its services. A filter expression applies to the services.</summary>
@@ -122,7 +129,8 @@ internal static class CatalogMethods
         ReplyForm.Value("NodeServices", NodeServiceListCodec.Write, NodeServiceListCodec.Read, Messages.NodeServiceList.None))
     {
         IsLarge = static found => found.Services?.Count > ReplyForm.InlineRowsMax,
-        Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServiceList.Filter(filter, found) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = Messages.NodeServiceList.Filter },
+        MatchesPeer = static (found, peer) => PeerLookups.IsFrom(found.Node, peer),
         Conditional = NodeServiceListIdentity.Conditional,
     };
 }

@@ -8,7 +8,7 @@ public sealed class HealthChangesRequest : ChangesRequest
 {
     public string ServiceName { get; set; } = "";
 
-    internal override int HashTarget() => HashCode.Combine(ServiceName, View);
+    internal override int HashTarget() => HashCode.Combine(ServiceName, PeerName, View);
 }
 
 /// <summary>The next part of a service's change stream.</summary>

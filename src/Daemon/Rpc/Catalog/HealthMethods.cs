@@ -12,7 +12,8 @@ internal static class HealthMethods
         ChecksInStateRequestCodec.Write, ChecksInStateRequestCodec.Read,
         ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
-        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = static (filter, checks) => filter.Checks(checks) },
+        MatchesPeer = PeerLookups.AreFrom,
         Conditional = ConditionalRead.List<HealthCheck>(),
     };
 
@@ -21,7 +22,8 @@ internal static class HealthMethods
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
         ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
-        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = static (filter, checks) => filter.Checks(checks) },
+        MatchesPeer = PeerLookups.AreFrom,
     };
 
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<HealthCheck>> ServiceChecks = new(
@@ -29,7 +31,8 @@ internal static class HealthMethods
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
         ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
-        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = static (filter, checks) => filter.Checks(checks) },
+        MatchesPeer = PeerLookups.AreFrom,
         Check = static request => request.TagFilter ? "Tag filtering is not supported" : null,
         Conditional = ConditionalRead.List<HealthCheck>(),
     };
@@ -42,11 +45,13 @@ internal static class HealthMethods
         IsLarge = static instances => instances.Count > ReplyForm.InlineRowsMax,
         Access = new("node:read, service:read")
         {
+            HasImportRule = true,
             Shows = static (authorizer, request) =>
                 !(request.Connect || request.Ingress) || authorizer.MayRead(AccessResource.Service, request.ServiceName),
             Nothing = Unset.List<CheckServiceNode>(),
             Filter = static (filter, instances) => filter.Instances(instances),
         },
+        MatchesPeer = PeerLookups.AreFrom,
         Conditional = ConditionalRead.List<CheckServiceNode>(RowIdentity.Comparer),
     };
 
@@ -59,7 +64,11 @@ internal static class HealthMethods
         Access = new("node:read, service:read")
         {
             IsByService = true,
-            Allows = static (authorizer, request) => authorizer.MayRead(AccessResource.Service, request.ServiceName),
+            HasImportRule = true,
+            // As in other reads, hidden imports yield no instances instead of an error.
+            Allows = static (authorizer, request) =>
+                request.PeerName.Length > 0 || authorizer.MayRead(AccessResource.Service, request.ServiceName),
         },
+        MatchesPeer = PeerLookups.IsNeverIgnored,
     };
 }

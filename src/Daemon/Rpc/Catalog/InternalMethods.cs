@@ -17,14 +17,18 @@ internal static class InternalMethods
         "Internal.NodeInfo", MethodRoute.Read, RpcScheduling.ThreadPool,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read, ReplyForm.Row("Dump", NodeInfoCodec.Write, NodeInfoCodec.Read))
     {
-        Access = new("node:read, service:read") { Filter = static (filter, node) => filter.Info(node) },
+        Access = new("node:read, service:read") { HasImportRule = true, Filter = static (filter, node) => filter.Info(node) },
+        MatchesPeer = static (info, peer) => PeerLookups.IsFrom(info?.Node, peer),
     };
 
-    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<NodeInfo>> NodeDump = new(
+    /// <summary>Lists the local and the imported nodes, or only those of the cluster peer that the request names.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IndexedNodeDump> NodeDump = new(
         "Internal.NodeDump", MethodRoute.Read, RpcScheduling.ThreadPool,
-        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.List("Dump", NodeInfoCodec.Write, NodeInfoCodec.Read))
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, IndexedNodeDumpCodec.WriteReply, IndexedNodeDumpCodec.ReadReply)
     {
-        Access = new("node:read, service:read") { Filter = static (filter, nodes) => filter.Infos(nodes) },
+        Access = new("node:read, service:read") { Filter = IndexedNodeDump.Shown },
+        MatchesPeer = static (found, peer) =>
+            found.Dump is null or [] && (found.ImportedDump ?? []).All(info => PeerLookups.IsFrom(info.Node, peer)),
     };
 
     /// <summary>Returns the node dump with counts in place of services and checks. Not in Consul.</summary>
@@ -33,15 +37,20 @@ internal static class InternalMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
     {
         Access = new("node:read, service:read") { IsByService = true },
+        MatchesPeer = PeerLookups.IsNeverIgnored,
     };
 
-    /// <summary>Lists the instances of all services, or of all services of one kind, sorted by node and then by service ID.</summary>
+    /// <summary>
+    /// Lists the instances of all services, or of all services of one kind, sorted by node and then by service ID. The former includes
+    /// the imported instances. A request that names a cluster peer gets only that peer's instances.
+    /// </summary>
     public static readonly ServiceMethod<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
         "Internal.ServiceDump", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read,
         IndexedNodesWithGatewaysCodec.WriteReply, IndexedNodesWithGatewaysCodec.ReadReply)
     {
         Access = new("node:read, service:read") { Filter = IndexedNodesWithGateways.Shown },
+        MatchesPeer = static (found, peer) => found.Nodes is null or [] && PeerLookups.AreFrom(found.ImportedNodes ?? [], peer),
     };
 
     /// <summary>Returns the service dump, summarized per service. Not in Consul.</summary>
@@ -103,5 +112,6 @@ internal static class InternalMethods
         ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
     {
         Access = new("node:read, service:read") { IsByService = true },
+        MatchesPeer = PeerLookups.IsNeverIgnored,
     };
 }

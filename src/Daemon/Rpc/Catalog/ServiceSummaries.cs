@@ -30,6 +30,20 @@ internal static class ServiceSummaries
         }
     }
 
+    /// <summary>Returns the summaries of a dump, ordered by name. A local service precedes the imported services of its name.</summary>
+    public static IEnumerable<ServiceSummary> Summarize(IndexedNodesWithGateways dump)
+    {
+        IEnumerable<ServiceSummary> local = Summarize(dump.Nodes ?? [], dump.Gateways ?? []);
+        return dump.ImportedNodes is not { Count: > 0 } imported ? local : local
+            .Concat(SummarizeByPeer(imported, static instances => Summarize(instances, links: [])))
+            .OrderBy(static service => service.Name, StringComparer.Ordinal);
+    }
+
+    /// <summary>Summarizes each cluster peer's instances separately, because services of the same name are unrelated.</summary>
+    public static IEnumerable<T> SummarizeByPeer<T>(
+        IReadOnlyList<CheckServiceNode> imported, Func<IReadOnlyList<CheckServiceNode>, IEnumerable<T>> summarize) =>
+        imported.GroupBy(static instance => instance.Node.PeerName).SelectMany(instances => summarize([.. instances]));
+
     /// <summary>Summarizes regular services and ingress gateways, omitting proxies and other gateways.</summary>
     /// <param name="instances">The instances, in any order.</param>
     /// <returns>The summaries, ordered by name.</returns>
@@ -105,6 +119,8 @@ internal static class ServiceSummaries
 
         public bool HasProxy => _hasProxy;
 
+        private string Peer => _counted?.PeerName ?? "";
+
         public void Add(CheckServiceNode instance, bool namesNode)
         {
             NodeService service = instance.Service;
@@ -142,6 +158,7 @@ internal static class ServiceSummaries
                 ChecksWarning = _warning,
                 ChecksCritical = _critical,
                 TransparentProxy = _hasProxy && _isTransparent,
+                PeerName = Peer,
                 ConnectedWithProxy = withProxy,
                 ConnectedWithGateway = withGateway,
             };
@@ -149,7 +166,8 @@ internal static class ServiceSummaries
 
         public ServiceBrief SumInBrief() => new(
             _kind, name, SortedTags(), _instances, _passing, _warning, _critical,
-            _critical + _warning == 0 ? null : new FailingInstances(_criticalInstances, _warningInstances, _criticalNodes, _failedNodes));
+            _critical + _warning == 0 ? null : new FailingInstances(_criticalInstances, _warningInstances, _criticalNodes, _failedNodes),
+            Peer);
 
         /// <summary>
         /// Merges an instance's tags. Most instances of a service have the same tags, in which case the list is reused without copying.

@@ -37,6 +37,10 @@ public sealed record ServiceSummary
     /// <summary>Whether all of the service's proxies are in transparent mode.</summary>
     public bool TransparentProxy { get; init; }
 
+    /// <summary>The cluster peer that the service is imported from.</summary>
+    [Field(OmitEmpty = true)]
+    public string PeerName { get; init; } = "";
+
     /// <summary>Like <c>ConnectedWithGateway</c>, set only in the list of all services.</summary>
     [Field(OmitEmpty = true)]
     public bool? ConnectedWithProxy { get; init; }
@@ -65,6 +69,7 @@ public sealed record TopologySummary(
 /// The subset of <see cref="ServiceSummary"/> that a list of thousands of services displays. It is much cheaper than the full summary.
 /// </summary>
 /// <param name="Failing">Set if any of the checks is not passing.</param>
+/// <param name="PeerName">The cluster peer that the service is imported from.</param>
 [ConsulStruct]
 public sealed record ServiceBrief(
     [property: Field(OmitEmpty = true)] string Kind,
@@ -74,7 +79,8 @@ public sealed record ServiceBrief(
     int ChecksPassing,
     [property: Field(OmitEmpty = true)] int ChecksWarning,
     [property: Field(OmitEmpty = true)] int ChecksCritical,
-    [property: Field(OmitEmpty = true)] FailingInstances? Failing);
+    [property: Field(OmitEmpty = true)] FailingInstances? Failing,
+    [property: Field(OmitEmpty = true)] string PeerName);
 
 /// <summary>A service's instances that have a failing check. The checks of sidecar proxies are not considered.</summary>
 /// <param name="Critical">The number of instances with a critical check, which service discovery omits.</param>
@@ -112,7 +118,7 @@ public sealed record GatewaySummary(
 /// <summary>A node with counts in place of its services and checks.</summary>
 [ConsulStruct]
 public sealed record NodeSummary(
-    [property: Inline("ID", "Node", "Address", "TaggedAddresses", "Meta")] Node Node,
+    [property: Inline("ID", "Node", "PeerName", "Address", "TaggedAddresses", "Meta")] Node Node,
     int ServiceCount,
     int ChecksPassing,
     int ChecksWarning,

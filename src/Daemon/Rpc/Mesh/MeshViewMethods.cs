@@ -65,7 +65,7 @@ internal static class MeshViewMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreamsDestination =
         AllowedUpstreams("Internal.IntentionUpstreamsDestination");
 
-    /// <summary>Lists the imported services that have a virtual IP, of all cluster peers. Transparent proxies need this list.</summary>
+    /// <summary>Lists the imported services that are part of the service mesh, of all cluster peers.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<PeeredServiceName>> PeeredUpstreams = new(
         "Internal.PeeredUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -96,8 +96,7 @@ internal static class MeshViewMethods
                 filter.Authorizer.MayWrite(AccessResource.Mesh) ? services : filter.ServiceNames(services),
         },
         Check = static request => request.PeerName.Length == 0 ? "must provide PeerName" : null,
-        // Every server that has the method knows the field.
-        MatchesPeer = static (_, _) => true,
+        MatchesPeer = PeerLookups.IsNeverIgnored,
     };
 
     private static ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> AllowedUpstreams(string name) => new(

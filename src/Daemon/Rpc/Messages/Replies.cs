@@ -34,13 +34,36 @@ public sealed record NodeServices(Node? Node, SortedMap<NodeService>? Services)
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? Nodes, IReadOnlyList<GatewayService>? Gateways)
 {
+    /// <summary>The instances imported from cluster peers, sorted by peer.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public IReadOnlyList<CheckServiceNode>? ImportedNodes { get; init; }
+
+    /// <summary>Returns the instances of a brief list, which covers one catalog: the cluster peer's, or else the local one.</summary>
+    internal IReadOnlyList<CheckServiceNode> GetInstances(string peer) => (peer.Length == 0 ? Nodes : ImportedNodes) ?? [];
+
     internal static IndexedNodesWithGateways Shown(ReplyFilter filter, IndexedNodesWithGateways found)
     {
         if (filter.Authorizer.ReadsCatalog) return found;
         return new(
             found.Nodes is null ? null : filter.Instances(found.Nodes),
-            found.Gateways is null ? null : GatewayLinks.ForAll(filter, found.Gateways));
+            found.Gateways is null ? null : GatewayLinks.ForAll(filter, found.Gateways))
+        {
+            ImportedNodes = filter.Imports(found.ImportedNodes),
+        };
     }
+}
+
+/// <summary>All nodes with their services and checks. A list is null if nothing was found.</summary>
+/// <param name="ImportedDump">The nodes imported from cluster peers, sorted by peer.</param>
+[ConsulStruct(IsReply = true)]
+public sealed record IndexedNodeDump(
+    IReadOnlyList<NodeInfo>? Dump, [property: Field(OmitEmptyInMsgPack = true)] IReadOnlyList<NodeInfo>? ImportedDump)
+{
+    /// <summary>Returns the nodes of a brief list, which covers one catalog: the cluster peer's, or else the local one.</summary>
+    internal IReadOnlyList<NodeInfo> GetNodes(string peer) => (peer.Length == 0 ? Dump : ImportedDump) ?? [];
+
+    internal static IndexedNodeDump Shown(ReplyFilter filter, IndexedNodeDump found) => filter.Authorizer.ReadsCatalog
+        ? found : new(found.Dump is null ? null : filter.Infos(found.Dump), filter.Imports(found.ImportedDump));
 }
 
 /// <param name="LastContact">

@@ -65,10 +65,14 @@ public sealed record PreparedQueryExecuteResponse
     [Field("DNS")]
     public QueryDnsOptions Dns { get; init; } = new();
 
-    /// <summary>The datacenter that the instances are in.</summary>
+    /// <summary>The datacenter that the instances are in; empty if they are imported.</summary>
     public string Datacenter { get; init; } = "";
 
-    /// <summary>The number of remote datacenters that were queried.</summary>
+    /// <summary>The cluster peer that the instances are imported from.</summary>
+    [Field(OmitEmptyInMsgPack = true)]
+    public string PeerName { get; init; } = "";
+
+    /// <summary>The number of remote datacenters and cluster peers that were queried.</summary>
     public int Failovers { get; init; }
 
     /// <summary>The error of a failover datacenter, if no datacenter returned instances. Consul neither sends nor reads it.</summary>

@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -46,7 +45,7 @@ internal static class PreparedQueryMethods
     };
 
     /// <summary>
-    /// Executes a query, and fails over to other datacenters according to the query's policy if there are no local instances.
+    /// Executes a query, and fails over to other datacenters or cluster peers according to its policy if it finds no instances.
     /// </summary>
     public static readonly ServiceMethod<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> Execute = new(
         "PreparedQuery.Execute", MethodRoute.Read, RpcScheduling.ThreadPool,
@@ -70,7 +69,6 @@ internal static class PreparedQueryMethods
     {
         // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
-        Check = static request => request.Query.Service.NamesPeer ? Unsupported.Peering : null,
     };
 
     public static bool IsNotFound(string error) => error.Contains(NotFound, StringComparison.Ordinal);

@@ -56,17 +56,19 @@ internal sealed class ListQuery<TRequest, TRow>(
             request,
             (List: this, Request: request, Filter: filter, Acl: acl),
             static (state, a, watches) => a.List.Evaluate(state, a.Request, a.Filter, a.Acl, watches),
-            static (state, a) => a.List.IsShort?.Invoke(state, a.Request) == true);
+            static (state, a) => a.List.IsShort?.Invoke(state.ImportedFrom(a.Request.PeerName), a.Request) == true);
     }
 
     private QueryOutcome<IReadOnlyList<TRow>> Evaluate(
         ClusterState state, TRequest request, ListFilter<TRow> filter, AclFilter<IReadOnlyList<TRow>> acl, WatchSet? watches)
     {
+        // A peer's catalog has no coordinates, so its nodes are never mistaken for the local nodes of the same names.
+        state = state.ImportedFrom(request.PeerName);
         QueryResult<IReadOnlyList<TRow>> found = find(state, request, watches);
         if (MayBeNotModified && request.IsUnmodified(found.Index)) return new(found.Index, Unset.List<TRow>(), NotModified: true);
         IReadOnlyList<TRow> filtered = acl.Apply(found.Value, out bool isFiltered);
         ulong index = found.Index;
-        if (request is ServiceSpecificRequest { MergeCentralConfig: true } && Service is { } service)
+        if (request is ServiceSpecificRequest { MergeCentralConfig: true, PeerName: "" } && Service is { } service)
         {
             var merged = CentralConfigMerge.Apply(state, found with { Value = filtered }, service.Get, service.Replace, watches);
             if (merged.Error is not null) return merged;

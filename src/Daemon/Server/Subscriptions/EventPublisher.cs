@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// Publishes service events to subscribers. All subscribers of the same topic and service share one <see cref="ServiceEvents"/>, which
-/// exists as long as it has subscribers. Thread safe.
+/// Publishes service events to subscribers. All subscribers of the same topic, service and peer share one <see cref="ServiceEvents"/>,
+/// which exists as long as it has subscribers. Thread safe.
 /// </summary>
 internal sealed class EventPublisher(StateStore store, ILogger? logger = null) : SharedQueries<EventTopic, ServiceEvents>
 {
@@ -18,9 +18,10 @@ internal sealed class EventPublisher(StateStore store, ILogger? logger = null) :
     public int Services => Count;
 
     /// <param name="index">The index of the last event that the subscriber received, or 0.</param>
-    public EventSubscription Subscribe(SubscriptionTopic topic, string service, ulong index)
+    /// <param name="peer">The cluster peer that the service is imported from; empty for a local service.</param>
+    public EventSubscription Subscribe(SubscriptionTopic topic, string service, ulong index, string peer)
     {
-        var key = new EventTopic(topic, service.ToLowerInvariant());
+        var key = new EventTopic(topic, service.ToLowerInvariant(), peer.ToLowerInvariant());
         ServiceEvents events;
         lock (Gate)
         {

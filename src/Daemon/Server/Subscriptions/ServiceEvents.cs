@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>The key shared by a service's subscribers: the topic and the lower-cased service name.</summary>
-internal readonly record struct EventTopic(SubscriptionTopic Kind, string Service);
+/// <summary>The key shared by a service's subscribers: the topic, and the lower-cased names of the service and its peer.</summary>
+internal readonly record struct EventTopic(SubscriptionTopic Kind, string Service, string Peer);
 
 /// <summary>
 /// The event source shared by all subscribers of one service. It watches the state store like a single blocking query. On each change it
@@ -162,7 +162,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         if (state.Lineage != _lineage) return false;
         QueryResult<IReadOnlyList<CheckServiceNode>> found = Find(state);
         // An event must advance the index. If the list's index has not increased, use the catalog's index, which has.
-        ulong index = found.Index > _index ? found.Index : Math.Max(state.DumpIndex, _index);
+        ulong index = found.Index > _index ? found.Index : Math.Max(Key.Peer.Length == 0 ? state.DumpIndex : state.LastIndex, _index);
         List<SubscriptionEvent> events = InstanceChanges.Between(_instances, found.Value, index);
         byte[]? message = events.Count == 0 ? null : GrpcFrame.Encode(
             new ProtobufWriter(), events.Count == 1 ? events[0] : SubscriptionEvent.Batch(index, events), EventCodec.Write);
@@ -200,9 +200,10 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     private QueryResult<IReadOnlyList<CheckServiceNode>> Find(ClusterState state)
     {
         _watches.Clear();
+        ClusterState catalog = state.ImportedFrom(Key.Peer);
         return Key.Kind == SubscriptionTopic.ServiceHealthConnect
-            ? state.CheckConnectServiceNodes(Key.Service, _watches)
-            : state.CheckServiceNodes(Key.Service, _watches);
+            ? catalog.CheckConnectServiceNodes(Key.Service, _watches)
+            : catalog.CheckServiceNodes(Key.Service, _watches);
     }
 
     /// <summary>Returns a registration for every instance, followed by the end-of-snapshot marker, as concatenated messages.</summary>

@@ -36,9 +36,9 @@ internal sealed class SubscribeMethod(
             return await others.PassAsync(request.Datacenter, await FrameForOthersAsync(request, stream.Body), stream, stream.Aborted);
         if (FindError(request) is { } rejected) return rejected;
         if (await awaitState(stream.Aborted) is { } unready) return new GrpcStatus(GrpcCode.Unavailable, unready);
-        ResolvedToken caller = await tokens.ResolveAsync(request.Token);
+        ResolvedToken caller = (await tokens.ResolveAsync(request.Token)).ForCatalog(request.PeerName);
         if (caller.Error is { } unresolved) return new GrpcStatus(GrpcCode.Unknown, unresolved);
-        using EventSubscription subscription = _events.Subscribe(request.Topic, request.Key, request.Index);
+        using EventSubscription subscription = _events.Subscribe(request.Topic, request.Key, request.Index, request.PeerName);
         await using CancellationTokenRegistration end =
             stream.Aborted.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
         if (tokens.IsEnabled) await SendGuardedAsync(subscription, request.Token, caller, stream);
@@ -68,7 +68,6 @@ internal sealed class SubscribeMethod(
 
     private static GrpcStatus? FindError(SubscribeRequest request)
     {
-        if (request.PeerName.Length > 0) return new GrpcStatus(GrpcCode.InvalidArgument, "cluster peering is not supported");
         if (request.IsWildcard) return new GrpcStatus(GrpcCode.InvalidArgument, "subscriptions to all services are not supported");
         if (request.Key.Length == 0) return new GrpcStatus(GrpcCode.InvalidArgument, "Key is required");
         return request.Topic switch

@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Summaries;
 
@@ -16,34 +15,35 @@ internal sealed class PackedListing<T>(ServiceListing<T> listing)
     private Packed? _last;
 
     /// <param name="dump">The pending service dump, already filtered by the caller's ACLs.</param>
-    public async ValueTask<RpcResult<PackedJson>> GetAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump)
+    public async ValueTask<RpcResult<PackedJson>> GetAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump, bool includesImports)
     {
         RpcResult<IndexedNodesWithGateways> found = await dump;
         if (found.Error is { } error) return RpcResult<PackedJson>.Fail(error, found.Meta);
-        return RpcResult<PackedJson>.Ok(await Find(found.Value.Nodes ?? [], found.Value.Gateways ?? []), found.Meta);
+        return RpcResult<PackedJson>.Ok(await Find(includesImports ? found.Value : found.Value with { ImportedNodes = null }), found.Meta);
     }
 
-    private Task<PackedJson> Find(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    private Task<PackedJson> Find(IndexedNodesWithGateways dump)
     {
         lock (_gate)
         {
-            if (_last is { Json.IsFaulted: false } last && AreSame(last.Instances, instances) && AreSame(last.Links, links))
-                return last.Json;
-            _last = new Packed(instances, links, Task.Run(() => Pack(instances, links)));
+            if (_last is { Json.IsFaulted: false, Dump: var last } && AreSame(last.Nodes, dump.Nodes)
+                && AreSame(last.Gateways, dump.Gateways) && AreSame(last.ImportedNodes, dump.ImportedNodes))
+                return _last.Json;
+            _last = new Packed(dump, Task.Run(() => Pack(dump)));
             return _last.Json;
         }
     }
 
-    private static bool AreSame(IReadOnlyList<object> left, IReadOnlyList<object> right) =>
-        ReferenceEquals(left, right) || left.SequenceEqual(right, ReferenceEqualityComparer.Instance);
+    private static bool AreSame(IReadOnlyList<object>? left, IReadOnlyList<object>? right) =>
+        ReferenceEquals(left, right) || (left ?? []).SequenceEqual(right ?? [], ReferenceEqualityComparer.Instance);
 
-    private PackedJson Pack(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    private PackedJson Pack(IndexedNodesWithGateways dump)
     {
         using var packed = new MemoryStream();
         using (var output = new BufferedStream(new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true), PieceBytes))
-            listing.Write(output, instances, links);
+            listing.Write(output, dump.Nodes ?? [], dump.Gateways ?? [], dump.ImportedNodes);
         return new PackedJson(packed.ToArray());
     }
 
-    private sealed record Packed(IReadOnlyList<CheckServiceNode> Instances, IReadOnlyList<GatewayService> Links, Task<PackedJson> Json);
+    private sealed record Packed(IndexedNodesWithGateways Dump, Task<PackedJson> Json);
 }

@@ -18,11 +18,13 @@ internal sealed class PackedNodeList
     private readonly ConditionalWeakTable<IReadOnlyList<NodeInfo>, Lazy<Task<PackedJson>>> _packed = [];
 
     /// <param name="dump">The pending node dump, already filtered by the caller's ACLs.</param>
-    public async ValueTask<RpcResult<PackedJson>> GetAsync(ValueTask<RpcResult<IReadOnlyList<NodeInfo>>> dump)
+    /// <param name="peer">The cluster peer whose nodes are listed; empty for the local nodes.</param>
+    public async ValueTask<RpcResult<PackedJson>> GetAsync(ValueTask<RpcResult<IndexedNodeDump>> dump, string peer)
     {
-        RpcResult<IReadOnlyList<NodeInfo>> found = await dump;
+        RpcResult<IndexedNodeDump> found = await dump;
         if (found.Error is { } error) return RpcResult<PackedJson>.Fail(error, found.Meta);
-        Lazy<Task<PackedJson>> packed = _packed.GetValue(found.Value, static nodes => new(() => Task.Run(() => Pack(nodes))));
+        Lazy<Task<PackedJson>> packed =
+            _packed.GetValue(found.Value.GetNodes(peer), static nodes => new(() => Task.Run(() => Pack(nodes))));
         return RpcResult<PackedJson>.Ok(await packed.Value, found.Meta);
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Summaries;
@@ -23,16 +24,21 @@ internal sealed class ServiceListing<T>(
     /// <param name="output">Receives compact JSON.</param>
     /// <param name="instances">The instances, ordered by node and then by service ID.</param>
     /// <param name="links">The links between gateways and services.</param>
-    public void Write(Stream output, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    /// <param name="imported">The instances of cluster peers, ordered by peer. They are summarized in every call.</param>
+    public void Write(
+        Stream output, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links,
+        IReadOnlyList<CheckServiceNode>? imported = null)
     {
         Listing listing = _last = _last is { } last
             ? Update(last, instances, links)
             : new Listing([.. instances.Select(GetRow)], links, GetLines(sum(instances, links)));
+        List<Line> lines = imported is not { Count: > 0 } ? listing.Lines
+            : [.. listing.Lines.Concat(GetLines(ServiceSummaries.SummarizeByPeer(imported, rows => sum(rows, [])))).Order()];
         output.WriteByte((byte)'[');
-        for (int i = 0; i < listing.Lines.Count; i++)
+        for (int i = 0; i < lines.Count; i++)
         {
             if (i > 0) output.WriteByte((byte)',');
-            output.Write(listing.Lines[i].Json);
+            output.Write(lines[i].Json);
         }
 
         output.WriteByte((byte)']');

@@ -12,7 +12,7 @@ internal sealed record SubscribeRequest(
     /// <summary>Whether the subscription covers all services of the topic. Only newer agents request this.</summary>
     public bool IsWildcard { get; init; }
 
-    /// <summary>The name of the cluster peer that owns the service. Only newer agents set this.</summary>
+    /// <summary>The cluster peer that the service is imported from; empty for a local service.</summary>
     public string PeerName { get; init; } = "";
 
     public static void Write(ProtobufWriter writer, SubscribeRequest request)
@@ -23,6 +23,12 @@ internal sealed record SubscribeRequest(
         writer.WriteUInt64(4, request.Index);
         writer.WriteText(5, request.Datacenter);
         writer.WriteText(6, request.Namespace);
+        if (request.PeerName.Length == 0) return;
+        writer.WriteText(8, request.PeerName);
+        int subject = writer.Begin(10);
+        writer.WriteText(1, request.Key);
+        writer.WriteText(4, request.PeerName);
+        writer.End(subject);
     }
 
     /// <returns>The request, or null if the message is malformed.</returns>

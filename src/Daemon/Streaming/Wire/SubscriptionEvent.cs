@@ -20,7 +20,7 @@ internal enum EventKind
     /// <summary>An instance was registered or updated.</summary>
     Register,
 
-    /// <summary>An instance was deregistered. Only the name of its node is set.</summary>
+    /// <summary>An instance was deregistered. Only the name and the peer of its node are set.</summary>
     Deregister,
 }
 
@@ -43,7 +43,7 @@ internal sealed record SubscriptionEvent(ulong Index, EventKind Kind)
 
     public static SubscriptionEvent Deregister(ulong index, string node, NodeService service) => new(index, EventKind.Deregister)
     {
-        Instance = new CheckServiceNode(new Node { Name = node }, service, []),
+        Instance = new CheckServiceNode(new Node { Name = node, PeerName = service.PeerName }, service, []),
     };
 
     public static SubscriptionEvent Batch(ulong index, IReadOnlyList<SubscriptionEvent> events) =>

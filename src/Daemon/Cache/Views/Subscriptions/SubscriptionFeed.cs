@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Streaming;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
@@ -51,7 +52,7 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
     private static HttpRequestMessage RequestFor(ServiceView view)
     {
         ViewKey key = view.Key;
-        var subscription = new SubscribeRequest(key.Topic, key.Service, key.Token, view.Begin(), key.Datacenter);
+        var subscription = new SubscribeRequest(key.Topic, key.Service, key.Token, view.Begin(), key.Datacenter) { PeerName = key.Peer };
         HttpRequestMessage request = SubscriptionCall.Request(
             Host, GrpcFrame.Encode(new ProtobufWriter(), subscription, SubscribeRequest.Write));
         request.Headers.Host = $"server.{key.Datacenter}";
@@ -91,7 +92,13 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
             if (found == GrpcFrameStatus.Incomplete) return null;
             if (found != GrpcFrameStatus.Message) return new GrpcStatus(GrpcCode.Internal, $"received a {found} message of {length} bytes");
             SubscriptionEvent? next = EventCodec.Read(message.IsSingleSegment ? message.FirstSpan : message.ToArray());
+            if (view.Key.Peer.Length > 0 && next is not null && !IsFrom(next, view.Key.Peer))
+                return new GrpcStatus(GrpcCode.Aborted, PeerLookups.IgnoredByServer);
             if (next is null || !view.Apply(next)) return new GrpcStatus(GrpcCode.Aborted, "received an event that cannot be applied");
         }
     }
+
+    /// <summary>Consul 1.10 ignores a subscription's peer, and sends the events of the local service.</summary>
+    private static bool IsFrom(SubscriptionEvent update, string peer) =>
+        PeerLookups.IsFrom(update.Instance, peer) && update.Events.All(each => PeerLookups.IsFrom(each.Instance, peer));
 }

@@ -61,7 +61,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             });
 
         var instances = ReadRoute.Create(
-            cache.Fetch(CacheTypes.CatalogServices), ReadStyle.Discovery,
+            cache.Fetch(CacheTypes.CatalogServices), ReadStyle.Discovery with { AcceptsPeer = true },
             parse: DiscoveryParameters.ParseInstances,
             render: (response, request, found) => _instances.SendAsync(
                 response,
@@ -71,7 +71,8 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
             "/v1/catalog/service/", "GET", instances.HandleAsync,
             new() { Argument = PathArgument.Service, Counter = "catalog_service_nodes" });
         routes.Add(
-            "/v1/catalog/connect/", "GET", exchange => instances.HandleAsync(exchange, new() { Connect = true }),
+            "/v1/catalog/connect/", "GET",
+            exchange => exchange.RejectsPartitionOrPeer() ? default : instances.HandleAsync(exchange, new() { Connect = true }),
             new() { Argument = PathArgument.Service, Counter = "catalog_service_nodes" });
         routes.Read(
             "/v1/catalog/gateway-services/", services.Fetch(MeshViewMethods.GatewayServices), ReadStyle.Discovery,

@@ -21,7 +21,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed partial class HealthEndpoint(RpcServices services, AgentCache cache, ServiceViews? views, ResponseCacheBudget memory)
 {
     /// <summary>Unlike other discovery reads, a failed read of a service's instances has no query metadata.</summary>
-    private static readonly ReadStyle s_instances = ReadStyle.Discovery with { Headers = MetaHeaders.OnSuccess | MetaHeaders.Consistency };
+    private static readonly ReadStyle s_instances =
+        ReadStyle.Discovery with { Headers = MetaHeaders.OnSuccess | MetaHeaders.Consistency, AcceptsPeer = true };
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<CheckServiceNode>> s_writeInstances =
         JsonLists.Writer<CheckServiceNode>(RecordJson.Write);
@@ -78,7 +79,8 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
             "/v1/health/connect/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Connect = true }),
             new() { Argument = PathArgument.Service });
         routes.Add(
-            "/v1/health/ingress/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Ingress = true }),
+            "/v1/health/ingress/", "GET",
+            exchange => exchange.RejectsPartitionOrPeer() ? default : InstancesAsync(exchange, new() { Ingress = true }),
             new() { Argument = PathArgument.Service });
 
         ValueTask InstancesAsync(HttpExchange exchange, ServiceSpecificRequest request)

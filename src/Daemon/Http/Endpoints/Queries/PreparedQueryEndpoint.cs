@@ -174,6 +174,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private static PreparedQuery WithTargetsAsDatacenters(PreparedQuery query)
     {
         if (query.Service.Failover is not { Targets.Count: > 0 } failover) return query;
+        if (failover.Targets.Any(static target => target.Peer.Length > 0)) return query;
         failover = failover with { Datacenters = [.. failover.ListedDatacenters], Targets = null };
         return query with { Service = query.Service with { Failover = failover } };
     }
@@ -192,6 +193,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         writer.WritePropertyName("DNS"u8);
         RecordJson.Write(writer, found.Dns);
         writer.WriteString("Datacenter"u8, found.Datacenter);
+        if (found.PeerName.Length > 0) writer.WriteString("PeerName"u8, found.PeerName);
         writer.WriteNumber("Failovers"u8, found.Failovers);
         QueryMetaJson.Write(writer, response.Meta, response.Consistency);
         writer.WriteEndObject();
@@ -224,7 +226,9 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
 
         public ValueTask RenderAsync(ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
         {
-            IReadOnlyList<CheckServiceNode> nodes = response.Translate(found.Datacenter, found.Nodes ?? [], WanAddresses.Translate);
+            IReadOnlyList<CheckServiceNode> nodes = found.PeerName.Length > 0 && response.Options.Node.TranslateWanAddresses
+                ? [.. (found.Nodes ?? []).Select(WanAddresses.Translate)]
+                : response.Translate(found.Datacenter, found.Nodes ?? [], WanAddresses.Translate);
             JsonRowCache<CheckServiceNode>? rows = !response.IsPretty && _rows.Recurs(nodes) ? _rows : null;
             found = found with { Nodes = found.TieGroupEnds is { } ends ? TieGroups.Shuffle(nodes, ends) : nodes };
             return response.JsonAsync(new Execution(found, rows, response.Meta, request.ConsistencyLevel()), WriteFound);

@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -49,13 +50,17 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             new(services, time, InternalMethods.ServiceDump, RenderServicesAsync);
         routes.Add(
             "/v1/internal/ui/services", "GET", serviceList.CreateHandler(InternalMethods.ServiceSummaries, InternalMethods.ServiceBriefs));
-        SummaryRead<DcSpecificRequest, IReadOnlyList<NodeInfo>> nodeList = new(services, time, InternalMethods.NodeDump, RenderNodesAsync);
+        SummaryRead<DcSpecificRequest, IndexedNodeDump> nodeList = new(services, time, InternalMethods.NodeDump, RenderNodesAsync);
         routes.Add("/v1/internal/ui/nodes", "GET", nodeList.CreateHandler(full: null, InternalMethods.NodeSummaries));
         routes.Read(
-            "/v1/internal/ui/node/", services.FetchOrStale(InternalMethods.NodeInfo), ReadStyle.Ui,
+            "/v1/internal/ui/node/", services.FetchOrStale(InternalMethods.NodeInfo), ReadStyle.PeeredUi,
             traits: new() { Argument = PathArgument.Node },
             parse: DiscoveryParameters.ParseNode,
             render: static (response, _, node) => node is null ? response.NotFoundAsync() : response.JsonAsync(node, RecordJson.Write));
+        routes.Read(
+            "/v1/internal/ui/exported-services", services.FetchOrStale(MeshViewMethods.ExportedServicesForPeer), ReadStyle.PeeredUi,
+            traits: new() { BlockedWith = ["/v1/internal/ui/services"] },
+            render: RenderExportsAsync);
         routes.Read(
             "/v1/internal/ui/keys", services.FetchOrStale(InternalMethods.KeyPage), s_keysStyle,
             traits: new() { BlockedWith = ["/v1/kv/"], ArgumentParameter = "prefix" },
@@ -69,19 +74,33 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
             new() { BlockedWith = ["/v1/internal/ui/services", "/v1/internal/ui/nodes"] });
     }
 
-    private static async ValueTask RenderServicesAsync(ReadResponse response, IndexedNodesWithGateways dump)
+    private static async ValueTask RenderServicesAsync(ReadResponse response, ServiceDumpRequest request, IndexedNodesWithGateways dump)
     {
-        IReadOnlyList<CheckServiceNode> instances = dump.Nodes ?? [];
-        if (instances.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (response.Query.Has("summary")) await response.JsonAsync([.. ServiceSummaries.SummarizeBriefly(instances)], s_writeBriefs);
-        else await response.JsonAsync([.. ServiceSummaries.Summarize(instances, dump.Gateways ?? [])], s_writeServices);
+        if ((dump.Nodes?.Count ?? 0) + (dump.ImportedNodes?.Count ?? 0) >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        await (response.Query.Has("summary")
+            ? response.JsonAsync([.. ServiceSummaries.SummarizeBriefly(dump.GetInstances(request.PeerName))], s_writeBriefs)
+            : response.JsonAsync([.. ServiceSummaries.Summarize(dump)], s_writeServices));
     }
 
-    private static async ValueTask RenderNodesAsync(ReadResponse response, IReadOnlyList<NodeInfo> nodes)
+    private static async ValueTask RenderNodesAsync(ReadResponse response, DcSpecificRequest request, IndexedNodeDump dump)
     {
+        IReadOnlyList<NodeInfo> nodes = dump.ImportedDump is { Count: > 0 } imported ? [.. dump.Dump ?? [], .. imported] : dump.Dump ?? [];
         if (nodes.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (response.Query.Has("summary")) await response.JsonListAsync([.. nodes.Select(NodeSummary.Create)], s_writeSummaries);
-        else await response.JsonListAsync(nodes, s_writeNodes);
+        await (response.Query.Has("summary")
+            ? response.JsonListAsync([.. dump.GetNodes(request.PeerName).Select(NodeSummary.Create)], s_writeSummaries)
+            : response.JsonListAsync(nodes, s_writeNodes));
+    }
+
+    /// <summary>As in Consul, the summary of an exported service has only its name and datacenter.</summary>
+    private static ValueTask RenderExportsAsync(ReadResponse response, DcSpecificRequest request, IReadOnlyList<ServiceName> exported)
+    {
+        var empty = new ServiceSummary
+        {
+            Datacenter = request.Datacenter.Length == 0 ? response.Options.Datacenter : request.Datacenter,
+            ConnectedWithProxy = false,
+            ConnectedWithGateway = false,
+        };
+        return response.JsonListAsync([.. exported.Select(service => empty with { Name = service.Name })], s_writeServices);
     }
 
     private static bool ParseKeyPage(HttpExchange exchange, KeyPageRequest request)

@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="dumpMethod">The RPC that all servers have.</param>
 /// <param name="renderDump">Summarizes the dump and writes the response.</param>
 internal sealed class SummaryRead<TRequest, TDump>(
-    RpcServices services, TimeProvider time, ServiceMethod<TRequest, TDump> dumpMethod, Func<ReadResponse, TDump, ValueTask> renderDump)
+    RpcServices services, TimeProvider time, ServiceMethod<TRequest, TDump> dumpMethod, ReadRenderer<TRequest, TDump> renderDump)
     where TRequest : QueryRequest, new()
     where TDump : class
 {
@@ -34,7 +34,7 @@ internal sealed class SummaryRead<TRequest, TDump>(
         return exchange => (exchange.IsPretty ? readPretty : exchange.Query.Has("summary") ? readBrief : readFull)(exchange);
 
         HttpHandler Create(ServiceMethod<TRequest, PackedJson>? summaries) =>
-            ReadRoute.Create<TRequest, Listing>(request => FetchAsync(request, summaries), ReadStyle.Ui, RenderAsync).HandleAsync;
+            ReadRoute.Create<TRequest, Listing>(request => FetchAsync(request, summaries), ReadStyle.PeeredUi, RenderAsync).HandleAsync;
     }
 
     /// <param name="summaries">The RPC to try before the dump; null for none.</param>
@@ -59,7 +59,7 @@ internal sealed class SummaryRead<TRequest, TDump>(
     {
         if (listing.Packed is not { Gzip: var gzip })
         {
-            await renderDump(response, listing.Dump!);
+            await renderDump(response, request, listing.Dump!);
             return;
         }
 

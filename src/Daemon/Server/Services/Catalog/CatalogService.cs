@@ -131,10 +131,10 @@ internal sealed class CatalogService
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> ServiceListAsync(DcSpecificRequest request) => _queries.RunAsync(
         request,
-        0,
-        static (ClusterState state, int _, WatchSet? watches) =>
+        request.PeerName,
+        static (ClusterState state, string peer, WatchSet? watches) =>
         {
-            QueryResult<IReadOnlyList<ServiceTags>> found = state.Services(watches);
+            QueryResult<IReadOnlyList<ServiceTags>> found = state.ImportedFrom(peer).Services(watches);
             return new QueryOutcome<IReadOnlyList<ServiceName>>(
                 found.Index, [.. found.Value.Select(static service => new ServiceName(service.Service))]);
         });
@@ -160,14 +160,15 @@ internal sealed class CatalogService
             return Failed<NodeServiceList>(error);
         return _queries.RunAsync(
             request,
-            (request.Node, request.MergeCentralConfig, Filter: filter, Acl: acl),
+            (request.Node, request.PeerName, request.MergeCentralConfig, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
-                QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> found = state.NodeServices(a.Node, watches);
+                QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> found =
+                    state.ImportedFrom(a.PeerName).NodeServices(a.Node, watches);
                 if (found.Value is not { } value) return new QueryOutcome<NodeServiceList>(found.Index, NodeServiceList.None);
                 NodeServiceList visible = a.Acl.Apply(new NodeServiceList(value.Node, value.Services), out bool isFiltered);
                 ulong index = found.Index;
-                if (a.MergeCentralConfig && visible.Services is { } services)
+                if (a is { MergeCentralConfig: true, PeerName: "" } && visible.Services is { } services)
                 {
                     QueryOutcome<IReadOnlyList<NodeService>> merged = CentralConfigMerge.Apply<NodeService>(
                         state, new(index, services), static service => service, static (_, service) => service, watches);

@@ -15,12 +15,13 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
     internal const int ReplyUpdates = 1024;
 
     private readonly string _service = request.ServiceName;
+    private readonly string _peer = request.PeerName;
     private readonly Authorizer _authorizer = caller.Authorizer;
 
     protected override bool TryReadChanges(ClusterState state, out HealthChangeSet? changes)
     {
         changes = null;
-        if (state.ReadHealthChanges(_service, Position) is not { } found) return false;
+        if (state.ImportedFrom(_peer).ReadHealthChanges(_service, Position) is not { } found) return false;
         Position = Math.Max(Position, state.LastIndex);
         var commits = new List<HealthCommit>();
         int count = 0;
@@ -51,13 +52,16 @@ internal sealed class HealthChangeReader(HealthChangesRequest request, ResolvedT
         Index = index,
         View = View,
         Resync = true,
-        Instances = [.. state.CheckServiceNodes(_service, watches: null).Value.Select(Authorize).OfType<CheckServiceNode>()],
+        Instances =
+        [
+            .. state.ImportedFrom(_peer).CheckServiceNodes(_service, watches: null).Value.Select(Authorize).OfType<CheckServiceNode>(),
+        ],
     };
 
     protected override HealthChangeSet CreateEmpty(ClusterState state, string view, bool isBehind) =>
         new() { Index = Position, View = view, Behind = isBehind };
 
-    protected override void Watch(WatchSet watches) => ClusterState.WatchHealth(_service, watches);
+    protected override void Watch(WatchSet watches) => ClusterState.WatchHealth(_service, watches, _peer);
 
     /// <summary>Returns the instance if the caller may read it, and otherwise null.</summary>
     private CheckServiceNode? Authorize(CheckServiceNode? instance)

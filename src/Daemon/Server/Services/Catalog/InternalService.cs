@@ -16,9 +16,6 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// </summary>
 internal sealed class InternalService(IServerContext server, BlockingQuery queries, EventService events, KeyringService keyrings)
 {
-    private readonly ListQuery<DcSpecificRequest, NodeInfo> _nodes = new(
-        queries, server.Datacenter, FilterSelectors.NodeInfo, static (state, _, watches) => state.NodeDump(watches));
-
     private readonly PackedNodeList _nodeSummaries = new();
 
     private readonly PackedListing<ServiceSummary> _summaries =
@@ -29,15 +26,39 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
 
     public void AddTo(MethodTable table) => table
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
-        .ServeNarrowed(InternalMethods.NodeDump, _nodes.RunAsync)
+        .ServeNarrowed(InternalMethods.NodeDump, NodeDumpAsync)
         .ServeNarrowed(InternalMethods.ServiceDump, ServiceDumpAsync)
         // Calling a dump through the method table applies the caller's ACL filtering.
-        .Serve(InternalMethods.NodeSummaries, (request, _) => _nodeSummaries.GetAsync(table.Bind(InternalMethods.NodeDump)(request)))
-        .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
-        .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.GetAsync(table.Bind(InternalMethods.ServiceDump)(request)))
+        .Serve(
+            InternalMethods.NodeSummaries,
+            (request, _) => _nodeSummaries.GetAsync(table.Bind(InternalMethods.NodeDump)(request), request.PeerName))
+        .Serve(
+            InternalMethods.ServiceSummaries,
+            (request, _) => _summaries.GetAsync(table.Bind(InternalMethods.ServiceDump)(request), includesImports: true))
+        .Serve(
+            InternalMethods.ServiceBriefs,
+            (request, _) => _briefs.GetAsync(table.Bind(InternalMethods.ServiceDump)(request), request.PeerName.Length > 0))
         .Serve(InternalMethods.KeyPage, KeyPageAsync)
         .Serve(InternalMethods.EventFire, events.FireAsync)
         .Serve(InternalMethods.KeyringOperation, keyrings.OperateAsync);
+
+    private ValueTask<RpcResult<IndexedNodeDump>> NodeDumpAsync(DcSpecificRequest request, AclFilter<IndexedNodeDump> acl)
+    {
+        if (!ListFilter<NodeInfo>.TryCreate(request, FilterSelectors.NodeInfo, out var filter, out string error))
+            return new(RpcResult<IndexedNodeDump>.Fail(error));
+        return queries.RunAsync(
+            request,
+            (Peer: request.PeerName, Filter: filter, Acl: acl),
+            static (state, a, watches) =>
+            {
+                QueryResult<IReadOnlyList<NodeInfo>> local = a.Peer.Length == 0 ? state.NodeDump(watches) : new(0, []);
+                QueryResult<IReadOnlyList<NodeInfo>> imported =
+                    ImportedRows.Find(state, a.Peer, watches, static (catalog, watches) => catalog.NodeDump(watches));
+                IndexedNodeDump visible = a.Acl.Apply(new IndexedNodeDump(local.Value, imported.Value), out bool isFiltered);
+                visible = new(Unset.AsNull(a.Filter.Keep(visible.Dump!)), Unset.AsNull(a.Filter.Keep(visible.ImportedDump ?? [])));
+                return new QueryOutcome<IndexedNodeDump>(Math.Max(local.Index, imported.Index), visible) { FilteredByAcls = isFiltered };
+            });
+    }
 
     private ValueTask<RpcResult<IndexedNodesWithGateways>> ServiceDumpAsync(
         ServiceDumpRequest request, AclFilter<IndexedNodesWithGateways> acl)
@@ -46,17 +67,31 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
             return new(RpcResult<IndexedNodesWithGateways>.Fail(error));
         return queries.RunAsync(
             request,
-            (Kind: request.UseServiceKind ? request.ServiceKind : null, Filter: filter, Acl: acl),
+            (Kind: request.UseServiceKind ? request.ServiceKind : null, Peer: request.PeerName, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
-                QueryResult<IReadOnlyList<CheckServiceNode>> found = state.ServiceDump(a.Kind, watches);
-                QueryResult<IReadOnlyList<GatewayService>> links = state.ServicesOfGateways(watches);
-                var all = new IndexedNodesWithGateways(found.Value, links.Value.Count == 0 ? null : links.Value);
+                (ulong index, IndexedNodesWithGateways all) = FindInstances(state, a.Kind, a.Peer, watches);
                 IndexedNodesWithGateways visible = a.Acl.Apply(all, out bool isFiltered);
-                visible = visible with { Nodes = Unset.AsNull(a.Filter.Keep(visible.Nodes!)) };
-                ulong index = Math.Max(found.Index, links.Index);
+                visible = visible with
+                {
+                    Nodes = Unset.AsNull(a.Filter.Keep(visible.Nodes ?? [])),
+                    ImportedNodes = Unset.AsNull(a.Filter.Keep(visible.ImportedNodes ?? [])),
+                };
                 return new QueryOutcome<IndexedNodesWithGateways>(index, visible) { FilteredByAcls = isFiltered };
             });
+    }
+
+    private static QueryResult<IndexedNodesWithGateways> FindInstances(ClusterState state, string? kind, string peer, WatchSet? watches)
+    {
+        // Proxies watch the gateways by kind, and imports must not wake them.
+        QueryResult<IReadOnlyList<CheckServiceNode>> imported = kind is not null && peer.Length == 0
+            ? new(0, []) : ImportedRows.Find(state, peer, watches, (catalog, watches) => catalog.ServiceDump(kind, watches));
+        if (peer.Length > 0) return new(imported.Index, new(Nodes: null, Gateways: null) { ImportedNodes = imported.Value });
+        QueryResult<IReadOnlyList<CheckServiceNode>> local = state.ServiceDump(kind, watches);
+        QueryResult<IReadOnlyList<GatewayService>> links = state.ServicesOfGateways(watches);
+        return new(
+            Math.Max(Math.Max(local.Index, links.Index), imported.Index),
+            new(local.Value, links.Value.Count == 0 ? null : links.Value) { ImportedNodes = imported.Value });
     }
 
     private ValueTask<RpcResult<KeyPage>> KeyPageAsync(KeyPageRequest request, ResolvedToken caller)
@@ -77,6 +112,6 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
 
     private ValueTask<RpcResult<NodeInfo?>> NodeInfoAsync(NodeSpecificRequest request) => queries.RunAsync(
         request,
-        request.Node,
-        static (ClusterState state, string node, WatchSet? watches) => (QueryOutcome<NodeInfo?>)state.NodeInfo(node, watches));
+        (request.Node, request.PeerName),
+        static (state, a, watches) => (QueryOutcome<NodeInfo?>)state.ImportedFrom(a.PeerName).NodeInfo(a.Node, watches));
 }

@@ -6,6 +6,7 @@ using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
@@ -14,6 +15,7 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
 {
     private const string GatewayMissing = "Must provide gateway name";
     private const string ServiceMissing = "Must provide a service name";
+    private const string ProxySuffix = "-sidecar-proxy";
 
     public void AddTo(MethodTable table) => table
         .Serve(MeshViewMethods.GatewayServices, GatewayServicesAsync)
@@ -23,9 +25,9 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
         .Serve(MeshViewMethods.ServiceTopology, TopologyAsync)
         .Serve(MeshViewMethods.IntentionUpstreams, IntentionUpstreamsAsync)
         .Serve(MeshViewMethods.IntentionUpstreamsDestination, DestinationsAsync)
-        .Serve(MeshViewMethods.PeeredUpstreams, request => ListNothingAsync(request, Unset.List<PeeredServiceName>()))
-        .Serve(MeshViewMethods.ExportedPeeredServices, request => ListNothingAsync(request, new IndexedExportedServiceList(null)))
-        .Serve(MeshViewMethods.ExportedServicesForPeer, request => ListNothingAsync(request, Unset.List<ServiceName>()));
+        .Serve(MeshViewMethods.PeeredUpstreams, PeeredUpstreamsAsync)
+        .Serve(MeshViewMethods.ExportedPeeredServices, ExportedPeeredServicesAsync)
+        .Serve(MeshViewMethods.ExportedServicesForPeer, ExportedServicesAsync);
 
     private ValueTask<RpcResult<IReadOnlyList<GatewayService>>> GatewayServicesAsync(ServiceSpecificRequest request) =>
         request.ServiceName.Length == 0 ? Fail<IReadOnlyList<GatewayService>>(GatewayMissing) : queries.RunAsync(
@@ -141,9 +143,54 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                     IsSame: static (before, after) => before.SequenceEqual(after));
             });
 
-    /// <summary>There are no peerings. The list never changes, so a blocking query waits until its timeout.</summary>
-    private ValueTask<RpcResult<T>> ListNothingAsync<T>(DcSpecificRequest request, T empty) =>
-        queries.RunAsync(request, empty, static (_, value, _) => new QueryOutcome<T>(1, value));
+    private ValueTask<RpcResult<IReadOnlyList<PeeredServiceName>>> PeeredUpstreamsAsync(DcSpecificRequest request) => queries.RunAsync(
+        request,
+        0,
+        static (state, _, watches) =>
+        {
+            QueryResult<IReadOnlyList<PeeredServiceName>> found = ImportedRows.Find(state, peer: "", watches, FindMeshImports);
+            return new QueryOutcome<IReadOnlyList<PeeredServiceName>>(
+                found.Index, Unset.IfEmpty(found.Value), IsSame: static (before, after) => before.SequenceEqual(after));
+        });
+
+    /// <summary>A peer represents each of its mesh services by a proxy with this suffix, whose instances are its mesh gateways.</summary>
+    private static QueryResult<IReadOnlyList<PeeredServiceName>> FindMeshImports(ClusterState imports, WatchSet? watches)
+    {
+        (ulong index, IReadOnlyList<ServiceTags> services) = imports.Services(watches);
+        IEnumerable<PeeredServiceName> names =
+            from service in services
+            where service.Service.Length > ProxySuffix.Length && service.Service.EndsWith(ProxySuffix, StringComparison.Ordinal)
+            select new PeeredServiceName(new ServiceName(service.Service[..^ProxySuffix.Length]), imports.PeerName);
+        return new(index, [.. names]);
+    }
+
+    private ValueTask<RpcResult<IndexedExportedServiceList>> ExportedPeeredServicesAsync(DcSpecificRequest request) => queries.RunAsync(
+        request,
+        0,
+        static (state, _, watches) =>
+        {
+            (ulong index, IReadOnlyList<ClusterPeering> peerings) = state.Peerings(watches);
+            var exports = new Dictionary<string, IReadOnlyList<ServiceName>?>();
+            foreach (ClusterPeering peering in peerings)
+            {
+                QueryResult<IReadOnlyList<string>> found = state.ExportedMeshServices(peering.Name, watches);
+                index = Math.Max(index, found.Index);
+                if (found.Value.Count > 0) exports[peering.Name] = [.. found.Value.Select(static name => new ServiceName(name))];
+            }
+
+            return new QueryOutcome<IndexedExportedServiceList>(index, new(SortedMap<IReadOnlyList<ServiceName>?>.Create(exports)));
+        });
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> ExportedServicesAsync(DcSpecificRequest request) => queries.RunAsync(
+        request,
+        request.PeerName,
+        static (state, peer, watches) =>
+        {
+            QueryResult<IReadOnlyList<string>> found = state.ExportedServices(peer, watches);
+            return new QueryOutcome<IReadOnlyList<ServiceName>>(
+                found.Index, [.. found.Value.Select(static name => new ServiceName(name))],
+                IsSame: static (before, after) => before.SequenceEqual(after));
+        });
 
     private static ValueTask<RpcResult<T>> Fail<T>(string error) => new(RpcResult<T>.Fail(error));
 }

@@ -17,9 +17,9 @@ internal sealed class VirtualIpService(BlockingQuery queries, CommandProposer co
     private ValueTask<RpcResult<string>> FindAsync(ServiceSpecificRequest request)
     {
         request.MinQueryIndex = 0;
-        return queries.RunAsync(request, request.ServiceName, static (state, service, _) =>
+        return queries.RunAsync(request, (request.ServiceName, request.PeerName), static (state, a, _) =>
         {
-            QueryResult<ServiceAddresses?> found = state.GetVirtualIps(service, watches: null);
+            QueryResult<ServiceAddresses?> found = state.GetVirtualIps(a.ServiceName, watches: null, a.PeerName);
             return new QueryOutcome<string>(found.Index, found.Value?.Automatic ?? "");
         });
     }

@@ -4,30 +4,38 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Fails a prepared query over to other datacenters, trying each in turn until one returns instances. Thread safe.</summary>
+/// <summary>Executes a prepared query without failover.</summary>
+internal delegate ValueTask<RpcResult<PreparedQueryExecuteResponse>> QueryExecutor(PreparedQueryExecuteRemoteRequest request);
+
+/// <summary>
+/// Fails a prepared query over to other datacenters and cluster peers, trying each in turn until one returns instances. Thread safe.
+/// </summary>
 /// <param name="fetch">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
 internal sealed class DatacenterFailover(
     IServerContext server,
     Func<PreparedQueryExecuteRemoteRequest, ValueTask<RpcResult<PreparedQueryExecuteResponse>>> fetch,
     ILogger logger)
 {
-    /// <param name="here">The local datacenter's result, which is returned if no other datacenter replies.</param>
+    /// <param name="here">The local datacenter's result, which is returned if no target replies.</param>
+    /// <param name="executeHere">Executes a query on this server, which holds the imports of cluster peers.</param>
     public async ValueTask<PreparedQueryExecuteResponse> RunAsync(
-        PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here)
+        PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here, QueryExecutor executeHere)
     {
         if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 }, Targets: null or { Count: 0 } }) return here;
-        IReadOnlyList<string> datacenters = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
+        List<QueryFailoverTarget> targets = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
         PreparedQueryExecuteResponse last = here;
         int requestCount = 0;
         string failure = "";
-        foreach (string datacenter in datacenters)
+        foreach (QueryFailoverTarget target in targets)
         {
             requestCount++;
-            RpcResult<PreparedQueryExecuteResponse> result = await fetch(Remote(query, request, datacenter));
+            PreparedQueryExecuteRemoteRequest remote = Remote(query, request, target);
+            RpcResult<PreparedQueryExecuteResponse> result = await (target.Peer.Length > 0 ? executeHere(remote) : fetch(remote));
             if (result.Error is { } error)
             {
-                PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, datacenter, error);
-                failure = $"failover to datacenter {datacenter} failed: {error}";
+                PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, target.Datacenter, error);
+                string name = target.Peer.Length > 0 ? $"peer {target.Peer}" : $"datacenter {target.Datacenter}";
+                failure = $"failover to {name} failed: {error}";
                 continue;
             }
 
@@ -39,24 +47,33 @@ internal sealed class DatacenterFailover(
     }
 
     /// <summary>
-    /// Returns the failover order: the nearest N datacenters, then those listed in the query, skipping unknown datacenters and any already
-    /// among the nearest.
+    /// Returns the failover order: the nearest N datacenters, then the targets listed in the query, skipping unknown datacenters and any
+    /// already among the nearest. A target that names both a peer and a datacenter selects the peer.
     /// </summary>
-    private List<string> Order(QueryFailover failover, IReadOnlyList<string> nearest)
+    private List<QueryFailoverTarget> Order(QueryFailover failover, IReadOnlyList<string> nearest)
     {
         List<string> others = [.. nearest.Where(datacenter => datacenter != server.Datacenter)];
         List<string> near = [.. others.Take((int)Math.Min(failover.NearestN, others.Count))];
-        return [.. near, .. failover.ListedDatacenters.Where(listed => others.Contains(listed) && !near.Contains(listed))];
+        IEnumerable<QueryFailoverTarget> listed = (failover.Datacenters ?? []).Select(ToTarget).Concat(failover.Targets ?? [])
+            .Where(target => target.Peer.Length > 0 || (others.Contains(target.Datacenter) && !near.Contains(target.Datacenter)))
+            .Select(target => target.Peer.Length > 0 ? target with { Datacenter = server.Datacenter } : target);
+        return [.. near.Select(ToTarget), .. listed];
+
+        static QueryFailoverTarget ToTarget(string datacenter) => new(Peer: "", datacenter);
     }
 
     private static PreparedQueryExecuteRemoteRequest Remote(
-        PreparedQuery query, PreparedQueryExecuteRequest request, string datacenter) => new()
+        PreparedQuery query, PreparedQueryExecuteRequest request, QueryFailoverTarget target) => new()
         {
-            Datacenter = datacenter,
+            Datacenter = target.Datacenter,
             // The other datacenter does not fail over, and its servers may be too old for these fields.
             Query = query with
             {
-                Service = query.Service with { Failover = query.Service.Failover with { Targets = null, SkipLocalDatacenter = false } },
+                Service = query.Service with
+                {
+                    Peer = target.Peer,
+                    Failover = query.Service.Failover with { Targets = null, SkipLocalDatacenter = false },
+                },
             },
             Limit = request.Limit,
             Connect = request.Connect,

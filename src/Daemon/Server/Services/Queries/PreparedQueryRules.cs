@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Queries;
 using Consul.Fast.Storage.Records;
@@ -20,18 +19,13 @@ internal static class PreparedQueryRules
             return $"Bad Token '{query.Token}', it looks like a query definition with a redacted token was submitted";
         if (query.Service.Service.Length == 0) return "Must provide a Service name to query";
         if (query.Service.Failover.NearestN < 0) return $"Bad NearestN '{query.Service.Failover.NearestN}', must be >= 0";
-        if (query.Service.NamesPeer) return $"Peer: {Unsupported.Peering}";
         return CheckTargets(query.Service.Failover) ?? ServiceMeta.CheckWanted(query.Service.NodeMeta) ?? CheckTtl(query.Dns.Ttl)
             ?? TemplateLimits.Check(query);
     }
 
-    private static string? CheckTargets(QueryFailover failover)
-    {
-        if (failover.Targets is not { Count: > 0 } targets) return null;
-        if (targets.Any(static target => target.Peer.Length > 0)) return $"Targets: {Unsupported.Peering}";
-        return failover is { NearestN: 0, Datacenters: null or { Count: 0 } }
+    private static string? CheckTargets(QueryFailover failover) =>
+        failover is { Targets: null or [] } or { NearestN: 0, Datacenters: null or [] }
             ? null : "Targets cannot be populated with NearestN or Datacenters";
-    }
 
     private static string? CheckTtl(string text)
     {

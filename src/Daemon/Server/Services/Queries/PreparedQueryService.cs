@@ -25,6 +25,8 @@ internal sealed class PreparedQueryService(
     private readonly IMetricSeries _executed = server.Metrics.Series(MetricKind.Sample, "prepared-query.execute");
     private readonly IMetricSeries _executedForOthers = server.Metrics.Series(MetricKind.Sample, "prepared-query.execute_remote");
 
+    private QueryExecutor ExecuteHere => field ??= ExecuteRemoteAsync;
+
     public void AddTo(MethodTable table) => table
         .Serve(
             PreparedQueryMethods.Apply,
@@ -112,13 +114,15 @@ internal sealed class PreparedQueryService(
         ResolvedToken caller = await ResolveQueryTokenAsync(query, request);
         if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
         ClusterState state = server.Store.Current;
+        // Imported nodes have no coordinates, and are unrelated to the local nodes of the same names.
+        QuerySource source = query.Service.Peer.Length > 0 ? QuerySource.None : Source(state, query, request);
         (IReadOnlyList<CheckServiceNode> nearest, int[] ends) =
-            InstanceRanking.Create(Shown(instances, caller), Source(state, query, request), server.Datacenter, state);
+            InstanceRanking.Create(Shown(instances, query, caller), source, server.Datacenter, state);
         // A limit selects from the shuffled instances, so only a complete list can be left to the caller.
         PreparedQueryExecuteResponse found = request.CallerShuffles && nearest.Count > 0 && !Exceeds(nearest, request.Limit)
             ? Response(server.Datacenter, query, nearest) with { TieGroupEnds = ends }
             : Response(server.Datacenter, query, Limit(TieGroups.Shuffle(nearest, ends), request.Limit));
-        if (found.Nodes!.Count == 0) found = await failover.RunAsync(query, request, found);
+        if (found.Nodes!.Count == 0) found = await failover.RunAsync(query, request, found, ExecuteHere);
         return RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta);
     }
 
@@ -130,7 +134,7 @@ internal sealed class PreparedQueryService(
         if (found.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, found.Meta);
         ResolvedToken caller = await ResolveQueryTokenAsync(request.Query, request);
         if (caller.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
-        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, caller), []), request.Limit);
+        IReadOnlyList<CheckServiceNode> nodes = Limit(TieGroups.Shuffle(Shown(found.Value, request.Query, caller), []), request.Limit);
         return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
     }
 
@@ -138,8 +142,8 @@ internal sealed class PreparedQueryService(
     private ValueTask<ResolvedToken> ResolveQueryTokenAsync(PreparedQuery query, QueryRequest request) =>
         server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
 
-    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, ResolvedToken caller) =>
-        caller.Authorizer.ReadsCatalog ? found : new ReplyFilter(caller.Authorizer, logger).Instances(found);
+    private IReadOnlyList<CheckServiceNode> Shown(IReadOnlyList<CheckServiceNode> found, PreparedQuery query, ResolvedToken caller) =>
+        caller.Authorizer.ReadsCatalog ? found : new ReplyFilter(caller.ForCatalog(query.Service.Peer).Authorizer, logger).Instances(found);
 
     private static QueryOutcome<PreparedQuery> Resolve(ClusterState state, PreparedQueryExecuteRequest request)
     {
@@ -160,7 +164,14 @@ internal sealed class PreparedQueryService(
     }
 
     private static PreparedQueryExecuteResponse Response(string datacenter, PreparedQuery query, IReadOnlyList<CheckServiceNode> nodes) =>
-        new() { Service = query.Service.Service, Nodes = nodes, Dns = query.Dns, Datacenter = datacenter };
+        new()
+        {
+            Service = query.Service.Service,
+            Nodes = nodes,
+            Dns = query.Dns,
+            Datacenter = query.Service.Peer.Length > 0 ? "" : datacenter,
+            PeerName = query.Service.Peer,
+        };
 
     private static IReadOnlyList<CheckServiceNode> Limit(IReadOnlyList<CheckServiceNode> nodes, int limit) =>
         Exceeds(nodes, limit) ? [.. nodes.Take(limit)] : nodes;
