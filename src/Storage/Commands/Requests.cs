@@ -22,6 +22,10 @@ public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequ
     [Field(Level = 1, Describes = true, Feature = Locality.Feature)]
     public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
 
+    /// <summary>The cluster peer that the rows are imported from. Only the leader's peering streams may set it.</summary>
+    [Field(OmitEmpty = true, Level = ClusterPeering.Level, Feature = ClusterPeering.FeatureName)]
+    public string PeerName { get; init; } = "";
+
     public NodeService? Service { get; init; }
 
     public HealthCheck? Check { get; init; }
@@ -35,9 +39,9 @@ public sealed record RegisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRequ
     [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
     public WriteId? WriteId { get; init; }
 
-    /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
-    [Field(Internal = true)]
-    public bool NamesPeer { get; init; }
+    /// <summary>Whether the request or one of its rows names a cluster peer.</summary>
+    public bool NamesPeer => PeerName.Length > 0 || Service is { PeerName.Length: > 0 } || Check is { PeerName.Length: > 0 }
+        || (Checks?.Any(static check => check is { PeerName.Length: > 0 }) ?? false);
 
     /// <summary>Zero in the log; the node's indexes in snapshots.</summary>
     public ulong CreateIndex { get; init; }
@@ -63,8 +67,8 @@ public sealed record DeregisterRequest : IIdentifiedWrite, IKeyWrite, ICommandRe
     [Field("CheckID")]
     public string CheckId { get; init; } = "";
 
-    /// <summary>Set by newer agents to deregister something that was imported from a cluster peer. Such a request is rejected.</summary>
-    [Field(OmitEmptyInMsgPack = true)]
+    /// <summary>The cluster peer that the row is imported from. Only the leader's peering streams may set it.</summary>
+    [Field(Level = ClusterPeering.Level, Feature = ClusterPeering.FeatureName)]
     public string PeerName { get; init; } = "";
 
     public string Token { get; init; } = "";

@@ -17,9 +17,8 @@ public sealed record TxnRequest : IIdentifiedWrite, IKeyWrite, ILeveled, IComman
     [Field("WriteID", Level = WriteId.Level, Feature = WriteId.FeatureName, NotInJson = true)]
     public WriteId? WriteId { get; init; }
 
-    /// <summary>Whether a newer agent addressed the request to a cluster peer. Such a request is rejected.</summary>
-    [Field(Internal = true)]
-    public bool NamesPeer { get; init; }
+    /// <summary>Whether an operation names a cluster peer. Only the leader's peering streams may write such a transaction.</summary>
+    public bool NamesPeer => Ops.Any(static op => op is { PeerName.Length: > 0 });
 
     StateFeature? ILeveled.RequiredFeature => Ops.Any(static op => op.Kv?.Verb == KvsOp.GetOrEmpty) ? GetOrEmptyFeature : null;
 
@@ -45,6 +44,9 @@ public sealed record TxnOp
 
     /// <summary>Only present in logs written before intentions became config entries.</summary>
     public IntentionRequest? Intention { get; init; }
+
+    /// <summary>The cluster peer of the operation's node, service or check; empty for every local operation.</summary>
+    public string PeerName => Node?.Node?.PeerName ?? Service?.Service?.PeerName ?? Check?.Check?.PeerName ?? "";
 }
 
 [ConsulStruct]

@@ -130,4 +130,7 @@ internal sealed class ChangeLogs(long kvBytes, long catalogBytes)
     public ChangeLog<KvLogEntry> Kv { get; } = new(kvBytes);
 
     public ChangeLog<CatalogChange> Catalog { get; } = new(catalogBytes);
+
+    /// <summary>Separate from <see cref="Catalog"/>, so that a busy peer does not make the readers of local changes resync.</summary>
+    public ChangeLog<ImportChange> Imports { get; } = new(catalogBytes);
 }

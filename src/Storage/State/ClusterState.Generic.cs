@@ -10,14 +10,14 @@ public sealed partial class ClusterState
     private TRow? Row<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> key, WatchSet? watches)
         where TRow : class
     {
-        watches?.AddKey(WatchTable.Generic, table.GetTopic(key));
+        if (watches is not null) Watch(watches, PeerName, WatchTable.Generic, table.GetTopic(key));
         return Tables.Generic.Get(table).Get(key);
     }
 
     /// <summary>Returns the rows whose key starts with <paramref name="prefix"/>, in key order; an empty prefix matches all rows.</summary>
     private List<TRow> Rows<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
-        watches?.AddPrefix(WatchTable.Generic, table.GetTopic(prefix));
+        if (watches is not null) Watch(watches, PeerName, WatchTable.Generic, table.GetTopic(prefix), isPrefix: true);
         return ToList(Tables.Generic.Get(table).WithPrefix(prefix));
     }
 }

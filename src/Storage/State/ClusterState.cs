@@ -22,9 +22,11 @@ public sealed partial class ClusterState
         Version = version;
         Logs = previous?.Logs ?? logs ?? new ChangeLogs(0, 0);
         KvTableIndex = Math.Max(IndexOf(IndexNames.Kvs), IndexOf(IndexNames.Tombstones));
-        LastIndex = previous is null ? Math.Max(Math.Max(KvTableIndex, DumpIndex), LastRestoreIndex(watches: null)) : lastIndex;
+        LastIndex = previous is not null ? lastIndex
+            : Math.Max(Math.Max(KvTableIndex, LastRestoreIndex(watches: null)), Math.Max(DumpIndex, ImportsIndex));
         _lists = previous?._lists ?? new CatalogLists();
         if (previous is not null) _lists.Advance(previous.Tables, tables);
+        if (previous is not null) AdvanceImports(previous);
         _chains = previous is not null && HasEntriesOf(previous.Tables, tables) ? previous._chains : new ChainCache();
     }
 
@@ -68,15 +70,15 @@ public sealed partial class ClusterState
         return Tables.Index.Get(key.Span);
     }
 
-    private static void WatchRow(WatchSet? watches, string prefix, string name) => WatchRow(watches, WatchTable.Index, prefix, name);
+    private void WatchRow(WatchSet? watches, string prefix, string name) => WatchRow(watches, PeerName, WatchTable.Index, prefix, name);
 
-    private static void WatchRow(WatchSet? watches, WatchTable table, string prefix, string name)
+    private static void WatchRow(WatchSet? watches, string peer, WatchTable table, string prefix, string name)
     {
         if (watches is null) return;
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddLower(prefix);
         key.AddLower(name);
-        watches.AddKey(table, key.Span);
+        Watch(watches, peer, table, key.Span);
     }
 
     private ulong MaxIndex(string first, string second) => Math.Max(IndexOf(first), IndexOf(second));

@@ -9,8 +9,7 @@ internal static class IndexTable
 {
     public static readonly SnapshotTable<IndexRow> Table = new(
         new SnapshotRecord<IndexRecord>(
-            CommandType.Index, "indexes", IndexRecordCodec.Write, IndexRecordCodec.Read,
-            static (edit, record) => edit.SetIndex(record.Key, record.Value)),
+            CommandType.Index, "indexes", IndexRecordCodec.Write, IndexRecordCodec.Read, Restore),
         ("index", "indexes"), static tables => tables.Index,
         static (writer, _, row) => IndexRecordCodec.Write(writer, new IndexRecord(row.Name, row.Value)), static (_, row) => row.Name);
 
@@ -18,6 +17,12 @@ internal static class IndexTable
     public static readonly SnapshotRecord<AclBootstrapRecord> LegacyBootstrap = new(
         CommandType.AclBootstrap, "ACL bootstraps", AclBootstrapRecordCodec.Write, AclBootstrapRecordCodec.Read,
         static (edit, record) => edit.SetIndex(IndexNames.TokenBootstrap, record.ModifyIndex));
+
+    private static void Restore(StateEdit edit, IndexRecord record)
+    {
+        (string peer, string row) = ImportedCatalog.ParseIndexName(record.Key);
+        edit.OpenCatalog(peer).SetIndex(row, record.Value);
+    }
 }
 
 [ConsulStruct]

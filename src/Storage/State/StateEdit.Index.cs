@@ -6,7 +6,8 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Updates to the index table.</summary>
 internal sealed partial class StateEdit
 {
-    private ulong _batch = 1;
+    /// <summary>Unique in the process, because an index row may have been written by another edit.</summary>
+    private ulong _batch = (ulong)ByteMapOwner.Next();
 
     /// <summary>
     /// The index of the last KV change. No command reads the KV index row, so it is written once, when the tables are frozen.

@@ -75,7 +75,13 @@ internal sealed partial class StateEdit(StateTables tables)
     public List<(byte[] Key, TimeSpan Delay)> LockDelays { get; } = [];
 
     /// <summary>Returns an immutable view of the current tables, unaffected by later edits.</summary>
-    public StateTables Freeze() => new(
+    public StateTables Freeze()
+    {
+        MergeImport();
+        return FreezeTables();
+    }
+
+    private StateTables FreezeTables() => new(
         Kv.Freeze(),
         KvBySession.Freeze(),
         Tombstones.Freeze(),
@@ -98,6 +104,7 @@ internal sealed partial class StateEdit(StateTables tables)
     /// <summary>Replaces the current tables with <paramref name="version"/>.</summary>
     public void Reset(StateTables version)
     {
+        _import = null;
         Kv.Reset(version.Kv);
         KvBySession.Reset(version.KvBySession);
         Tombstones.Reset(version.Tombstones);
@@ -119,7 +126,8 @@ internal sealed partial class StateEdit(StateTables tables)
         Autopilot = version.Autopilot;
     }
 
-    public Savepoint Save() => new(Freeze(), _batch, Changes.Count, KvChanges.Count, CatalogChanges.Count, LockDelays.Count);
+    public Savepoint Save() =>
+        new(Freeze(), _batch, Changes.Count, KvChanges.Count, CatalogChanges.Count, ImportChanges.Count, LockDelays.Count);
 
     public void Rollback(Savepoint savepoint)
     {
@@ -129,6 +137,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Changes.Truncate(savepoint.ChangeCount);
         CollectionsMarshal.SetCount(KvChanges, savepoint.KvChangeCount);
         CollectionsMarshal.SetCount(CatalogChanges, savepoint.CatalogChangeCount);
+        CollectionsMarshal.SetCount(ImportChanges, savepoint.ImportChangeCount);
         CollectionsMarshal.SetCount(LockDelays, savepoint.LockDelayCount);
     }
 
@@ -144,8 +153,10 @@ internal sealed partial class StateEdit(StateTables tables)
         Clear(KvChanges);
         KvPurgeIndex = 0;
         Clear(CatalogChanges);
+        Clear(ImportChanges);
+        _import?.Edit.NextBatch();
         LockDelays.Clear();
-        _batch++;
+        _batch = (ulong)ByteMapOwner.Next();
     }
 
     private static void Clear<T>(List<T> changes)
@@ -156,5 +167,6 @@ internal sealed partial class StateEdit(StateTables tables)
 
     /// <summary>The state that a failed command rolls back to.</summary>
     public readonly record struct Savepoint(
-        StateTables Tables, ulong Batch, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int LockDelayCount);
+        StateTables Tables, ulong Batch, int ChangeCount, int KvChangeCount, int CatalogChangeCount, int ImportChangeCount,
+        int LockDelayCount);
 }

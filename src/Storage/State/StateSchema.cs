@@ -16,7 +16,7 @@ internal static class StateSchema
         SessionCommands.Command, QueryCommands.Command,
         .. AclCommands.All, LegacyAclCommands.Command,
         ConfigEntryCommands.Command, IntentionCommands.Command, ConnectCaCommands.Command, CertificateCommands.Command,
-        FederationCommands.Command, VirtualIps.Command,
+        FederationCommands.Command, VirtualIps.Command, .. PeeringCommands.All,
         AutopilotCommands.Command, SystemMetadataCommands.Command,
         new RaftCommand<NoOpRequest>(CommandType.NoOp, static (_, _) => { }, static (_, _, _) => null) { IsSkippable = true },
         new(LogVerification, static (_, _, _) => null),
@@ -39,7 +39,7 @@ internal static class StateSchema
         ConfigEntryWriter.Table, FederationCommands.Table, VirtualIpPool.Assigned, VirtualIpPool.Free,
         SavedWriteResults.KeyedTable, SavedWriteResults.AutomaticTable, SavedWriteResults.RetriedTable,
         KvHistoryTables.Rules, KvHistoryTables.ByIndex,
-        SystemMetadataCommands.Table, IndexTable.Table,
+        SystemMetadataCommands.Table, IndexTable.Table, PeeringTables.Peerings, PeeringTables.TrustBundles, PeeringTables.Secrets,
     ];
 
     /// <summary>The records of all saved tables, and the records that only older servers wrote.</summary>

@@ -118,6 +118,7 @@ public sealed class StateStore(
         var state = new ClusterState(tables, _current.Version + 1, previous: null, logs: new ChangeLogs(kvLogBytes, CatalogLogBytes));
         state.Logs.Kv.StartAt(state.KvTableIndex, replacesState: _current.Version > 1);
         state.Logs.Catalog.StartAt(state.DumpIndex, replacesState: _current.Version > 1);
+        state.Logs.Imports.StartAt(state.ImportsIndex, replacesState: _current.Version > 1);
         lock (_publishing)
         {
             WriteResults.Load(capture.Results);
@@ -192,7 +193,9 @@ public sealed class StateStore(
         _current.Logs.Kv.Append(firstIndex, _edit.KvChanges, static change => new KvLogEntry(change.Index, change.Key, change.After));
         if (_edit.KvPurgeIndex > 0) _current.Logs.Kv.EvictThrough(_edit.KvPurgeIndex);
         _current.Logs.Catalog.Append(firstIndex, _edit.CatalogChanges, static change => change);
-        var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current, lastIndex);
+        StateTables tables = _edit.Freeze();
+        _current.Logs.Imports.Append(firstIndex, _edit.ImportChanges, static change => change);
+        var state = new ClusterState(tables, _current.Version + 1, _current, lastIndex);
         lock (_publishing)
         {
             WriteResults.Commit();

@@ -59,6 +59,8 @@ internal static class IndexNames
     public const string CaProvider = "connect-ca-builtin";
     public const string FederationStates = "federation-states";
     public const string SystemMetadata = "system-metadata";
+    public const string Peerings = "peering";
+    public const string TrustBundles = "peering-trust-bundles";
     public const string LastExtinction = "service_last_extinction";
 
     /// <summary>Followed by a service name.</summary>

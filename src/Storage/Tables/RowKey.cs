@@ -22,6 +22,9 @@ internal static class RowKey
         return key.ToArray();
     }
 
+    /// <summary>Returns the lowercased name that a key starts with.</summary>
+    public static string ReadScope(ReadOnlySpan<byte> key) => Encoding.UTF8.GetString(key[..key.IndexOf((byte)0)]);
+
     /// <summary>Returns the key for a UUID.</summary>
     public static byte[] FromUuid(string id)
     {

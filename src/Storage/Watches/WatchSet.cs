@@ -26,7 +26,7 @@ public sealed class WatchSet
 
     internal ReadOnlySpan<byte> GetKey(Topic topic) => _keys.WrittenSpan[topic.Key];
 
-    private void Add(WatchTable table, ReadOnlySpan<byte> key, bool isPrefix)
+    internal void Add(WatchTable table, ReadOnlySpan<byte> key, bool isPrefix)
     {
         int start = _keys.WrittenCount;
         _keys.Write(key);
@@ -65,4 +65,7 @@ public enum WatchTable : byte
 
     /// <summary>Rows of all other tables; by <see cref="Tables.GenericTable{TRow}.GetTopic"/>.</summary>
     Generic,
+
+    /// <summary>Rows of the catalogs of cluster peers; by <see cref="State.ImportedCatalog.GetTopic"/>.</summary>
+    Imports,
 }

@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
@@ -7,12 +6,14 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Txn</c> RPC service.</summary>
 internal static class TxnMethods
 {
+    private const string NamesPeer = "cannot run transactions with PeerName in them";
+
     public static readonly WriteMethod<TxnRequest, TxnResponse> Apply = new(
         "Txn.Apply", RpcScheduling.ThreadPool,
-        TxnRequestCodec.Write, PeerProbes.ReadTxn, ReplyForm.Plain(TxnResponseCodec.Write, TxnResponseCodec.Read))
+        TxnRequestCodec.Write, TxnRequestCodec.Read, ReplyForm.Plain(TxnResponseCodec.Write, TxnResponseCodec.Read))
     {
         Access = new("by operation") { IsByService = true },
-        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
+        Check = static request => request.NamesPeer ? NamesPeer : null,
         Audit = AuditTransaction,
         MeasureValues = MeasureValues,
     };
@@ -20,10 +21,10 @@ internal static class TxnMethods
     /// <summary>Runs a read-only transaction. Never blocks.</summary>
     public static readonly ServiceMethod<TxnReadRequest, TxnResponse> Read = new(
         "Txn.Read", MethodRoute.Read, RpcScheduling.ThreadPool,
-        TxnReadRequestCodec.Write, PeerProbes.ReadReadOnlyTxn, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)
+        TxnReadRequestCodec.Write, TxnReadRequestCodec.Read, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)
     {
         Access = new("by operation") { IsByService = true },
-        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
+        Check = static request => request.Ops.Any(static op => op is { PeerName.Length: > 0 }) ? NamesPeer : null,
     };
 
     private static long MeasureValues(TxnRequest request)

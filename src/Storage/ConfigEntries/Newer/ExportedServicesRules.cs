@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.ConfigEntries;
 internal static class ExportedServicesRules
 {
     /// <summary>The name of the only partition and namespace. The entry is named after its partition.</summary>
-    private const string Default = "default";
+    public const string Default = "default";
 
     public static ExportedServicesConfigEntry Normalize(ExportedServicesConfigEntry entry) => entry with
     {

@@ -10,7 +10,7 @@ public sealed record ServiceInstance(
     [property: Inline("TaggedAddresses=ServiceTaggedAddresses")]
     [property: Inline("Weights=ServiceWeights", "Meta=ServiceMeta", "Port=ServicePort", "SocketPath=ServiceSocketPath", Always = true)]
     [property: Inline("EnableTagOverride=ServiceEnableTagOverride", "Proxy=ServiceProxy", "Connect=ServiceConnect")]
-    [property: Inline("Locality=ServiceLocality", "CreateIndex", "ModifyIndex")]
+    [property: Inline("Locality=ServiceLocality", "PeerName", "CreateIndex", "ModifyIndex")]
     NodeService Service);
 
 /// <summary>A service instance with its node and the checks that decide its health: node checks first, then its own.</summary>
@@ -38,7 +38,7 @@ public sealed record CheckServiceNode(
 /// <summary>A node with all of its services and checks.</summary>
 [ConsulStruct]
 public sealed record NodeInfo(
-    [property: Inline("ID", "Node", "Address", "TaggedAddresses", "Meta")] Node Node,
+    [property: Inline("ID", "Node", "PeerName", "Address", "TaggedAddresses", "Meta")] Node Node,
     [property: Field(EmptyAsNil = true)] IReadOnlyList<NodeService> Services,
     [property: Field(EmptyAsNil = true)] IReadOnlyList<HealthCheck> Checks);
 

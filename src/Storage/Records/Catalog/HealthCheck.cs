@@ -6,6 +6,8 @@ public sealed record HealthCheck : ILeveled
 {
     public const string SessionType = "session";
 
+    private readonly PeerSlot<HealthCheckDefinition> _slot;
+
     [Field(Number = 1)]
     public string Node { get; init; } = "";
 
@@ -48,8 +50,16 @@ public sealed record HealthCheck : ILeveled
     [Field(NotCompared = true, Number = 14)]
     public long ExposedPort { get; init; }
 
+    /// <summary>The cluster peer that the row is imported from; empty for a local row.</summary>
+    [Field(OmitEmpty = true, Number = 17, Level = ClusterPeering.Level, Feature = ClusterPeering.FeatureName)]
+    public string PeerName { get => _slot.PeerName; init => _slot = new(_slot.Value, value); }
+
     [Field(NotInFilter = true, Number = 10)]
-    public HealthCheckDefinition Definition { get; init; } = HealthCheckDefinition.None;
+    public HealthCheckDefinition Definition
+    {
+        get => _slot.Value ?? HealthCheckDefinition.None;
+        init => _slot = new(value == HealthCheckDefinition.None ? null : value, _slot.PeerName);
+    }
 
     public ulong CreateIndex { get; init; }
 

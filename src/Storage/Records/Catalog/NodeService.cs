@@ -4,6 +4,8 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct(RaftIndex = 14, EnterpriseMeta = 16)]
 public sealed record NodeService
 {
+    private readonly PeerSlot<Locality> _slot;
+
     /// <summary>Empty for an ordinary service, otherwise a mesh kind such as <c>connect-proxy</c>.</summary>
     [Field(OmitEmpty = true, GoType = "ServiceKind", Number = 1)]
     public string Kind { get; init; } = "";
@@ -41,7 +43,7 @@ public sealed record NodeService
     public bool EnableTagOverride { get; init; }
 
     [Field(OmitEmpty = true, NotInFilter = true, Number = 19, Level = 1, Describes = true, Feature = Locality.Feature)]
-    public Locality? Locality { get; init => field = Locality.NullIfEmpty(value); }
+    public Locality? Locality { get => _slot.Value; init => _slot = new(Locality.NullIfEmpty(value), _slot.PeerName); }
 
     [Field(Number = 11)]
     public ServiceProxy Proxy { get; init; } = ServiceProxy.None;
@@ -51,6 +53,10 @@ public sealed record NodeService
 
     [Field(NotCompared = true, NotInJson = true, NotInFilter = true, Number = 13)]
     public bool LocallyRegisteredAsSidecar { get; init; }
+
+    /// <summary>The cluster peer that the row is imported from; empty for a local row.</summary>
+    [Field(OmitEmpty = true, Number = 18, Level = ClusterPeering.Level, Feature = ClusterPeering.FeatureName)]
+    public string PeerName { get => _slot.PeerName; init => _slot = new(_slot.Value, value); }
 
     public ulong CreateIndex { get; init; }
 
@@ -81,4 +87,8 @@ public sealed record ServiceConnect(
     [property: Field(OmitEmpty = true, NotInFilter = true, Aliases = ["sidecar_service"])] ServiceDefinition? SidecarService)
 {
     public static readonly ServiceConnect None = new(false, null);
+
+    /// <summary>Set on imported proxies. The catalog drops it from local instances, as servers without cluster peering do.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true, NotInFilter = true, NotInFiles = true, Number = 4)]
+    public PeeringServiceMeta? PeerMeta { get; init; }
 }

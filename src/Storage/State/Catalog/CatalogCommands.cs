@@ -1,8 +1,8 @@
-using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
@@ -20,7 +20,7 @@ internal static class CatalogCommands
     public static readonly SnapshotTable<NodeService> Services = new(
         s_record, ("service", "services"), static tables => tables.Services,
         static (writer, _, service) => NodeServiceCodec.Write(writer, service),
-        static (key, service) => $"{service.Id} on {Encoding.UTF8.GetString(key[..key.IndexOf((byte)0)])}");
+        static (key, service) => $"{service.Id} on {RowKey.ReadScope(key)}");
 
     public static readonly SnapshotTable<HealthCheck> Checks = new(
         s_record, ("check", "checks"), static tables => tables.Checks, static (writer, _, check) => HealthCheckCodec.Write(writer, check),
@@ -39,9 +39,14 @@ internal static class CatalogCommands
         Metrics = [new("fsm.deregister")],
     };
 
-    /// <summary>Registers the node, then the service, then the checks.</summary>
+    /// <summary>Applies a registration to the local catalog, or to that of the cluster peer that it names.</summary>
     /// <returns>The first error, or null. The caller must roll back any writes made before the error.</returns>
-    public static string? Register(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes)
+    public static string? Register(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes) =>
+        request.NamesPeer ? ImportCommands.Register(edit, index, request, keepIndexes) : WriteRows(edit, index, request, keepIndexes);
+
+    /// <summary>Writes the node, then the service, then the checks.</summary>
+    /// <returns>As for a registration.</returns>
+    public static string? WriteRows(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes)
     {
         Node? known = NodeWriter.Find(edit, request.Node);
         Node node = GetNode(request, keepIndexes);
@@ -75,6 +80,7 @@ internal static class CatalogCommands
 
     private static object? Apply(StateEdit edit, ulong index, DeregisterRequest request)
     {
+        edit = edit.OpenCatalog(request.PeerName);
         if (request.ServiceId.Length > 0) ServiceWriter.Delete(edit, index, request.Node, request.ServiceId);
         else if (request.CheckId.Length > 0) CheckWriter.Delete(edit, index, request.Node, request.CheckId);
         else NodeWriter.Delete(edit, index, request.Node);
@@ -98,6 +104,7 @@ internal static class CatalogCommands
         TaggedAddresses = request.TaggedAddresses,
         Meta = request.NodeMeta,
         Locality = request.Locality,
+        PeerName = request.PeerName,
         CreateIndex = keepIndexes ? request.CreateIndex : 0,
         ModifyIndex = keepIndexes ? request.ModifyIndex : 0,
     };

@@ -51,7 +51,7 @@ public sealed partial class ClusterState
         IndexRow? row = Row(IndexNames.ServicePrefix, service);
         IReadOnlyList<ServiceInstance> instances = row?.Instances ?? BuildInstances(service, row);
         // Watch the instances: the service's index row also changes with its checks, which this query does not return.
-        WatchRow(watches, WatchTable.Instances, IndexNames.ServicePrefix, service);
+        WatchRow(watches, PeerName, WatchTable.Instances, IndexNames.ServicePrefix, service);
         bool exists = instances.Count > 0;
         ulong index = ServiceIndex(service, exists, withChecks: false, exists ? null : watches);
         return new QueryResult<IReadOnlyList<ServiceInstance>>(index, instances);
@@ -73,7 +73,7 @@ public sealed partial class ClusterState
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(node);
         key.AddLower(serviceId);
-        watches?.AddKey(WatchTable.Services, key.Span);
+        Watch(watches, PeerName, WatchTable.Services, key.Span);
         return Tables.Services.Get(key.Span);
     }
 
@@ -132,19 +132,19 @@ public sealed partial class ClusterState
         return withChecks ? DumpIndex : MaxIndex(IndexNames.Nodes, IndexNames.Services);
     }
 
-    private static void WatchNode(WatchSet? watches, string name)
+    private void WatchNode(WatchSet? watches, string name)
     {
         if (watches is null) return;
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddLower(name);
-        watches.AddKey(WatchTable.Nodes, key.Span);
+        Watch(watches, PeerName, WatchTable.Nodes, key.Span);
     }
 
-    private static void WatchScope(WatchSet? watches, WatchTable table, string scope)
+    private void WatchScope(WatchSet? watches, WatchTable table, string scope)
     {
         if (watches is null) return;
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddScope(scope);
-        watches.AddPrefix(table, key.Span);
+        Watch(watches, PeerName, table, key.Span, isPrefix: true);
     }
 }

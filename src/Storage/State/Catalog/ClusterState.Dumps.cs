@@ -63,7 +63,7 @@ public sealed partial class ClusterState
     /// </summary>
     public QueryResult<IReadOnlyList<ServiceInstance>> ServiceNodesByAddress(string address, WatchSet? watches)
     {
-        watches?.AddTable(WatchTable.Services);
+        Watch(watches, PeerName, WatchTable.Services, [], isPrefix: true);
         var instances = new List<ServiceInstance>();
         string wanted = NormalizeAddress(address);
         foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
@@ -90,7 +90,7 @@ public sealed partial class ClusterState
         return Row(IndexNames.KindPrefix, kind)?.Value ?? 0;
     }
 
-    private static void WatchCatalog(WatchSet? watches)
+    private void WatchCatalog(WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Nodes);
         WatchRow(watches, "", IndexNames.Services);

@@ -22,15 +22,13 @@ public sealed partial class ClusterState
 
     /// <summary>Returns the changes to a service's instances between an index and this state, in commit order.</summary>
     /// <returns>Null if the change log no longer has all changes after the index.</returns>
-    public List<HealthCommit>? ReadHealthChanges(string service, ulong after)
-    {
-        var changes = new List<CatalogChange>();
-        return Logs.Catalog.TryRead(after, LastIndex, static _ => true, limit: long.MaxValue, changes, out _)
-            ? new ServiceRewind(Tables, service).FindCommits(changes) : null;
-    }
+    public List<HealthCommit>? ReadHealthChanges(string service, ulong after) =>
+        ReadCatalogChanges(after) is { } changes ? new ServiceRewind(Tables, service).FindCommits(changes) : null;
 
     /// <summary>Watches every change to a service's instances.</summary>
-    public static void WatchHealth(string service, WatchSet watches) => WatchRow(watches, IndexNames.ServicePrefix, service);
+    /// <param name="peer">The cluster peer that the service is imported from; empty for a local service.</param>
+    public static void WatchHealth(string service, WatchSet watches, string peer = "") =>
+        WatchRow(watches, peer, WatchTable.Index, IndexNames.ServicePrefix, service);
 
     public HealthCheck? NodeCheck(string node, string checkId)
     {
@@ -73,7 +71,7 @@ public sealed partial class ClusterState
     /// <summary>Returns the checks of a service's instances, ordered by node, then ID.</summary>
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecks(string service, WatchSet? watches)
     {
-        WatchRow(watches, WatchTable.ServiceChecks, IndexNames.ServicePrefix, service);
+        WatchRow(watches, PeerName, WatchTable.ServiceChecks, IndexNames.ServicePrefix, service);
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), GetChecks(service));
     }
 
@@ -88,7 +86,7 @@ public sealed partial class ClusterState
     public QueryResult<IReadOnlyList<HealthCheck>> ChecksInState(string state, WatchSet? watches)
     {
         if (state == CheckStatus.Any) WatchRow(watches, "", IndexNames.Checks);
-        else watches?.AddKey(WatchTable.CheckStates, Encoding.UTF8.GetBytes(state.ToLowerInvariant()));
+        else if (watches is not null) Watch(watches, PeerName, WatchTable.CheckStates, Encoding.UTF8.GetBytes(state.ToLowerInvariant()));
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), _lists.GetChecks(Tables, state));
     }
 

@@ -44,6 +44,8 @@ internal static class ServiceWriter
         if (!IsValid(service.Weights)) service = service with { Weights = ServiceWeights.Default };
         // Only the registering agent needs this flag, so the catalog does not store it.
         if (service.LocallyRegisteredAsSidecar) service = service with { LocallyRegisteredAsSidecar = false };
+        if (service is { Connect.PeerMeta: not null, PeerName: "" })
+            service = service with { Connect = service.Connect with { PeerMeta = null } };
         if (!keepIndexes) service = VirtualIps.Tag(edit, index, service);
         if (existing is not null && RecordEquality.SameStored(existing, service)) return null;
         if (!keepIndexes) service = service with { CreateIndex = existing?.CreateIndex ?? index, ModifyIndex = index };
@@ -98,7 +100,7 @@ internal static class ServiceWriter
         GatewayServices.RemoveService(edit, index, service.Service);
     }
 
-    private static bool HasInstances(StateEdit edit, string service)
+    public static bool HasInstances(StateEdit edit, string service)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         scope.AddScope(service);

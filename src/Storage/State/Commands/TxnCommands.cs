@@ -40,6 +40,7 @@ internal static class TxnCommands
     private static string? Apply(StateEdit edit, ulong index, TxnOp op, List<TxnResult> results) => op switch
     {
         { Kv: { } kv } => TxnKv.Apply(edit, index, kv, results),
+        { PeerName.Length: > 0 } => ImportCommands.Apply(edit, index, op, results),
         { Node: { } node } => TxnCatalog.Apply(edit, index, node, results),
         { Service: { } service } => TxnCatalog.Apply(edit, index, service, results),
         { Check: { } check } => TxnCatalog.Apply(edit, index, check, results),

@@ -35,6 +35,7 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         CommandType.Kvs or CommandType.Tombstone when !UnknownFields.Find(record, s_emptyKvEntry).Any => record,
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         // These records need more than the removal of fields.
+        CommandType.Register when SkipsImport(record) => default,
         CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
         CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
         CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),
@@ -136,9 +137,19 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
 
     private KvHistoryRule Lower(KvHistoryRule rule) => level < KvHistoryRule.OldestTimeLevel ? rule with { OldestTime = null } : rule;
 
+    /// <summary>Without its peer name, an imported row would be restored as a local one.</summary>
+    private bool SkipsImport(ReadOnlySpan<byte> record)
+    {
+        if (level >= ClusterPeering.Level || record.IndexOf("PeerName"u8) < 0) return false;
+        var reader = new MsgPackReader(record);
+        if (!RegisterRequestCodec.Read(ref reader).NamesPeer || reader.Failed) return false;
+        _newer.Skip($"skipped {{count}} registrations imported from peers that need state level {ClusterPeering.Level}");
+        return true;
+    }
+
     private ServiceVirtualIp? SkipImported(ServiceVirtualIp row)
     {
-        if (row.Service.Peer.Length == 0) return row;
+        if (row.Service.Peer.Length == 0 || level >= ClusterPeering.Level) return row;
         _newer.Skip("skipped {count} virtual IPs of services imported from peers");
         return null;
     }
@@ -187,12 +198,6 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
     private RegisterRequest? Restrict(RegisterRequest request, UnknownFields unknown)
     {
         if (!unknown.Any && !IsLevelZero) return request;
-        if (unknown.AllNames.Contains("PeerName"))
-        {
-            _report.AddChange("registrations", "removed services and checks that were imported from peers", ["PeerName"]);
-            return null;
-        }
-
         if (IsLevelZero) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
         var retained = new List<ProxyUpstream>();

@@ -12,9 +12,10 @@ public sealed partial class ClusterState
     /// <summary>Whether mesh services get virtual IPs.</summary>
     public bool HasVirtualIps => Tables.Generic.Get(VirtualIpPool.Free).Count > 0;
 
-    /// <summary>Returns the virtual IPs of a local service, or null if it has none.</summary>
-    public QueryResult<ServiceAddresses?> GetVirtualIps(string service, WatchSet? watches) => new(
+    /// <summary>Returns the virtual IPs of a service, or null if it has none.</summary>
+    /// <param name="peer">The cluster peer that the service is imported from; empty for a local service.</param>
+    public QueryResult<ServiceAddresses?> GetVirtualIps(string service, WatchSet? watches, string peer = "") => new(
         IndexOf(IndexNames.VirtualIps),
-        Row(VirtualIpPool.Assigned, VirtualIpPool.GetKey(service), watches) is { } row
+        Row(VirtualIpPool.Assigned, VirtualIpPool.GetKey(service, peer), watches) is { } row
             ? new ServiceAddresses(VirtualIpPool.GetAddress(row), row.ManualIps is { Count: > 0 } manual ? manual : null) : null);
 }

@@ -6,12 +6,13 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>Allocates virtual IPs from 240.0.0.0/4: the lowest released address, or else the next value of a counter.</summary>
+/// <remarks>Local and imported services share the pool. Given the edit of a peer's catalog, methods act on that peer's services.</remarks>
 internal static class VirtualIpPool
 {
-    /// <summary>By service name and peer. Rows with a peer come only from restored snapshots, and keep their address reserved.</summary>
+    /// <summary>By service name and peer.</summary>
     public static readonly SavedTable<ServiceVirtualIp> Assigned = new(
         CommandType.ServiceVirtualIp, ("virtual IP", "virtual IPs"), ServiceVirtualIpCodec.Write, ServiceVirtualIpCodec.Read, Restore,
-        static (_, row) => row.Service.ServiceName.Name);
+        static (_, row) => row.Service.ServiceName.Name + (row.Service.Peer.Length > 0 ? $" of peer {row.Service.Peer}" : ""));
 
     /// <summary>The counter under <see cref="CounterKey"/>, and the released addresses by offset.</summary>
     public static readonly SavedTable<FreeVirtualIp> Free = new(
@@ -32,18 +33,19 @@ internal static class VirtualIpPool
     /// Returns whether services get virtual IPs. The counter decides, not the system metadata: earlier releases restored that metadata from
     /// snapshots of newer Consul versions, and a cluster with such servers must not apply the rules of virtual IPs.
     /// </summary>
-    public static bool IsEnabled(StateEdit edit) => edit.Rows(Free).Count > 0;
+    public static bool IsEnabled(StateEdit edit) => edit.Local.Rows(Free).Count > 0;
 
     public static void Enable(StateEdit edit) => RaiseCounter(edit, 0);
 
-    public static byte[] GetKey(string service) => RowKey.GetScope(service);
+    public static byte[] GetKey(string service, string peer) => [.. RowKey.GetScope(service), .. RowKey.FromName(peer)];
 
     public static string GetAddress(ServiceVirtualIp row) => new IPAddress(BigEndian(FirstAddress + Decode(row.Offset))).ToString();
 
     /// <summary>Returns a service's virtual IP, and assigns one if it has none. Returns null if all addresses are taken.</summary>
-    public static string? Assign(StateEdit edit, ulong index, string service)
+    public static string? Assign(StateEdit catalog, ulong index, string service)
     {
-        byte[] key = GetKey(service);
+        StateEdit edit = catalog.Local;
+        byte[] key = GetKey(service, catalog.PeerName);
         if (edit.Get(Assigned, key) is { } known) return GetAddress(known);
         ByteMapRange<FreeVirtualIp> free = edit.Rows(Free).WithPrefix([]);
         if (!free.MoveNext()) return null;
@@ -52,25 +54,32 @@ internal static class VirtualIpPool
         if (offset > MaxOffset) return null;
         if (first.IsCounter) RaiseCounter(edit, offset);
         else edit.Remove(Free, BigEndian(offset));
-        var row = new ServiceVirtualIp { Service = PeeredServiceName.Local(service), Offset = Encode(offset), CreateIndex = index };
+        var name = new PeeredServiceName(new ServiceName(service), catalog.PeerName);
+        var row = new ServiceVirtualIp { Service = name, Offset = Encode(offset), CreateIndex = index };
         Store(edit, index, key, row);
         return GetAddress(row);
     }
 
     /// <summary>Releases a service's virtual IP, and drops its manual IPs.</summary>
-    public static void Release(StateEdit edit, ulong index, string service)
+    public static void Release(StateEdit catalog, ulong index, string service) =>
+        Release(catalog.Local, index, GetKey(service, catalog.PeerName));
+
+    /// <summary>Releases what is still assigned to a peer's services. Consul leaks such addresses, and its snapshots have them.</summary>
+    public static void ReleasePeer(StateEdit edit, ulong index, string peer)
     {
-        byte[] key = GetKey(service);
-        if (edit.Get(Assigned, key) is not { } row) return;
-        edit.Remove(Assigned, key);
-        edit.Set(Free, BigEndian(Decode(row.Offset)), new FreeVirtualIp(row.Offset, IsCounter: false));
-        edit.RaiseIndex(IndexNames.VirtualIps, index);
+        var keys = new List<byte[]>();
+        foreach (ByteMapEntry<ServiceVirtualIp> entry in edit.Rows(Assigned).WithPrefix([]))
+        {
+            if (entry.Value.Service.Peer.Equals(peer, StringComparison.OrdinalIgnoreCase)) keys.Add(entry.Key.ToArray());
+        }
+
+        foreach (byte[] key in keys) Release(edit, index, key);
     }
 
     /// <summary>Replaces a service's manual IPs, and removes those addresses from all other services.</summary>
     public static ManualVirtualIpsResult SetManual(StateEdit edit, ulong index, string service, IReadOnlyList<string> addresses)
     {
-        byte[] key = GetKey(service);
+        byte[] key = GetKey(service, peer: "");
         if (edit.Get(Assigned, key) is not { } own) return new(Found: false, null);
         var others = new List<(byte[] Key, ServiceVirtualIp Row)>();
         foreach (ByteMapEntry<ServiceVirtualIp> entry in edit.Rows(Assigned).WithPrefix([]))
@@ -90,7 +99,7 @@ internal static class VirtualIpPool
     {
         if (!IsValid(row.Offset)) return InvalidOffset;
         if (row.Service.LegacyName.Length > 0) row = row with { Service = PeeredServiceName.Local(row.Service.LegacyName) };
-        Store(edit, row.ModifyIndex, [.. GetKey(row.Service.ServiceName.Name), .. RowKey.FromName(row.Service.Peer)], row);
+        Store(edit, row.ModifyIndex, GetKey(row.Service.ServiceName.Name, row.Service.Peer), row);
         RaiseCounter(edit, Decode(row.Offset));
         return null;
     }
@@ -102,6 +111,14 @@ internal static class VirtualIpPool
         if (!row.IsCounter) edit.Set(Free, BigEndian(Decode(row.Offset)), row);
         RaiseCounter(edit, Decode(row.Offset));
         return null;
+    }
+
+    private static void Release(StateEdit edit, ulong index, byte[] key)
+    {
+        if (edit.Get(Assigned, key) is not { } row) return;
+        edit.Remove(Assigned, key);
+        edit.Set(Free, BigEndian(Decode(row.Offset)), new FreeVirtualIp(row.Offset, IsCounter: false));
+        edit.RaiseIndex(IndexNames.VirtualIps, index);
     }
 
     private static void Store(StateEdit edit, ulong index, byte[] key, ServiceVirtualIp row)

@@ -8,7 +8,8 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>
 /// Decides which services have a virtual IP: the destinations of proxies, Connect-native services, the services that a terminating gateway
-/// names, and the services that have a config entry. Nothing happens until <see cref="Enable"/> has been applied.
+/// names, and the services that have a config entry. The same rules apply in a cluster peer's catalog, which has no config entries. Nothing
+/// happens until <see cref="Enable"/> has been applied.
 /// </summary>
 internal static class VirtualIps
 {
@@ -33,6 +34,11 @@ internal static class VirtualIps
         foreach (string name in names.Where(IsService).OrderBy(static name => name.ToLowerInvariant(), StringComparer.Ordinal))
             VirtualIpPool.Assign(edit, index, name);
         Retag(edit, index, edit.ServicesByName.WithPrefix([]));
+        foreach (string peer in edit.ListImportedCatalogs())
+        {
+            StateEdit catalog = edit.OpenCatalog(peer);
+            Retag(catalog, index, catalog.ServicesByName.WithPrefix([]));
+        }
     }
 
     /// <summary>Returns an instance with its virtual IPs as tagged addresses, and assigns those that are missing.</summary>
@@ -80,7 +86,7 @@ internal static class VirtualIps
     private static void ReleaseIfUnused(StateEdit edit, ulong index, string service)
     {
         byte[] scope = RowKey.GetScope(service);
-        if (edit.Get(VirtualIpPool.Assigned, scope) is null) return;
+        if (edit.Local.Get(VirtualIpPool.Assigned, VirtualIpPool.GetKey(service, edit.PeerName)) is null) return;
         if (edit.ServicesByName.WithPrefix(scope).MoveNext() || edit.ServicesByConnect.WithPrefix(scope).MoveNext()) return;
         var entries = new StoredConfigEntries(edit);
         bool isNamed = s_serviceKinds.Any(kind => entries.Find(kind, service) is not null)

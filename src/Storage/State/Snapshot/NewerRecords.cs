@@ -28,12 +28,6 @@ internal sealed class NewerRecords
     {
         switch ((int)type)
         {
-            case 35:
-                return Skip("skipped {count} cluster peerings: not supported");
-            case 38:
-                return Skip("skipped {count} trust bundles of cluster peerings");
-            case 40:
-                return Skip("skipped {count} secrets of cluster peerings");
             case 42:
                 return SkipResource(encoded);
             case >= FirstEnterprise:
@@ -48,10 +42,6 @@ internal sealed class NewerRecords
     {
         switch (type)
         {
-            // Imported instances would be merged with local nodes of the same name.
-            case CommandType.Register when TryFind(encoded, "PeerName"u8, out MsgPackReader peer) && peer.ReadString().Length > 0:
-                Skip("skipped {count} instances imported from peers");
-                return true;
             case CommandType.ConfigEntry:
                 return SkipsConfigEntry(encoded);
             case CommandType.AclTokenSet or CommandType.AclRoleSet when TryFind(encoded, "TemplatedPolicies"u8, out MsgPackReader policies):

@@ -17,20 +17,25 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
     public void Write(StateCapture state)
     {
         StateTables tables = state.Tables;
-        WriteHeader(tables);
-        foreach (ByteMapEntry<Node> node in tables.Nodes.All()) WriteNode(tables, node.Value);
+        ByteMap<ImportedCatalog> imports = tables.Generic.Get(ImportedCatalog.Table);
+        ulong lastIndex = GetLastIndex(tables);
+        foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All()) lastIndex = Math.Max(lastIndex, GetLastIndex(catalog.Value.Tables));
+        SnapshotHeaderCodec.Write(new MsgPackWriter(_buffer), new SnapshotHeader(lastIndex));
+        WriteNodes(tables);
+        foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All()) WriteNodes(catalog.Value.Tables);
         var writer = new TableWriter(this, tables);
         foreach (ISnapshotTable table in StateSchema.OtherTables)
         {
             if (state.Results.FindRows(table) is not { } results) table.Accept(writer);
             else foreach (WriteResult row in results) Record(table.Record.Type, row, WriteResultCodec.Write);
+            if (ReferenceEquals(table, IndexTable.Table)) WriteIndexes(imports);
         }
 
         Record(CommandType.ChunkingState, state.Chunks, ChunkCodec.Write);
         Flush();
     }
 
-    private void WriteHeader(StateTables tables)
+    private static ulong GetLastIndex(StateTables tables)
     {
         ulong lastIndex = 0;
         foreach (ByteMapEntry<IndexRow> row in tables.Index.All())
@@ -38,13 +43,30 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
             if (IsTableRow(row.Value.Name)) lastIndex = Math.Max(lastIndex, row.Value.Value);
         }
 
-        SnapshotHeaderCodec.Write(new MsgPackWriter(_buffer), new SnapshotHeader(lastIndex));
+        return lastIndex;
     }
 
     private static bool IsTableRow(string name) =>
         name is not (IndexNames.LastExtinction or IndexNames.TokenBootstrap or IndexNames.CaSerial)
         && !name.StartsWith(IndexNames.ServicePrefix, StringComparison.OrdinalIgnoreCase)
         && !name.StartsWith(IndexNames.KindPrefix, StringComparison.OrdinalIgnoreCase);
+
+    private void WriteIndexes(ByteMap<ImportedCatalog> imports)
+    {
+        foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All())
+        {
+            foreach (ByteMapEntry<IndexRow> row in catalog.Value.Tables.Index.All())
+            {
+                var record = new IndexRecord(catalog.Value.FormatIndexName(row.Value.Name), row.Value.Value);
+                Record(CommandType.Index, record, IndexRecordCodec.Write);
+            }
+        }
+    }
+
+    private void WriteNodes(StateTables tables)
+    {
+        foreach (ByteMapEntry<Node> node in tables.Nodes.All()) WriteNode(tables, node.Value);
+    }
 
     /// <summary>Writes a registration for the node alone, then one for each of its services and checks.</summary>
     private void WriteNode(StateTables tables, Node node)
@@ -58,6 +80,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
             TaggedAddresses = node.TaggedAddresses,
             NodeMeta = node.Meta,
             Locality = node.Locality,
+            PeerName = node.PeerName,
             CreateIndex = node.CreateIndex,
             ModifyIndex = node.ModifyIndex,
         };

@@ -1,0 +1,52 @@
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Reads of peerings, their secrets and their trust bundles. Peer names are case-insensitive.</summary>
+public sealed partial class ClusterState
+{
+    public int PeeringCount => Tables.Generic.Get(PeeringTables.Peerings).Count;
+
+    /// <summary>The index of the last change to a peering or a trust bundle.</summary>
+    private ulong TrustIndex => MaxIndex(IndexNames.Peerings, IndexNames.TrustBundles);
+
+    /// <summary>Returns a peering with its own index, or null with the index of the table.</summary>
+    public QueryResult<ClusterPeering?> Peering(string name, WatchSet? watches) =>
+        WithIndex(Row(PeeringTables.ByName, RowKey.FromName(name), watches));
+
+    /// <inheritdoc cref="Peering"/>
+    public QueryResult<ClusterPeering?> PeeringById(string id, WatchSet? watches) =>
+        WithIndex(Row(PeeringTables.Peerings, RowKey.FromName(id), watches));
+
+    /// <summary>Returns all peerings, ordered by name.</summary>
+    public QueryResult<IReadOnlyList<ClusterPeering>> Peerings(WatchSet? watches) =>
+        new(IndexOf(IndexNames.Peerings), Rows(PeeringTables.ByName, [], watches));
+
+    /// <param name="id">The local ID of the peering.</param>
+    public PeeringSecrets? PeeringSecrets(string id, WatchSet? watches) => Row(PeeringTables.Secrets, RowKey.FromName(id), watches);
+
+    /// <summary>Returns a peer's trust bundle with its own index, or null with the index of the table.</summary>
+    public QueryResult<PeeringTrustBundle?> TrustBundle(string peer, WatchSet? watches)
+    {
+        PeeringTrustBundle? bundle = Row(PeeringTables.TrustBundles, RowKey.FromName(peer), watches);
+        return new(bundle?.ModifyIndex ?? IndexOf(IndexNames.TrustBundles), bundle);
+    }
+
+    /// <summary>Returns the trust bundles of all active peerings, ordered by peer name.</summary>
+    public QueryResult<IReadOnlyList<PeeringTrustBundle>> TrustBundles(WatchSet? watches) => new(
+        TrustIndex, [.. Rows(PeeringTables.TrustBundles, [], watches).Where(bundle => IsActivePeer(bundle.PeerName, watches))]);
+
+    /// <summary>Returns the trust bundles of <see cref="ConsumersOf"/>, ordered by peer name.</summary>
+    public QueryResult<IReadOnlyList<PeeringTrustBundle>> TrustBundlesOfConsumers(string service, WatchSet? watches)
+    {
+        (ulong index, IReadOnlyList<string> peers) = ConsumersOf(service, watches);
+        return new(Math.Max(index, TrustIndex), [.. peers.Select(peer => TrustBundle(peer, watches).Value).OfType<PeeringTrustBundle>()]);
+    }
+
+    private bool IsActivePeer(string name, WatchSet? watches) => Peering(name, watches).Value is { IsActive: true };
+
+    private QueryResult<ClusterPeering?> WithIndex(ClusterPeering? peering) =>
+        new(peering?.ModifyIndex ?? IndexOf(IndexNames.Peerings), peering);
+}
