@@ -14,7 +14,8 @@ internal static class UnknownField
         string error = $"json: unknown field {GoText.Quote(field.Name)}";
         string? reason = field.Name.ToLowerInvariant() switch
         {
-            "peer" or "peername" or "sourcepeer" or "samenessgroup" => Unsupported.Peering,
+            "peer" or "peername" or "sourcepeer" => "this object cannot name a cluster peer",
+            "samenessgroup" => "sameness groups are a Consul Enterprise feature",
             "osservice" => Unsupported.OsService,
             _ => null,
         };

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -10,10 +9,10 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 internal static class CatalogMethods
 {
     public static readonly WriteMethod<RegisterRequest, bool> Register = new(
-        "Catalog.Register", RpcScheduling.Inline, RegisterRequestCodec.Write, PeerProbes.ReadRegistration, ReplyForm.Empty)
+        "Catalog.Register", RpcScheduling.Inline, RegisterRequestCodec.Write, RegisterRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("node:write, service:write") { IsByService = true },
-        Check = static request => request.NamesPeer ? Unsupported.Peering : null,
+        Check = static request => request.NamesPeer ? "cannot register requests with PeerName in them" : null,
         Audit = static (log, request, _) =>
         {
             log.Add("register", "node", request.Node);
@@ -27,7 +26,7 @@ internal static class CatalogMethods
         "Catalog.Deregister", RpcScheduling.Inline, DeregisterRequestCodec.Write, DeregisterRequestCodec.Read, ReplyForm.Empty)
     {
         Access = new("node:write or service:write") { IsByService = true },
-        Check = static request => request.PeerName.Length > 0 ? Unsupported.Peering : null,
+        Check = static request => request.PeerName.Length > 0 ? "cannot deregister requests with PeerName in them" : null,
         Audit = static (log, request, _) =>
         {
             if (request.ServiceId.Length > 0) log.Add("deregister", "service", request.ServiceId, request.Node);

@@ -155,10 +155,6 @@ public sealed class TxnReadRequest : QueryRequest
 {
     public IReadOnlyList<TxnOp> Ops { get; set; } = [];
 
-    /// <inheritdoc cref="TxnRequest.NamesPeer"/>
-    [Field(Internal = true)]
-    public bool NamesPeer { get; set; }
-
     /// <summary>Hashes only the KV operations, because the others return one small row each.</summary>
     internal override int HashTarget()
     {

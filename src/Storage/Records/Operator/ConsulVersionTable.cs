@@ -4,9 +4,9 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// The first Consul version that stores each feature of state level 1, by the feature's name. Consul's servers advertise no level, so their
-/// version decides what they may receive. A name that several fields share has the latest of their versions. Config entry kinds
-/// declare their own versions.
+/// The first Consul version that stores cluster peerings and each feature of state level 1, by the feature's name. Consul's servers
+/// advertise no level, so their version decides what they may receive. A name that several fields share has the latest of their versions.
+/// Config entry kinds declare their own versions.
 /// </summary>
 public static class ConsulVersionTable
 {
@@ -22,7 +22,7 @@ public static class ConsulVersionTable
         ]),
         (new(1, 14, 0),
         [
-            "mesh and peering rules that grant less than write", "failover targets in prepared queries",
+            "mesh and peering rules that grant less than write", "failover targets in prepared queries", ClusterPeering.FeatureName,
             .. Fields("Defaults", "MaxConnections", "MaxPendingRequests", "MaxConcurrentRequests", "EnforcingConsecutive5xx", "Peering"),
             .. Fields("LocalConnectTimeoutMs", "LocalRequestTimeoutMs", "BalanceInboundConnections", "BalanceOutboundConnections"),
             .. Fields("Targets", "RetryOn"),
@@ -53,7 +53,8 @@ public static class ConsulVersionTable
         .ToFrozenDictionary();
 
     /// <summary>Returns the first Consul version that stores a feature of level 1 or higher; null if none does.</summary>
-    public static Version? Find(StateFeature feature) => feature.Level == 1 ? s_firstVersions.GetValueOrDefault(feature.Name) : null;
+    public static Version? Find(StateFeature feature) =>
+        feature.Level == 1 || feature == ClusterPeering.Feature ? s_firstVersions.GetValueOrDefault(feature.Name) : null;
 
     /// <summary>Returns whether Consul introduced a feature of level 1 later than another one, or never.</summary>
     public static bool IsLater(StateFeature feature, StateFeature other) =>

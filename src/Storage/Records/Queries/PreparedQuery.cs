@@ -73,17 +73,9 @@ public sealed record ServiceQuery
     /// <summary>Returns only Connect-capable instances.</summary>
     public bool Connect { get; init; }
 
-    /// <summary>The cluster peer that a newer agent names. Only <see cref="NamesPeer"/> is retained, and the field is never sent.</summary>
-    [Field(OmitEmptyInMsgPack = true, NotInJson = true)]
-    public string Peer
-    {
-        get => "";
-        init => NamesPeer = value.Length > 0;
-    }
-
-    /// <summary>Whether the query is for a cluster peer. Servers reject it instead of querying the local service.</summary>
-    [Field(Internal = true)]
-    public bool NamesPeer { get; private init; }
+    /// <summary>The cluster peer whose imported instances are queried; empty for the local service.</summary>
+    [Field(OmitEmpty = true, Level = ClusterPeering.Level, Feature = ClusterPeering.FeatureName)]
+    public string Peer { get; init; } = "";
 }
 
 /// <summary>The datacenters to query when there is no healthy local instance.</summary>
@@ -108,7 +100,7 @@ public sealed record QueryFailover
         (Datacenters ?? []).Concat((Targets ?? []).Where(static each => each.Peer.Length == 0).Select(static each => each.Datacenter));
 }
 
-/// <param name="Peer">Must be empty, because cluster peering is not supported.</param>
+/// <param name="Peer">The cluster peer whose imported instances are tried; empty for a target in another datacenter.</param>
 [ConsulStruct]
 public sealed record QueryFailoverTarget([property: Field(Aliases = ["PeerName"])] string Peer, string Datacenter);
 
