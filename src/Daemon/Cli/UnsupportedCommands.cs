@@ -8,10 +8,7 @@ internal static class UnsupportedCommands
     /// <summary>Returns the error message for an unsupported command, or null for any other command.</summary>
     public static string? Reason(string[] arguments) => arguments switch
     {
-        ["peering", ..] => Unsupported.PeeringCall,
         ["resource", ..] => Unsupported.OtherCatalog,
-        ["services", "export" or "exported-services", ..] =>
-            "Exported services are not supported: they need cluster peering or partitions.",
         _ => null,
     };
 }

@@ -47,6 +47,7 @@ internal static class ApiRoutes
         new IntentionEndpoint(services, caches.Cache).Map(routes);
         new AuthorizeEndpoint(caches.Cache, authorization, context.Config.Connect.AllowsByDefault).Map(routes);
         new FederationEndpoint(services).Map(routes);
+        new PeeringEndpoint(services).Map(routes);
         new CoordinateEndpoint(services, () => context.Config.Node.DisableCoordinates).Map(routes);
         new StatusEndpoint(services).Map(routes);
         new OperatorRaftEndpoint(services).Map(routes);

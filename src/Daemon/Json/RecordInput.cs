@@ -13,7 +13,8 @@ namespace Consul.Fast.Daemon.Json;
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
     typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AccessCheck), typeof(AclTemplateVariables),
     typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission),
-    typeof(AutoConfigResponse), typeof(ManualVirtualIpsRequest))]
+    typeof(AutoConfigResponse), typeof(ManualVirtualIpsRequest), typeof(PeeringGenerateTokenRequest),
+    typeof(PeeringEstablishRequest), typeof(PeeringToken))]
 internal static partial class RecordInput
 {
     /// <summary>

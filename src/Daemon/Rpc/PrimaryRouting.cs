@@ -19,6 +19,8 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
     /// <summary>The error for Connect RPCs when Connect is disabled.</summary>
     public const string MeshDisabled = "Connect must be enabled in order to use this endpoint";
 
+    public const string PeeringDisabled = "peering must be enabled to use this endpoint";
+
     /// <summary>The routing for a server with ACLs disabled.</summary>
     public static readonly PrimaryRouting None = new(isEnabled: false, "", "", static () => false);
 
@@ -33,6 +35,9 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
     /// <summary>Whether Connect is enabled.</summary>
     public bool HasMesh { get; init; }
 
+    /// <summary>Whether cluster peering is enabled.</summary>
+    public bool HasPeering { get; init; }
+
     /// <summary>Whether this datacenter stores tokens.</summary>
     public bool KeepsTokens => IsPrimary || replicatesTokens();
 
@@ -45,6 +50,10 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
     /// <summary>Routes a Connect RPC to the requested datacenter. Fails if Connect is disabled.</summary>
     public static RpcResult<T> Mesh<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest => here.HasMesh ? request : RpcResult<T>.Fail(MeshDisabled);
+
+    /// <summary>Routes a peering RPC to the requested datacenter. Fails if cluster peering is disabled.</summary>
+    public static RpcResult<T> Peering<T>(T request, PrimaryRouting here)
+        where T : IDatacenterRequest => here.HasPeering ? request : RpcResult<T>.Fail(PeeringDisabled);
 
     /// <summary>Routes a token read, redirecting it to the primary datacenter if this datacenter stores no tokens.</summary>
     public static RpcResult<T> Tokens<T>(T request, PrimaryRouting here)

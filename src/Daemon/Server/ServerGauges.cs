@@ -32,7 +32,7 @@ internal sealed class ServerGauges : IDisposable
     private readonly UsageGauge _clients;
     private readonly UsageGauge _servers;
     private readonly IMetricSeries _billable;
-    private readonly IMetricSeries _peerings;
+    private readonly UsageGauge _peerings;
     private readonly CertificateGauges _certificates;
     private readonly DateTime _startedAt;
     private readonly long _start;
@@ -61,7 +61,7 @@ internal sealed class ServerGauges : IDisposable
         _clients = Gauge("members.clients");
         _servers = Gauge("members.servers");
         _billable = metrics.Series(MetricKind.Gauge, "state.billable_service_instances", _datacenter);
-        _peerings = metrics.Series(MetricKind.Gauge, "state.peerings", _datacenter);
+        _peerings = Gauge("state.peerings");
         _certificates = new CertificateGauges(metrics);
     }
 
@@ -119,8 +119,7 @@ internal sealed class ServerGauges : IDisposable
         _metrics.SetGauge("kvs.ttl.active", state.KvTtlCount);
         ReportKvHistory(state);
         _billable.Record(state.Usage(watches: null).Value.BillableServiceInstances);
-        // Cluster peering is not supported, but dashboards expect the gauge.
-        _peerings.Record(0);
+        _peerings.Record(state.PeeringCount);
         foreach ((string kind, int count) in state.MeshInstances) _meshInstances[kind].Record(count);
         foreach ((string kind, UsageGauge gauge) in _configEntries) gauge.Record(state.ConfigEntries(kind, watches: null).Value.Count);
         _clients.Record(_members.Members.Count(static member => IsAlive(member, "node")));

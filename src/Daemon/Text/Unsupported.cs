@@ -6,7 +6,6 @@ namespace Consul.Fast.Daemon.Text;
 internal static class Unsupported
 {
     public const string Peering = "cluster peering is not supported";
-    public const string PeeringCall = $"peering must be enabled to use this endpoint: {Peering}, use WAN federation (retry_join_wan)";
     public const string OtherCatalog = "The v2 catalog (resources) is not supported. Use the /v1/catalog and /v1/agent endpoints.";
     public const string Partitions = "Partitions are a Consul Enterprise feature";
     public const string OsService = "os_service checks work on Windows only";

@@ -9,7 +9,7 @@ internal sealed record ConnectConfig
     /// <summary>If false, RPCs for certificates, intentions and discovery chains are rejected.</summary>
     public bool Enabled { get; init; }
 
-    /// <summary>Only reported in <c>agent/self</c>: cluster peering is not supported.</summary>
+    /// <summary>Whether a server manages cluster peerings, and connects to its peers.</summary>
     public bool PeeringEnabled { get; init; }
 
     /// <summary>Whether config entries apply to this agent's proxies and gateways.</summary>

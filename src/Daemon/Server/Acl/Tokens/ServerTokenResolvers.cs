@@ -19,6 +19,7 @@ internal static class ServerTokenResolvers
         () => agent.Config.Acl.EnableTokenReplication && agent.ReplicationToken().Length > 0)
     {
         HasMesh = agent.Config.Connect.Enabled,
+        HasPeering = agent.Config.Connect.PeeringEnabled,
     };
 
     /// <param name="routes">Sends RPCs to the leader and the primary datacenter. Deferred, because the routes need the resolver.</param>

@@ -1,0 +1,51 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+/// <summary>The condition of one peering, as the leader sees it. A new leader knows no earlier errors.</summary>
+[ConsulStruct]
+public sealed record PeeringHealth
+{
+    [Field("ID")]
+    public string Id { get; init; } = "";
+
+    public string Name { get; init; } = "";
+
+    public PeeringState State { get; init; }
+
+    /// <summary>Whether this cluster dials the peer.</summary>
+    public bool Dialer { get; init; }
+
+    /// <summary>Empty until the peer has connected.</summary>
+    public string PeerDatacenter { get; init; } = "";
+
+    /// <summary>False while the token is unused, and during deletion.</summary>
+    public bool Established { get; init; }
+
+    /// <summary>
+    /// Whether the peering is established, has no <see cref="ResourceErrors"/>, and is connected or was so in the last two minutes.
+    /// </summary>
+    public bool Healthy { get; init; }
+
+    /// <summary>Why an established peering is not connected; empty if it is.</summary>
+    public string Problem { get; init; } = "";
+
+    /// <summary>Whether only a new token can connect the peering again, because the peer has deleted its side.</summary>
+    public bool NeedsNewToken { get; init; }
+
+    /// <summary>Whether the peer sends changes faster than <c>peering.max_import_rate</c> allows.</summary>
+    public bool Throttled { get; init; }
+
+    /// <summary>The resources that either side has rejected or cannot send, each with the reason.</summary>
+    [Field(NullAsEmpty = true)]
+    public IReadOnlyList<string>? ResourceErrors { get; init; }
+
+    /// <summary>Why the last stream or connection attempt failed. Retained after the peering has reconnected.</summary>
+    public string LastError { get; init; } = "";
+
+    public GoTime? LastErrorTime { get; init; }
+
+    public int ImportedServices { get; init; }
+
+    public int ExportedServices { get; init; }
+}

@@ -1,0 +1,134 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Grpc;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Http2;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Grpc;
+
+/// <summary>The <c>PeeringService</c> that Consul's client agents call. It translates to <see cref="PeeringMethods"/>. Thread safe.</summary>
+internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery queries)
+{
+    private const string Service = "/hashicorp.consul.internal.peering.PeeringService/";
+
+    public void AddTo(GrpcRouter router) => router
+        .Add(Service + "GenerateToken", PeeringGenerateTokenRequestProtobuf.Read, GenerateTokenAsync)
+        .Add(Service + "Establish", PeeringEstablishRequestProtobuf.Read, EstablishAsync)
+        .Add(Service + "PeeringRead", GrpcPeeringNameProtobuf.Read, ReadAsync)
+        .Add(Service + "PeeringList", GrpcPeeringListRequestProtobuf.Read, ListAsync)
+        .Add(Service + "PeeringDelete", GrpcPeeringNameProtobuf.Read, DeleteAsync)
+        .Add(Service + "TrustBundleRead", GrpcPeeringNameProtobuf.Read, ReadBundleAsync)
+        .Add(Service + "TrustBundleListByService", GrpcTrustBundleListRequestProtobuf.Read, ListBundlesAsync);
+
+    private async ValueTask<GrpcStatus> GenerateTokenAsync(Http2Stream stream, PeeringGenerateTokenRequest request)
+    {
+        if (CheckTenancy(request.Partition) is { } unsupported) return unsupported;
+        RpcResult<string> token = await services.CallAsync(PeeringMethods.GenerateToken, request with { Token = GetToken(stream) });
+        return token.Error is { } error ? ToStatus(error) : await GrpcRouter.ReplyAsync(
+            stream, new PeeringGenerateTokenResponse(token.Value), PeeringGenerateTokenResponseProtobuf.Write);
+    }
+
+    private async ValueTask<GrpcStatus> EstablishAsync(Http2Stream stream, PeeringEstablishRequest request) =>
+        CheckTenancy(request.Partition)
+        ?? await AcknowledgeAsync(stream, await services.CallAsync(PeeringMethods.Establish, request with { Token = GetToken(stream) }));
+
+    private async ValueTask<GrpcStatus> DeleteAsync(Http2Stream stream, GrpcPeeringName peering) => CheckTenancy(peering.Partition)
+        ?? await AcknowledgeAsync(stream, await services.CallAsync(PeeringMethods.Delete, new(peering.Name, GetToken(stream))));
+
+    private async ValueTask<GrpcStatus> ReadAsync(Http2Stream stream, GrpcPeeringName peering)
+    {
+        if (CheckTenancy(peering.Partition) is { } unsupported) return unsupported;
+        PeeringReadRequest request = ReadOptions(stream, new PeeringReadRequest { Name = peering.Name });
+        request.RequireLeader();
+        RpcResult<ClusterPeering?> found = await services.CallAsync(PeeringMethods.Read, request);
+        return await ReplyAsync(stream, found, new GrpcPeeringReply(found.Value), GrpcPeeringReplyProtobuf.Write);
+    }
+
+    private async ValueTask<GrpcStatus> ListAsync(Http2Stream stream, GrpcPeeringListRequest list)
+    {
+        if (CheckTenancy(list.Partition) is { } unsupported) return unsupported;
+        DcSpecificRequest request = ReadOptions(stream, new DcSpecificRequest());
+        request.RequireLeader();
+        RpcResult<IReadOnlyList<ClusterPeering>> found = await services.CallAsync(PeeringMethods.List, request);
+        found = await ReplaceUnavailableAsync(found, request);
+        return await ReplyAsync(stream, found, new GrpcPeeringList(found.Value, found.Meta.Index), GrpcPeeringListProtobuf.Write);
+    }
+
+    private async ValueTask<GrpcStatus> ReadBundleAsync(Http2Stream stream, GrpcPeeringName peering)
+    {
+        if (CheckTenancy(peering.Partition) is { } unsupported) return unsupported;
+        RpcResult<PeeringTrustBundle?> found = await services.CallAsync(
+            PeeringMethods.TrustBundleRead, ReadOptions(stream, new PeeringReadRequest { Name = peering.Name }));
+        return await ReplyAsync(stream, found, new GrpcTrustBundleReply(found.Meta.Index, found.Value), GrpcTrustBundleReplyProtobuf.Write);
+    }
+
+    private async ValueTask<GrpcStatus> ListBundlesAsync(Http2Stream stream, GrpcTrustBundleListRequest list)
+    {
+        if (CheckTenancy(list.Partition, list.Namespace) is { } unsupported) return unsupported;
+        ServiceSpecificRequest request =
+            ReadOptions(stream, new ServiceSpecificRequest { ServiceName = list.ServiceName, ServiceKind = list.Kind });
+        RpcResult<IReadOnlyList<PeeringTrustBundle>> found = await services.CallAsync(PeeringMethods.TrustBundlesByService, request);
+        found = await ReplaceUnavailableAsync(found, request);
+        return await ReplyAsync(stream, found, new GrpcTrustBundleList(found.Meta.Index, found.Value), GrpcTrustBundleListProtobuf.Write);
+    }
+
+    /// <summary>
+    /// Returns an empty list if the servers do not peer. Consul's agents enable peering by default, configure no proxy until they have
+    /// these lists, and then watch them, so the query blocks like any other.
+    /// </summary>
+    private async ValueTask<RpcResult<IReadOnlyList<T>>> ReplaceUnavailableAsync<T>(RpcResult<IReadOnlyList<T>> result, QueryRequest request)
+    {
+        if (result.Error is not { } error || !PeeringMethods.IsUnavailable(error)) return result;
+        (request.AllowStale, request.RequireConsistent) = (true, false);
+        return await queries.RunAsync(request, 0, static (_, _, _) => new QueryOutcome<IReadOnlyList<T>>(1, []));
+    }
+
+    private static T ReadOptions<T>(Http2Stream stream, T request)
+        where T : QueryRequest
+    {
+        (request.Token, request.Cancellation) = (GetToken(stream), stream.Aborted);
+        request.RequireConsistent = stream.FindHeader(GrpcRouter.ConsistentHeader) == "true";
+        request.AllowStale = stream.FindHeader(GrpcRouter.StaleHeader) == "true" && !request.RequireConsistent;
+        if (ulong.TryParse(stream.FindHeader(GrpcRouter.MinIndexHeader), CultureInfo.InvariantCulture, out ulong index))
+            request.MinQueryIndex = index;
+        if (GoDuration.TryParse(stream.FindHeader(GrpcRouter.MaxWaitHeader), out long wait, out _))
+            request.MaxQueryTime = GoDuration.ToTimeSpan(wait);
+        return request;
+    }
+
+    private static ValueTask<GrpcStatus> ReplyAsync<T, TReply>(
+        Http2Stream stream, in RpcResult<T> result, TReply reply, ProtobufParts.PartWriter<TReply> write)
+    {
+        if (result.Error is { } error) return new(ToStatus(error));
+        stream.ResponseHead = HeaderEncoder.EncodeResponse(
+            GrpcRouter.ContentType,
+            new HeaderField("index", result.Meta.Index.ToString(CultureInfo.InvariantCulture)),
+            new HeaderField("knownleader", result.Meta.KnownLeader ? "true" : "false"),
+            new HeaderField("lastcontact", result.Meta.LastContact.TotalMilliseconds is >= 1 and var age ? $"{(long)age}ms" : "0s"));
+        return GrpcRouter.ReplyAsync(stream, reply, write);
+    }
+
+    private static async ValueTask<GrpcStatus> AcknowledgeAsync(Http2Stream stream, RpcResult<bool> result)
+    {
+        if (result.Error is { } error) return ToStatus(error);
+        await stream.WriteAsync(GrpcFrame.Wrap([]));
+        return GrpcStatus.Ok;
+    }
+
+    private static string GetToken(Http2Stream stream) => stream.FindHeader(GrpcRouter.TokenHeader);
+
+    private static GrpcStatus? CheckTenancy(string partition, string @namespace = "") =>
+        GrpcErrors.CheckTenancy(partition, @namespace) is { } error ? new GrpcStatus(GrpcCode.InvalidArgument, error) : null;
+
+    private static GrpcStatus ToStatus(string error) => error switch
+    {
+        _ when PeeringMethods.IsUnreachable(error) => new GrpcStatus(GrpcCode.Unavailable, error),
+        _ when PeeringMethods.IsTokenSpent(error) => new GrpcStatus(GrpcCode.PermissionDenied, error),
+        _ when PeeringMethods.IsUnavailable(error) => new GrpcStatus(GrpcCode.FailedPrecondition, PrimaryRouting.PeeringDisabled),
+        _ => GrpcErrors.ToStatus(error),
+    };
+}
