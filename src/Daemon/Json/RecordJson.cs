@@ -27,7 +27,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(MigrationReport), typeof(KvDiffReport), typeof(NewTokenBody))]
 [JsonWriters(typeof(KvHistoryRule), typeof(KvVersion), typeof(KvRollbackResult))]
 [JsonWriters(typeof(Intention), typeof(IntentionQueryCheckResponse), typeof(GatewayService), typeof(TopologySummary))]
-[JsonWriters(typeof(ClusterPeering), typeof(PeeringHealth), typeof(ResolvedExportedService), typeof(PeeringToken))]
+[JsonWriters(typeof(PeeringResponse), typeof(PeeringHealth), typeof(ResolvedExportedService), typeof(PeeringToken))]
 [JsonWriters(typeof(PeeringGenerateTokenRequest), typeof(PeeringGenerateTokenResponse), typeof(PeeringEstablishRequest))]
 [JsonWriters(typeof(FederationState), typeof(DnsAccess))]
 [JsonWriters(typeof(ServerCondition), typeof(BenchReport), typeof(DoctorReport), typeof(TopReport))]

@@ -338,7 +338,7 @@ internal sealed class ServerNode : IAgentRole
         var grpc = new GrpcServer(
             server.Config, server.Store, rpc.Gate.AwaitStaleAsync, network.Datacenters, network.Tcp, server.Tokens, server.Agent.Timers,
             server.Metrics, server.CreateLogger("agent.server.rpc"), routes.Requests);
-        new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens, routes.Requests).AddTo(grpc.Internal);
+        new AgentGrpcService(routes.Others, rpc.Queries, server.Tokens).AddTo(grpc.Internal);
         new LoginGrpcService(routes.Others, server.Datacenter).AddTo(grpc.Host.Public);
         new DiscoveryGrpcService(server, new ReadyServers(server, network.Servers), routes.Requests).AddTo(grpc.Host.Public);
         return grpc;

@@ -40,6 +40,9 @@ internal sealed class ApiVersion
     /// <summary>Whether <c>/v1/peerings</c> returns an empty list instead of an error if peering is disabled.</summary>
     public bool ListsNoPeeringsIfDisabled => !_is121;
 
+    /// <summary>Whether intention matches include cluster peers' sources, which an older client would take for local services.</summary>
+    public bool MatchesPeerIntentions => _is121;
+
     /// <summary>The default of <c>ports.grpc_tls</c> on servers; -1 for none.</summary>
     public int DefaultGrpcTlsPort => _is121 ? 8503 : -1;
 

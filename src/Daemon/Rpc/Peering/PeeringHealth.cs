@@ -11,7 +11,8 @@ public sealed record PeeringHealth
 
     public string Name { get; init; } = "";
 
-    public PeeringState State { get; init; }
+    /// <summary>The state that the peering itself shows.</summary>
+    public string State { get; init; } = "";
 
     /// <summary>Whether this cluster dials the peer.</summary>
     public bool Dialer { get; init; }

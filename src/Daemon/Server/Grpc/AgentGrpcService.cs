@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -8,12 +9,12 @@ using Consul.Fast.Net.Http2;
 namespace Consul.Fast.Daemon.Server.Grpc;
 
 /// <summary>The gRPC methods that newer Consul client agents call on the RPC port, apart from subscriptions. Thread safe.</summary>
-internal sealed class AgentGrpcService(RpcServices services, BlockingQuery queries)
+internal sealed class AgentGrpcService(RpcServices services, BlockingQuery queries, ITokenResolver tokens)
 {
     public void AddTo(GrpcRouter router)
     {
         router.Add(GrpcTransferLeaderRequest.Path, GrpcTransferLeaderRequestProtobuf.Read, TransferAsync);
-        new PeeringGrpcService(services, queries).AddTo(router);
+        new PeeringGrpcService(services, queries, tokens).AddTo(router);
     }
 
     private async ValueTask<GrpcStatus> TransferAsync(Http2Stream stream, GrpcTransferLeaderRequest request)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -10,8 +11,8 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Grpc;
 
-/// <summary>The <c>PeeringService</c> that Consul's client agents call. It translates to <see cref="PeeringMethods"/>. Thread safe.</summary>
-internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery queries)
+/// <summary>Consul's <c>PeeringService</c> for client agents, which translates to <see cref="PeeringMethods"/>. Thread safe.</summary>
+internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery queries, ITokenResolver tokens)
 {
     private const string Service = "/hashicorp.consul.internal.peering.PeeringService/";
 
@@ -78,11 +79,13 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
 
     /// <summary>
     /// Returns an empty list if the servers do not peer. Consul's agents enable peering by default, configure no proxy until they have
-    /// these lists, and then watch them, so the query blocks like any other.
+    /// these lists, and then watch them, so the query blocks like any other. The list discloses nothing, so any valid token may read it.
     /// </summary>
-    private async ValueTask<RpcResult<IReadOnlyList<T>>> ReplaceUnavailableAsync<T>(RpcResult<IReadOnlyList<T>> result, QueryRequest request)
+    private async ValueTask<RpcResult<IReadOnlyList<T>>> ReplaceUnavailableAsync<T>(
+        RpcResult<IReadOnlyList<T>> result, QueryRequest request)
     {
         if (result.Error is not { } error || !PeeringMethods.IsUnavailable(error)) return result;
+        if ((await tokens.ResolveAsync(request.Token)).Error is { } rejected) return RpcResult<IReadOnlyList<T>>.Fail(rejected);
         (request.AllowStale, request.RequireConsistent) = (true, false);
         return await queries.RunAsync(request, 0, static (_, _, _) => new QueryOutcome<IReadOnlyList<T>>(1, []));
     }
@@ -91,8 +94,8 @@ internal sealed class PeeringGrpcService(RpcServices services, BlockingQuery que
         where T : QueryRequest
     {
         (request.Token, request.Cancellation) = (GetToken(stream), stream.Aborted);
-        request.RequireConsistent = stream.FindHeader(GrpcRouter.ConsistentHeader) == "true";
-        request.AllowStale = stream.FindHeader(GrpcRouter.StaleHeader) == "true" && !request.RequireConsistent;
+        request.RequireConsistent = stream.FindHeader("require-consistent") == "true";
+        request.AllowStale = stream.FindHeader("allow-stale") == "true" && !request.RequireConsistent;
         if (ulong.TryParse(stream.FindHeader(GrpcRouter.MinIndexHeader), CultureInfo.InvariantCulture, out ulong index))
             request.MinQueryIndex = index;
         if (GoDuration.TryParse(stream.FindHeader(GrpcRouter.MaxWaitHeader), out long wait, out _))

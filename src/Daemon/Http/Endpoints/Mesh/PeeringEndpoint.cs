@@ -22,7 +22,7 @@ internal sealed class PeeringEndpoint(RpcServices services)
     };
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<ClusterPeering>> s_writePeerings =
-        JsonLists.Writer<ClusterPeering>(RecordJson.Write);
+        JsonLists.Writer<ClusterPeering>(WritePeering);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<ResolvedExportedService>> s_writeExports =
         JsonLists.Writer<ResolvedExportedService>(RecordJson.Write);
@@ -34,7 +34,7 @@ internal sealed class PeeringEndpoint(RpcServices services)
         services.Fetch(PeeringMethods.Read), s_style, parse: SendToLocalLeader,
         render: static (response, request, peering) => peering is null
             ? response.NotFoundAsync($"Peering not found for {GoText.Quote(request.Name)}")
-            : response.WithMeta().JsonAsync(peering, RecordJson.Write));
+            : response.WithMeta().JsonAsync(peering, WritePeering));
 
     public void Map(RouteTable routes)
     {
@@ -115,7 +115,8 @@ internal sealed class PeeringEndpoint(RpcServices services)
     private async ValueTask HealthAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();
-        if (exchange.TryParseQueryOptions(request)) exchange.Respond(await services.CallAsync(PeeringMethods.Health, request), s_writeHealth);
+        if (!exchange.TryParseQueryOptions(request)) return;
+        exchange.Respond(await services.CallAsync(PeeringMethods.Health, request), s_writeHealth);
     }
 
     private static bool IsMissing(HttpExchange exchange, string value, string field, string action)
@@ -128,6 +129,9 @@ internal sealed class PeeringEndpoint(RpcServices services)
     private static string Describe(string error) => RpcErrors.IsUnknownMethod(error)
         ? $"{PrimaryRouting.PeeringDisabled}: the servers are too old for cluster peering"
         : error.Replace(RpcErrors.MakingCallPrefix, "", StringComparison.Ordinal);
+
+    private static void WritePeering(Utf8JsonWriter writer, ClusterPeering peering) =>
+        RecordJson.Write(writer, PeeringResponse.Create(peering));
 
     private static void WriteEmptyObject(Utf8JsonWriter writer, int _)
     {

@@ -31,7 +31,7 @@ internal readonly record struct PeeringHealthRules(bool IsEnabled, DateTimeOffse
         {
             Id = peering.Id,
             Name = peering.Name,
-            State = GetState(peering, report),
+            State = PeeringResponse.FormatState(GetState(peering, report)),
             Dialer = peering.IsDialer,
             PeerDatacenter = peering.Remote?.Datacenter ?? "",
             Established = isEstablished,

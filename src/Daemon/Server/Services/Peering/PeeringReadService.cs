@@ -10,7 +10,6 @@ namespace Consul.Fast.Daemon.Server.Services;
 internal sealed class PeeringReadService(BlockingQuery queries, IPeeringStreams streams)
 {
     private static readonly PeeringStreamStatus s_noStatus = new();
-    private static readonly PeeringRemote s_noRemote = new("", "", null);
 
     public void AddTo(MethodTable table) => table
         .Serve(PeeringMethods.Read, ReadAsync)
@@ -37,11 +36,6 @@ internal sealed class PeeringReadService(BlockingQuery queries, IPeeringStreams 
     private ClusterPeering AddStatus(ClusterPeering stored)
     {
         PeeringStreamReport? report = stored.State == PeeringState.Deleting ? null : streams.Find(stored.Id);
-        return stored with
-        {
-            State = PeeringHealthRules.GetState(stored, report),
-            StreamStatus = report?.Status ?? s_noStatus,
-            Remote = stored.Remote ?? s_noRemote,
-        };
+        return stored with { State = PeeringHealthRules.GetState(stored, report), StreamStatus = report?.Status ?? s_noStatus };
     }
 }

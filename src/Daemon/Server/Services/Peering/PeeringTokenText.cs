@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Net.GoCompat;
-using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
