@@ -9,6 +9,7 @@ using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Transport;
@@ -70,6 +71,25 @@ public sealed class SubscriptionFeedTests : IDisposable
         // The new subscription starts at a lower index, so the view shows the leader's result.
         state = (await waiting.WaitAsync(s_timeout)).Value;
         Assert.Equal((77UL, 0), (state.Index, state.Instances.Count));
+    }
+
+    [Fact]
+    public async Task Local_events_of_a_server_that_ignores_the_peer_are_an_error()
+    {
+        string[][] recorded = [.. File.ReadLines("Vectors/http/subscription.txt").Select(static line => line.Split(' '))];
+        var request = new ServiceSpecificRequest { ServiceName = "consul", PeerName = "east" };
+        Task<RpcResult<ServiceState>> pending = _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
+        using FrameConnection server = await FrameConnection.AcceptAsync(_listener);
+        // The view retries once before it reports an error.
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            (int stream, byte[] subscription) = await server.ReadDataAsync();
+            Assert.Equal("east", SubscribeRequest.Read(subscription.AsSpan(GrpcFrame.HeaderBytes))!.PeerName);
+            await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders, stream, recorded[1][^1]);
+            await server.SendAsync(FrameConnection.Data, 0, stream, string.Concat(recorded[2..].Select(static data => data[^1])));
+        }
+
+        Assert.EndsWith(PeerLookups.IgnoredByServer, (await pending.WaitAsync(s_timeout)).Error, StringComparison.Ordinal);
     }
 
     [Fact]

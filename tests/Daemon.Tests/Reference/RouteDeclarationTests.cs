@@ -66,6 +66,7 @@ public sealed class RouteDeclarationTests(DeclaredRoutes declared) : IClassFixtu
         /v1/health/state/ argument:Public
         /v1/internal/acl/authorize skips-audit
         /v1/internal/ui/catalog-overview blocked-with:/v1/internal/ui/services,/v1/internal/ui/nodes
+        /v1/internal/ui/exported-services blocked-with:/v1/internal/ui/services
         /v1/internal/ui/gateway-intentions/ argument:Service
         /v1/internal/ui/gateway-services-nodes/ argument:Service
         /v1/internal/ui/history blocked-with:/v1/agent/metrics

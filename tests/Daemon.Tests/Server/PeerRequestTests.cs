@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
@@ -9,26 +8,19 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Checks that RPCs of newer agents that name a cluster peer never read or change the local catalog.</summary>
+/// <summary>Checks that an RPC that cannot name a cluster peer is rejected, instead of reading or changing the local catalog.</summary>
 public sealed class PeerRequestTests
 {
     [Theory]
-    [InlineData("Catalog.ListNodes", """{"PeerName":"PEER"}""")]
-    [InlineData("Catalog.ServiceNodes", """{"ServiceName":"web","PeerName":"PEER"}""")]
-    [InlineData("Catalog.NodeServiceList", """{"Node":"n1","PeerName":"PEER"}""")]
-    [InlineData("Catalog.VirtualIPForService", """{"ServiceName":"web","PeerName":"PEER"}""")]
-    [InlineData("Health.ServiceNodes", """{"ServiceName":"web","PeerName":"PEER"}""")]
-    [InlineData("Health.ChecksInState", """{"State":"any","PeerName":"PEER"}""")]
-    [InlineData("Internal.ServiceDump", """{"PeerName":"PEER"}""")]
+    [InlineData("Catalog.ListServices", """{"PeerName":"PEER"}""")]
+    [InlineData("Catalog.GatewayServices", """{"ServiceName":"web","PeerName":"PEER"}""")]
+    [InlineData("Coordinate.ListNodes", """{"PeerName":"PEER"}""")]
     [InlineData("Catalog.Register", """{"Node":"a","Address":"a","PeerName":"PEER","NodeMeta":{"PeerName":"user data"}}""")]
     [InlineData("Catalog.Register", """{"Node":"a","Address":"a","PeerName":"","Service":{"Service":"web","PeerName":"PEER"}}""")]
     [InlineData("Catalog.Register", """{"Node":"a","Address":"a","Checks":[{"Name":"c","PeerName":"PEER"}]}""")]
     [InlineData("Catalog.Deregister", """{"Node":"n1","PeerName":"PEER"}""")]
     [InlineData("Txn.Apply", """{"Ops":[{"Node":{"Verb":"delete","Node":{"Node":"n1","PeerName":"PEER"}}}]}""")]
     [InlineData("Txn.Read", """{"Ops":[{"Check":{"Verb":"get","Check":{"Node":"n1","CheckID":"serfHealth","PeerName":"PEER"}}}]}""")]
-    [InlineData("PreparedQuery.Apply", """{"Op":"create","Query":{"Name":"q","Service":{"Service":"web","Peer":"PEER"}}}""")]
-    [InlineData("PreparedQuery.Apply", """{"Op":"create","Query":{"Name":"q","Service":{"Service":"web","Failover":{"Targets":[{"Peer":"PEER"}]}}}}""")]
-    [InlineData("PreparedQuery.ExecuteRemote", """{"Query":{"Service":{"Service":"web","Peer":"PEER"}}}""")]
     public async Task Request_is_rejected_only_if_it_names_a_peer(string method, string body)
     {
         await using TestServer server = await TestServer.StartAsync();
@@ -38,7 +30,7 @@ public sealed class PeerRequestTests
         var call = new RpcMethodCall<FreeMap?, int>(method, FreeMapCodec.Write, static (ref reader) => reader.ReadEncoded().Length);
 
         ulong version = server.Store.Current.Version;
-        Assert.EndsWith(Unsupported.Peering, await CallAsync("east"), StringComparison.Ordinal);
+        Assert.Matches("PeerName|cluster peer", await CallAsync("east"));
         Assert.Equal(version, server.Store.Current.Version);
         Assert.Null(await CallAsync(""));
 

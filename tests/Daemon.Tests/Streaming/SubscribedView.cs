@@ -37,7 +37,7 @@ internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic
     {
         while (!stop.IsCancellationRequested)
         {
-            using EventSubscription subscription = publisher.Subscribe(topic, service, _index);
+            using EventSubscription subscription = publisher.Subscribe(topic, service, _index, peer: "");
             await using CancellationTokenRegistration end = stop.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
             _pending.Clear();
             _isInSnapshot = _index == 0;

@@ -44,7 +44,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         (await _agent.Api.Put("/v1/catalog/register", """{"Node":"e2","Address":"10.0.0.2","Service":{"ID":"f2","Service":"filtered","Tags":["b"],"Port":2}}""")).Expect(200);
         Assert.Equal("""{"filtered":["a"]}""", (await _agent.Api.Get("/v1/catalog/services?filter=ServicePort==1")).Text);
         Assert.Equal(500, (await _agent.Api.Get("/v1/catalog/services?datacenter=elsewhere")).Status);
-        Assert.Equal((400, "Bad request: query parameter \"peer\": cluster peering is not supported"), await QueryAsync("/v1/health/service/filtered?peer=x"));
+        Assert.Equal((400, "Bad request: query parameter \"peer\": this endpoint does not support cluster peers"), await QueryAsync("/v1/health/checks/filtered?peer=x"));
         Assert.Equal(
             (400, "Bad request: Invalid query parameter: \"partition\" - Partitions are a Consul Enterprise feature: partition \"x\" does not exist, use \"default\""),
             await QueryAsync("/v1/catalog/nodes?partition=x"));

@@ -68,8 +68,8 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         "raft apply failed: invalid session \"adf4238a-882b-9ddc-4a9d-5b6758e4159e\"")]
     [InlineData("""{"Name":"q","Template":{"Type":"bad"},"Service":{"Service":"web"}}""", 500,
         "raft apply failed: failed compiling template: Bad Template.Type 'bad'")]
-    [InlineData("""{"Name":"q","Service":{"Service":"web","Failover":{"Targets":[{"Peer":"east"}]}}}""", 400,
-        "Request decode failed: Targets names a peer, and there are no cluster peers")]
+    [InlineData("""{"Name":"q","Service":{"Service":"web","Failover":{"Targets":[{"Peer":"east"}],"NearestN":1}}}""", 500,
+        "Invalid prepared query: Targets cannot be populated with NearestN or Datacenters")]
     public async Task Invalid_definition_is_rejected_with_the_reason(string body, int status, string text)
     {
         Reply reply = await PostAsync(body);
