@@ -15,7 +15,6 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
 {
     private const string GatewayMissing = "Must provide gateway name";
     private const string ServiceMissing = "Must provide a service name";
-    private const string ProxySuffix = "-sidecar-proxy";
 
     public void AddTo(MethodTable table) => table
         .Serve(MeshViewMethods.GatewayServices, GatewayServicesAsync)
@@ -153,9 +152,10 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                 found.Index, Unset.IfEmpty(found.Value), IsSame: static (before, after) => before.SequenceEqual(after));
         });
 
-    /// <summary>A peer represents each of its mesh services by a proxy with this suffix, whose instances are its mesh gateways.</summary>
+    /// <summary>A peer represents each of its mesh services by a sidecar proxy, whose instances are its mesh gateways.</summary>
     private static QueryResult<IReadOnlyList<PeeredServiceName>> FindMeshImports(ClusterState imports, WatchSet? watches)
     {
+        const string ProxySuffix = ImportBatch.SidecarSuffix;
         (ulong index, IReadOnlyList<ServiceTags> services) = imports.Services(watches);
         IEnumerable<PeeredServiceName> names =
             from service in services
