@@ -1,6 +1,4 @@
 using System.Text.Json.Nodes;
-using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Tests.Catalog;
 using Consul.Fast.Storage.Records;
 
