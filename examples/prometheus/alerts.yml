@@ -97,3 +97,13 @@ groups:
         annotations:
           summary: "The data directory of the server at {{ $labels.instance }} has {{ $value | humanizePercentage }} free space"
           description: "The server cannot store writes once the disk is full. Free some space or enlarge the disk."
+
+      # Only the leader reports a value. A lost connection counts as unhealthy after two minutes.
+      - alert: ConsulPeeringUnhealthy
+        expr: max by (datacenter, peer_name) (consul_peering_healthy == 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The peering {{ $labels.peer_name }} of datacenter {{ $labels.datacenter }} is unhealthy"
+          description: "Imported and exported services may be out of date. Run consul-fast doctor -only=peering for the last error."

@@ -16,6 +16,7 @@ using Consul.Fast.Daemon.Cli.Locking;
 using Consul.Fast.Daemon.Cli.Login;
 using Consul.Fast.Daemon.Cli.Migrate;
 using Consul.Fast.Daemon.Cli.Operator;
+using Consul.Fast.Daemon.Cli.Peering;
 using Consul.Fast.Daemon.Cli.Services;
 using Consul.Fast.Daemon.Cli.Snapshot;
 using Consul.Fast.Daemon.Cli.Troubleshoot;
@@ -71,10 +72,13 @@ internal static class CommandList
         new MigrateStatusCommand(),
         new MonitorCommand(),
         .. Operator(),
+        .. Peering(),
         new ReloadCommand(),
         new RttCommand(),
         Group("services", "Interact with services", "This command has subcommands for interacting with the services of an agent."),
         new ServicesDeregisterCommand(),
+        new ServicesExportCommand(),
+        new ServicesExportedServicesCommand(),
         new ServicesRegisterCommand(),
         Group("snapshot", "Saves, restores and inspects snapshots of Consul server state", "Manages server state snapshots."),
         new SnapshotDecodeCommand(),
@@ -116,6 +120,17 @@ internal static class CommandList
         new OperatorTopCommand(),
         Group("operator usage", "Provides counts of the catalog's contents", "Counts of the catalog's contents."),
         new OperatorUsageInstancesCommand(),
+    ];
+
+    private static IReadOnlyList<ICommand> Peering() =>
+    [
+        Group("peering", "Create and manage peerings with other clusters", "A peering shares chosen services with an independent cluster."),
+        new PeeringDeleteCommand(),
+        new PeeringEstablishCommand(),
+        new PeeringExportedServicesCommand(),
+        new PeeringGenerateTokenCommand(),
+        new PeeringListCommand(),
+        new PeeringReadCommand(),
     ];
 
     private static IReadOnlyList<ICommand> Records() =>

@@ -215,7 +215,7 @@ internal sealed partial class AclText(bool meta)
     private void Line(string label, string value) => _text.Append(label).Append(TerminalText.Escape(value)).Append('\n');
 
     /// <summary>Formats a time as Go does: <c>2026-11-23 03:06:48.242606965 +0000 UTC</c>.</summary>
-    private static string Time(GoTime time)
+    public static string Time(GoTime time)
     {
         string text = time.ToString().Replace('T', ' ');
         if (text.EndsWith('Z')) return text[..^1] + " +0000 UTC";

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Cli.ConfigEntries;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.GoCompat;
@@ -68,7 +68,8 @@ internal sealed class ConnectExposeCommand : ClientCommand
     private async Task<string?> ListenAsync(ConsulClient client, string gateway, string service, TextWriter output)
     {
         Reply stored = await client.GetAsync($"/v1/config/{ConfigEntryKinds.IngressGateway}/{gateway}");
-        if (GetEntry(stored, gateway, out string unread) is not { } entry)
+        var missing = new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
+        if (StoredEntry.Read(stored, missing, out string unread) is not { } entry)
             return $"Error fetching existing ingress gateway configuration: {unread}";
         IngressListener? old = entry.Listeners?.FirstOrDefault(listener => listener.Port == _port.Value);
         if (old is not null && !old.Protocol.Equals(_protocol.Value, StringComparison.OrdinalIgnoreCase))
@@ -107,17 +108,6 @@ internal sealed class ConnectExposeCommand : ClientCommand
         return null;
 
         QueryText Between() => new QueryText().Add("source", gateway).Add("destination", service);
-    }
-
-    /// <summary>Returns the stored entry, or a new one if none exists. Returns null and an error message on failure.</summary>
-    private static IngressGatewayConfigEntry? GetEntry(Reply stored, string gateway, out string error)
-    {
-        error = stored.Error ?? "";
-        if (stored.Status == NotFound) return new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
-        if (stored.Error is not null || !EntryDecoder.TryParse(stored.Body, out IConfigEntry? entry, out error)) return null;
-        if (!stored.TryRead(root => entry.WithIndexes(0, root.Number("ModifyIndex")), out IConfigEntry? read, out error)) return null;
-        error = $"the entry is of the kind {entry.EntryKind}";
-        return read as IngressGatewayConfigEntry;
     }
 
     /// <summary>Returns a copy of the list with the old item replaced, or with the new item appended if there is no old one.</summary>

@@ -53,6 +53,8 @@ internal sealed class AgentInfo(JsonElement root)
 
     public bool DeniesByDefault { get; } = root.Field("DebugConfig").Text("ACLDefaultPolicy") == "deny";
 
+    public bool HasPeering { get; } = IsSet(root, "PeeringEnabled");
+
     public bool ServesDns { get; } = root.Field("DebugConfig").Items("DNSAddrs").Any();
 
     private static bool IsSet(JsonElement root, string name) => root.Field("DebugConfig").Flag(name);

@@ -12,6 +12,7 @@ internal static class Areas
     public const string Federation = "federation";
     public const string GossipKeys = "gossip keys";
     public const string Membership = "membership";
+    public const string Peering = "peering";
     public const string Quorum = "quorum";
     public const string Replication = "replication";
     public const string Services = "services";
@@ -23,8 +24,8 @@ internal static class Areas
 
     public static readonly string[] All =
     [
-        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Membership, Quorum, Replication, Services, Settings,
-        Versions,
+        Acls, Backups, Certificates, Clocks, Disks, Dns, Federation, GossipKeys, Membership, Peering, Quorum, Replication, Services,
+        Settings, Versions,
     ];
 
     /// <summary>The values that <c>-only</c> accepts.</summary>

@@ -32,6 +32,9 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
         _findings.Where(static each => each.Severity != Severity.Advisory).MinBy(static each => each.Severity)?.Message
         ?? _unknownByReason.Keys.FirstOrDefault() ?? "");
 
+    /// <summary>Whether only some areas were selected.</summary>
+    public bool IsNarrowed => selected.Count < Areas.All.Length;
+
     /// <summary>The findings, with causes before their symptoms.</summary>
     private IEnumerable<Finding> Ranked => _findings.OrderBy(static each => each.Severity);
 
@@ -113,7 +116,7 @@ internal sealed class Diagnosis(IReadOnlySet<string> selected)
 
         foreach (DoctorNote gap in Unknown) text.Append($"UNKNOWN   {gap.Area}: {TerminalText.Escape(gap.Reason)}\n");
         foreach (DoctorNote gap in _skipped) text.Append($"SKIPPED   {gap.Area}: {gap.Reason}\n");
-        foreach (DoctorNote note in selected.Count < Areas.All.Length ? _notes.Concat(_details) : _notes)
+        foreach (DoctorNote note in IsNarrowed ? _notes.Concat(_details) : _notes)
             text.Append($"NOTE      {note.Area}: {TerminalText.Escape(note.Reason)}\n");
         IEnumerable<string> incomplete = _unknownByReason.Values.SelectMany(static areas => areas);
         string[] healthy = [.. _checked.Except(incomplete).Except(_implicated).Except(_findings.Select(static each => each.Area))];

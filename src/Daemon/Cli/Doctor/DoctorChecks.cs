@@ -32,18 +32,22 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         if (!self.TryRead(static root => new AgentInfo(root), out AgentInfo? agent, out string error))
             diagnosis.MarkUnknown(s_needAgent, error, "agent:read");
         await _certificates.RunAsync(agent);
+        // Most clusters have no peerings, so the area is reported as unchecked only where it is expected.
+        string[] peering = agent is { HasPeering: true } || diagnosis.IsNarrowed ? [Areas.Peering] : [];
         if (!new MembershipDiagnosis(diagnosis, remedies).Run(leader, agent, client.IsLocalDatacenter))
         {
-            diagnosis.MarkUnknown(s_needServers, "the agent cannot reach a server");
+            diagnosis.MarkUnknown([.. s_needServers, .. peering], "the agent cannot reach a server");
         }
         else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.IsNoLeader(leader.Error!))
         {
             await _federation.ReportUnreachableAsync(client.Datacenter, leader, isPrimary: false);
-            diagnosis.MarkUnknown(s_needServers, $"the agent cannot reach a server of {client.Datacenter}");
+            diagnosis.MarkUnknown([.. s_needServers, .. peering], $"the agent cannot reach a server of {client.Datacenter}");
         }
         else
         {
             await CheckClusterAsync(agent, lacksLeader, isBootstrapped);
+            if (lacksLeader) diagnosis.MarkUnknown(peering, "not checked without a leader");
+            else await new PeeringDiagnosis(client, diagnosis, remedies).RunAsync(isExpected: peering.Length > 0);
         }
 
         if (agent is null) return;

@@ -21,7 +21,7 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
     {
         if (!diagnosis.IsSelected(Areas.Services)) return;
         Reply reply = await client.GetAsync("/v1/internal/ui/nodes", new QueryText().Add("stale"));
-        if (!reply.TryRead(static root => root.Items().Select(ReadNode).ToArray(), out Node[]? nodes, out string error))
+        if (!reply.TryRead(ReadLocalNodes, out Node[]? nodes, out string error))
         {
             diagnosis.MarkUnknown([Areas.Services], error, Permissions);
             return;
@@ -93,6 +93,10 @@ internal sealed class ServiceDiagnosis(DoctorClient client, Diagnosis diagnosis,
     private static Check ReadCheck(JsonElement item) => new(
         item.Text("CheckID"), item.Text("Name"), item.Text("Status"), item.Text("Output"), item.Text("Notes"), item.Text("ServiceID"),
         item.Text("ServiceName"), item.Text("Type"));
+
+    /// <summary>Skips imported nodes, whose failures only the peer can fix.</summary>
+    private static Node[] ReadLocalNodes(JsonElement root) =>
+        [.. root.Items().Where(static item => item.Text("PeerName").Length == 0).Select(ReadNode)];
 
     private static Node ReadNode(JsonElement item) => new(
         item.Text("Node"), item.Field("Meta").Text("external-node") == "true",

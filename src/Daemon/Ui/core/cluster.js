@@ -41,9 +41,10 @@ export async function loadCluster(dc, signal, before = {}) {
   cluster.voters = cluster.servers.filter(server => !server.isReplica);
   cluster.size = cluster.peers ? cluster.peers.length - cluster.servers.filter(server => server.isReplica && server.isPeer).length : cluster.voters.filter(server => !server.isRemoved).length;
   cluster.tolerance = toleranceOf(cluster);
-  // Only the leader replicates keys, and Consul cannot.
-  const mayReplicate = !error && cluster.servers.some(server => server.isLeader && !server.product?.startsWith('Consul '));
-  cluster.replication = (mayReplicate ? await optional('operator/kv-replication', { dc }) : null) ?? [];
+  // Only the leader replicates keys and knows the errors of the peerings, and Consul reports neither.
+  const hasReports = !error && cluster.servers.some(server => server.isLeader && !server.product?.startsWith('Consul '));
+  const report = async at => (hasReports ? await optional(at, { dc }) : null) ?? [];
+  [cluster.replication, cluster.peerings] = await Promise.all([report('operator/kv-replication'), report('operator/peering-health')]);
   return cluster;
 }
 

@@ -32,7 +32,7 @@ export function show(host, { dc, signal }) {
 
   function draw() {
     if (!cluster) return render(host, notice('loading'));
-    const { servers, replication, error, localRaft } = cluster;
+    const { servers, replication, peerings, error, localRaft } = cluster;
     if (!servers.length && error && !services?.length) {
       return render(host, error.kind === 'denied' && settings.acl && !token() ? signIn.view() : notice(error.kind, error.message, { needs: 'operator:read' }));
     }
@@ -46,6 +46,7 @@ export function show(host, { dc, signal }) {
       h('section', {}, h('h2', {}, 'Services'), serviceCounts()),
       h('section', {}, h('h2', {}, 'Servers'), h('p', { class: 'soft summary' }, serverSummary(cluster)), servers.length > 0 && serverTable(servers), agentSummary(cluster)),
       replication.length > 0 && h('section', {}, h('h2', {}, 'KV replication'), replicationTable(replication)),
+      peerings.length > 0 && h('section', {}, h('h2', {}, 'Peerings'), peeringTable(peerings)),
       localRaft && h('section', {}, h('h2', {}, `Raft state on ${settings.node}`), h('p', { class: 'soft' }, `${localRaft.state}, term ${localRaft.term}, last entry ${localRaft.last_log_index}, applied ${localRaft.applied_index}.`)),
       charts && h('section', {}, h('h2', {}, `Activity on ${settings.node}`), h('div', { class: 'plots' }, charts)),
       !cluster.isLocal && h('p', { class: 'soft' }, `Activity charts and outage times for ${dc} are available in the web UI of its own servers.`)));
@@ -181,6 +182,20 @@ function replicationTable(rules) {
   return h('table', { class: 'replication' },
     h('thead', {}, h('tr', {}, ['Prefix', 'Source', 'Lag', 'Status'].map(title => h('th', { scope: 'col' }, title)))),
     h('tbody', {}, rules.map(rule => row(rule, statusOf(rule)))));
+}
+
+function peeringTable(peerings) {
+  const problemsOf = peering => [peering.Problem, ...peering.ResourceErrors, peering.Throttled && 'imports exceed the rate limit'].filter(Boolean);
+  const healthOfPeering = peering => !peering.Established ? 'unknown' : !peering.Healthy ? 'critical' : problemsOf(peering).length ? 'warning' : 'passing';
+  const row = peering => h('tr', { key: peering.ID },
+    h('th', { scope: 'row' }, sign(healthOfPeering(peering)), peering.Name),
+    h('td', {}, peering.State.toLowerCase(), problemsOf(peering).slice(0, mostListed.findings).map(problem => h('div', { class: 'soft' }, problem))),
+    h('td', {}, count(peering.ImportedServices)),
+    h('td', {}, count(peering.ExportedServices)),
+    h('td', {}, peering.LastError || 'none', peering.LastErrorTime && h('div', { class: 'soft' }, new Date(peering.LastErrorTime).toLocaleString())));
+  return h('table', { class: 'peerings' },
+    h('thead', {}, h('tr', {}, ['Peer', 'State', 'Imported services', 'Exported services', 'Last error'].map(title => h('th', { scope: 'col' }, title)))),
+    h('tbody', {}, peerings.map(row)));
 }
 
 /** Another datacenter's gossip pool shows only its servers, so it has no summary. */

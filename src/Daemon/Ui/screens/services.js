@@ -54,8 +54,8 @@ export function show(host, { dc, signal, before }) {
     watch('internal/ui/services', {
       query: { dc, summary: only.length ? undefined : '' }, signal: current,
       async onData(data) {
-        // The agent sorts by name. Sidecar proxies are shown with their service, not as separate rows.
-        const isLatest = turn(), found = data.filter(item => item.Kind !== 'connect-proxy' && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
+        // The agent sorts by name. Sidecar proxies are shown with their service, not as separate rows. Only the full list has imported services.
+        const isLatest = turn(), found = data.filter(item => item.Kind !== 'connect-proxy' && !item.PeerName && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
         if (only.length) await addInstanceCounts(dc, found, current);
         if (current.aborted || !isLatest()) return;
         all = found;

@@ -1,0 +1,106 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
+
+namespace Consul.Fast.Daemon.Cli.Doctor;
+
+/// <summary>Checks the cluster peerings, and the exports that reach no peer.</summary>
+internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis, Remedies remedies)
+{
+    private const string HealthPath = "/v1/operator/peering-health";
+
+    /// <param name="isExpected">Whether to report that the peerings cannot be read.</param>
+    public async Task RunAsync(bool isExpected)
+    {
+        if (!diagnosis.IsSelected(Areas.Peering)) return;
+        Reply reply = await client.GetAsync(HealthPath);
+        if (reply.TryRead(static root => root.Items().Select(static item => new Peer(item)).ToArray(), out Peer[]? peers, out string error))
+        {
+            if (peers.Length == 0) return;
+            diagnosis.MarkChecked(Areas.Peering);
+            foreach (Peer peer in peers) Check(peer);
+            await CheckExportsAsync(peers);
+        }
+        else if (isExpected && reply.Status != 404 && !RpcErrors.IsUnknownMethod(error))
+        {
+            // Otherwise, the agent or the leader is too old to have peerings.
+            diagnosis.MarkUnknown([Areas.Peering], error, "peering:read");
+        }
+    }
+
+    private void Check(Peer peer)
+    {
+        string subject = $"peering {peer.Name} is {peer.State}";
+        string lastError = peer.LastError.Length == 0 ? "" : $"; last error at {peer.LastErrorTime}: {peer.LastError}";
+        if (peer.NeedsNewToken)
+        {
+            diagnosis.AddWarning(
+                Areas.Peering, $"{subject}: {peer.Problem}{lastError}. Connect it with a new token, or delete it and its imports",
+                client.IsLocalDatacenter ? remedies.FormatForAgent("peering delete", $"-name={ShellText.Quote(peer.Name)}") : "");
+        }
+        else if (peer.Problem.Length > 0)
+        {
+            diagnosis.AddWarning(Areas.Peering, $"{subject}: {peer.Problem}{lastError}", remedies.FormatCurl(HealthPath));
+        }
+        else if (peer.State == "PENDING")
+        {
+            diagnosis.AddNote(Areas.Peering, $"{subject}: no token has been used for it yet");
+        }
+        else
+        {
+            diagnosis.AddDetail(Areas.Peering, $"{subject}; services: {peer.Imported} imported, {peer.Exported} exported{lastError}");
+        }
+
+        foreach (string error in peer.ResourceErrors) diagnosis.AddWarning(Areas.Peering, $"peering {peer.Name} is incomplete: {error}");
+        if (peer.IsThrottled)
+            diagnosis.AddWarning(Areas.Peering, $"imports from {peer.Name} lag, because they exceed peering.max_import_rate");
+    }
+
+    private async Task CheckExportsAsync(Peer[] peers)
+    {
+        Reply reply = await client.GetAsync("/v1/config/exported-services/default");
+        if (reply.Status == 404) return;
+        if (!reply.TryRead(root => FindIneffectiveExports(root, peers).ToArray(), out string[]? problems, out string error))
+            diagnosis.MarkUnknown([Areas.Peering], error, "mesh:read");
+        foreach (string problem in problems ?? [])
+        {
+            diagnosis.AddAdvisory(
+                Areas.Peering, problem, remedies.FormatForDatacenter("config read", "-kind=exported-services -name=default"));
+        }
+    }
+
+    private static IEnumerable<string> FindIneffectiveExports(JsonElement entry, Peer[] peers)
+    {
+        if (entry.Items("Services").Any(static service => service.Text("Name") == "consul"))
+            yield return "the exported-services entry lists the service consul, which is never exported";
+        string[] unknown =
+        [
+            .. entry.Items("Services").SelectMany(static service => service.Items("Consumers")).Select(static each => each.Text("Peer"))
+                .Except(peers.Select(static peer => peer.Name), StringComparer.OrdinalIgnoreCase),
+        ];
+        if (unknown.Length > 0) yield return $"the exported-services entry names peerings that do not exist: {NameList.Format(unknown)}";
+    }
+
+    private sealed class Peer(JsonElement health)
+    {
+        public string Name { get; } = health.Text("Name");
+
+        public string State { get; } = health.Text("State");
+
+        public string Problem { get; } = health.Text("Problem");
+
+        public bool NeedsNewToken { get; } = health.Flag("NeedsNewToken");
+
+        public bool IsThrottled { get; } = health.Flag("Throttled");
+
+        public string[] ResourceErrors { get; } = [.. health.Items("ResourceErrors").Select(static error => error.Text())];
+
+        public string LastError { get; } = health.Text("LastError");
+
+        public string LastErrorTime { get; } = health.Text("LastErrorTime");
+
+        public ulong Imported { get; } = health.Number("ImportedServices");
+
+        public ulong Exported { get; } = health.Number("ExportedServices");
+    }
+}
