@@ -44,11 +44,15 @@ public sealed class AuditCoverageTests : IDisposable
         Assert.Empty(unnamed.Except(["PUT /v1/agent/maintenance", "PUT /v1/agent/reload", "PUT /v1/coordinate/update"]));
     }
 
-    /// <summary>Returns the token secrets, session IDs and prepared query IDs that a response discloses.</summary>
+    /// <summary>Returns the token secrets, peering tokens, session IDs and prepared query IDs that a response discloses.</summary>
     private static IEnumerable<string> FindSecrets(string pattern, ExampleResponse response)
     {
         string field = pattern is "/v1/session/create" or "/v1/query" or "/v1/acl/create" or "/v1/acl/clone/" ? "ID" : "SecretID";
         if (response.Text.StartsWith('{') && JsonElement.Parse(response.Body).TryGetProperty(field, out JsonElement secret))
             yield return secret.GetString()!;
+        if (pattern != "/v1/peering/token") yield break;
+        JsonElement token = JsonElement.Parse(response.Body).GetProperty("PeeringToken");
+        yield return token.GetString()!;
+        yield return JsonElement.Parse(token.GetBytesFromBase64()).GetProperty("EstablishmentSecret").GetString()!;
     }
 }

@@ -70,10 +70,12 @@ public sealed class NewerNameTests
             ports { grpc = -1 grpc_tls = 8502 }
             auto_reload_config = true
             peering { enabled = true }
+            experiments = ["resource-apis"]
             tls { defaults { verify_outgoing = true } internal_rpc { verify_incoming = true } grpc { use_auto_cert = false } }
             """;
         LoadedConfig loaded = ConfigSetup.Server(Chart);
-        Assert.Equal(["peering"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
+        Assert.Equal(["experiments"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
+        Assert.True(loaded.Config.Connect.PeeringEnabled);
         Assert.Equal(loaded.NotYetEffective, loaded.Config.WithoutEffect);
         Assert.True(loaded.Config.Node.AutoReload);
     }

@@ -37,6 +37,7 @@ internal sealed class ExampleAgent : IAsyncDisposable
             "-encrypt=MDEyMzQ1Njc4OWFiY2RlZg==",
             """-hcl=acl { enabled = true default_policy = "deny" }""",
             $$"""-hcl=acl { tokens { master = "{{ManagementToken}}" agent = "{{ManagementToken}}" } }""",
+            "-hcl=peering { enabled = true } ports { grpc_tls = 8503 }",
             .. flags,
         ]).Config;
         Metrics = new MetricsRegistry(config.Telemetry, "server-1");

@@ -58,6 +58,7 @@ public sealed class RouteDeclarationTests(DeclaredRoutes declared) : IClassFixtu
         /v1/coordinate/update body:Node
         /v1/discovery-chain/ argument:Service skips-audit
         /v1/event/fire/ argument:Event unsafe-to-retry
+        /v1/exported-services blocked-with:/v1/config/
         /v1/health/checks/ argument:Service
         /v1/health/connect/ argument:Service
         /v1/health/ingress/ argument:Service
@@ -81,6 +82,8 @@ public sealed class RouteDeclarationTests(DeclaredRoutes declared) : IClassFixtu
         /v1/operator/raft/recover blocked-with:/v1/operator/raft/peer
         /v1/operator/raft/transfer-leader unsafe-to-retry
         /v1/operator/servers blocked-with:/v1/operator/raft/configuration
+        /v1/peering/establish unsafe-to-retry
+        /v1/peering/token unsafe-to-retry
         /v1/query/ argument:Query
         /v1/session/create body:Session
         /v1/session/destroy/ argument:Secret

@@ -54,8 +54,8 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         AgentResponse read = (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"nowhere"}}]""")).Expect(200);
         Assert.Contains("\"Key\":\"nowhere\"", read.Text, StringComparison.Ordinal);
         Assert.Equal(200, (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"a"}},{"KV":{"Verb":"set","Key":"b"}}]""")).Status);
-        CommandResult peering = await _agent.Run("peering", "list");
-        Assert.Equal((1, "peering must be enabled to use this endpoint: cluster peering is not supported, use WAN federation (retry_join_wan)\n"), (peering.Exit, peering.Error));
+        CommandResult peering = await _agent.Run("peering", "read", "-name=east");
+        Assert.Equal((1, "Error reading peering: Unexpected response code: 500 (peering must be enabled to use this endpoint)\n"), (peering.Exit, peering.Error));
     }
 
     [Fact]

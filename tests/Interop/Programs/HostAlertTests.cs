@@ -50,10 +50,11 @@ public sealed class HostAlertTests : IDisposable
     }
 
     [PeerFact(PeerProgram.Prometheus)]
-    public Task Certificate_rules_pass_their_unit_tests() => _cluster.Network.RunAsync(
+    public Task Certificate_and_peering_rules_pass_their_unit_tests() => _cluster.Network.RunAsync(
     [
         PeerProgram.Locate(PeerProgram.Promtool), "test", "rules",
         Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "certificate-alerts.yml"),
+        Path.Combine(Checkout.Root(), "tests", "Interop", "Programs", "peering-alerts.yml"),
     ]);
 
     public void Dispose() => _cluster.Dispose();

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Peering;
@@ -40,7 +41,7 @@ internal abstract class PeeringCommand : ClientCommand
 
     /// <summary>Prints a JSON response on one line, as Consul does.</summary>
     protected static string FormatCompact(JsonElement value) =>
-        Encoding.UTF8.GetString(JsonBytes.Encode(value.WriteTo));
+        Encoding.UTF8.GetString(JsonBytes.Encode(value.WriteTo, new() { Encoder = GoJsonEncoder.Instance }));
 
     protected static SortedMap<string>? ToMeta(Flag<SortedDictionary<string, string>> flag) =>
         flag.Value.Count == 0 ? null : SortedMap<string>.Create(flag.Value);

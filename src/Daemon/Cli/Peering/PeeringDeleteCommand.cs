@@ -14,6 +14,8 @@ internal sealed class PeeringDeleteCommand() : PeeringCommand(hasName: true, has
 
           Ends a peering. Both clusters then remove the services that they imported from
           each other. Connecting them again needs a new token.
+
+              $ consul-fast peering delete -name=west
         """;
 
     protected override async Task<int> RunAsync(ConsulClient client, CommandContext context)

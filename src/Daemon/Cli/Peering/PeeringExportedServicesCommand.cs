@@ -15,6 +15,8 @@ internal sealed class PeeringExportedServicesCommand() : PeeringCommand(hasName:
         Usage: consul-fast peering exported-services [options] -name=NAME
 
           Lists the services that the leader has sent to a peer, one per line.
+
+              $ consul-fast peering exported-services -name=west
         """;
 
     protected override Task<int> RunAsync(ConsulClient client, CommandContext context) => PrintPeeringAsync(client, context, peering =>

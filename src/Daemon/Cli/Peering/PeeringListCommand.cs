@@ -15,6 +15,8 @@ internal sealed class PeeringListCommand() : PeeringCommand(hasName: false, hasF
 
           Lists the peerings with their states and their numbers of services. To see why
           one is not ACTIVE, run "consul-fast doctor -only=peering".
+
+              $ consul-fast peering list
         """;
 
     protected override async Task<int> RunAsync(ConsulClient client, CommandContext context)

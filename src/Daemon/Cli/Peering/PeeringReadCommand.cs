@@ -18,6 +18,8 @@ internal sealed class PeeringReadCommand() : PeeringCommand(hasName: true, hasFo
 
           Prints a peering's state, the peer's addresses, and when the last messages were
           sent and received.
+
+              $ consul-fast peering read -name=west
         """;
 
     protected override Task<int> RunAsync(ConsulClient client, CommandContext context) => PrintPeeringAsync(

@@ -34,13 +34,13 @@ public sealed record PeeringResponse
     [Field(OmitEmpty = true)]
     public IReadOnlyList<string>? PeerServerAddresses { get; init; }
 
-    public PeeringStreamStatus StreamStatus { get; init; } = new();
+    public PeeringStreamStatus? StreamStatus { get; init; }
 
     public ulong CreateIndex { get; init; }
 
     public ulong ModifyIndex { get; init; }
 
-    public PeeringRemote Remote { get; init; } = new("", "", null);
+    public PeeringRemote? Remote { get; init; }
 
     public static PeeringResponse Create(ClusterPeering peering)
     {

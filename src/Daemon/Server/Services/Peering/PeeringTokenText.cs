@@ -13,7 +13,8 @@ internal static class PeeringTokenText
     /// <summary>A token comes from another organization, and its content is stored. A real one has a few kilobytes.</summary>
     private const int MaxLength = 256 * 1024;
 
-    public static string Encode(PeeringToken token) => Convert.ToBase64String(JsonBytes.Encode(writer => RecordJson.Write(writer, token)));
+    public static string Encode(PeeringToken token) => Convert.ToBase64String(
+        JsonBytes.Encode(writer => RecordJson.Write(writer, token), new() { Encoder = GoJsonEncoder.Instance }));
 
     public static RpcResult<PeeringToken> Decode(string text)
     {
