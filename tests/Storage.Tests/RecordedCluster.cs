@@ -10,7 +10,7 @@ namespace Consul.Fast.Storage.Tests;
 internal static class RecordedCluster
 {
     private static readonly Lazy<IReadOnlyList<LogEntry>> Entries = new(static () => ReadLog("log.jsonl.gz"));
-    private static readonly Lazy<byte[]> Snapshot = new(ReadState);
+    private static readonly Lazy<byte[]> Snapshot = new(static () => ReadState("snapshot.tgz"));
     private static readonly Lazy<IReadOnlyList<LogEntry>> MeshEntries = new(static () => ReadLog("mesh-log.jsonl.gz"));
     private static readonly Lazy<byte[]> MeshSnapshot = new(static () => GetBytes("mesh-state.bin.gz"));
 
@@ -38,7 +38,7 @@ internal static class RecordedCluster
         return copy.ToArray();
     }
 
-    private static List<LogEntry> ReadLog(string name)
+    public static List<LogEntry> ReadLog(string name)
     {
         using FileStream file = File.OpenRead(GetPath(name));
         using var reader = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
@@ -58,9 +58,10 @@ internal static class RecordedCluster
         return entries;
     }
 
-    private static byte[] ReadState()
+    /// <summary>Returns the state stream of a snapshot archive.</summary>
+    public static byte[] ReadState(string name)
     {
-        using FileStream file = File.OpenRead(SnapshotFile);
+        using FileStream file = File.OpenRead(GetPath(name));
         using var tar = new TarReader(new GZipStream(file, CompressionMode.Decompress));
         while (tar.GetNextEntry() is { } member)
         {

@@ -17,6 +17,10 @@ internal sealed class SnapshotCompatibility
     /// <summary>The warning for a server without <c>connect.enabled</c> if <see cref="UsesMesh"/> is true.</summary>
     public const string MeshDisabled = "the snapshot has mesh services, but the CA will sign no certificates until connect.enabled is true";
 
+    /// <summary>The warning for a server without <c>peering.enabled</c> if <see cref="UsesPeering"/> is true.</summary>
+    public const string PeeringDisabled =
+        "the snapshot has peerings, but no services are exchanged with cluster peers until peering.enabled is true";
+
     private readonly SortedSet<string> _unsupported = new(StringComparer.Ordinal);
     private string? _caProblem;
     private bool _hasCa;
@@ -38,6 +42,9 @@ internal sealed class SnapshotCompatibility
     /// <summary>Whether services depend on the CA, and therefore on <c>connect.enabled</c>.</summary>
     public bool UsesMesh => _hasCa && _hasMeshServices;
 
+    /// <summary>Whether the snapshot has a peering that has not ended.</summary>
+    public bool UsesPeering { get; private set; }
+
     /// <summary>Whether the snapshot is known to be from Consul 1.11 or later, whose leader turns on virtual IPs.</summary>
     public bool IsFromNewerConsul => _hasVirtualIps && !_isFromConsulFast;
 
@@ -55,8 +62,8 @@ internal sealed class SnapshotCompatibility
             case AclAuthMethod method when LoginMethods.CheckType(method.Type) is not null:
                 Add($"logins with auth method {GoText.Quote(method.Name)} will fail, because its type {method.Type} is not supported");
                 break;
-            case PreparedQuery query when (query.Service.Failover.Targets ?? []).Any(static target => target.Peer.Length > 0):
-                Add($"prepared query {GoText.Quote(query.Name.Length > 0 ? query.Name : query.Id)} will not fail over to cluster peers");
+            case ClusterPeering { IsActive: true }:
+                UsesPeering = true;
                 break;
             case RegisterRequest { Service: { } service }:
                 ObserveService(service);

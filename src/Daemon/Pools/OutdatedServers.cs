@@ -11,7 +11,10 @@ namespace Consul.Fast.Daemon.Pools;
 /// </summary>
 internal sealed class OutdatedServers
 {
-    /// <summary>The highest level of any content in an RPC that older servers also have. Level 3 adds only methods of its own.</summary>
+    /// <summary>
+    /// The highest level of any content that an older server might drop from an RPC. Level 3 adds methods of its own, and peer names, which
+    /// servers of level 2 reject.
+    /// </summary>
     public const int HighestSentLevel = WriteId.Level;
 
     /// <summary>Has another name than <see cref="WriteId.Feature"/>, so that agents do not send the write again without its key.</summary>

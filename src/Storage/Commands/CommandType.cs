@@ -37,12 +37,15 @@ public enum CommandType : byte
     SystemMetadata = 31,
     ServiceVirtualIp = 32,
     FreeVirtualIp = 33,
+
+    // The bodies of the peering commands are protobuf messages. They need state level 3.
     PeeringWrite = 35,
     PeeringDelete = 36,
     PeeringTerminate = 37,
     TrustBundleWrite = 38,
     TrustBundleDelete = 39,
     PeeringSecrets = 40,
+
     ManualVirtualIps = 43,
 
     // Consul has none of the following types. They need state level 2, and KvRefresh needs level 3.

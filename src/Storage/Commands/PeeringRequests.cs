@@ -42,7 +42,8 @@ public sealed record PeeringSecretsRequest(string PeeringId, PeeringSecretsStep 
         new(peeringId, PeeringSecretsStep.Exchange, establishment, pending);
 
     /// <summary>The acceptor checks the pending stream secret, and makes it the active one.</summary>
-    public static PeeringSecretsRequest Promote(string peeringId, string pending) => new(peeringId, PeeringSecretsStep.Promote, "", pending);
+    public static PeeringSecretsRequest Promote(string peeringId, string pending) =>
+        new(peeringId, PeeringSecretsStep.Promote, "", pending);
 
     /// <summary>The dialer stores the stream secret that it has received.</summary>
     public static PeeringSecretsRequest Establish(string peeringId, string active) =>

@@ -10,7 +10,8 @@ namespace Consul.Fast.Storage.Inspection;
 
 /// <summary>
 /// Converts a snapshot record to JSON without its codec, so that unknown records and fields appear too. Consul encodes text, bytes and
-/// times alike, so they are distinguished by field name and content.
+/// times alike, so they are distinguished by field name and content. The records of peerings are protobuf, and show only their known
+/// fields, without the secrets.
 /// </summary>
 public static class RawRecordJson
 {
@@ -21,7 +22,7 @@ public static class RawRecordJson
     public static void Write(Utf8JsonWriter json, CommandType type, ReadOnlySpan<byte> record)
     {
         ArgumentNullException.ThrowIfNull(json);
-        var reader = new MsgPackReader(record);
+        var reader = new MsgPackReader(ProtobufRecords.ToMsgPack(type, record, hidesSecrets: true));
         if (type == CommandType.ConfigEntry)
         {
             // The request follows its kind inside a byte string; see ConfigEntryRequestCodec.

@@ -11,8 +11,12 @@ public sealed class ScratchState
 {
     private readonly RestoredState _restored;
 
-    private ScratchState(RestoredState restored, DowngradedState source) =>
+    private ScratchState(RestoredState restored, DowngradedState source)
+    {
         (_restored, Warnings, Level) = (restored, source.Warnings, source.Level.Required.Max(source.Level.Highest));
+        foreach (ByteMapEntry<ImportedCatalog> catalog in Tables.Generic.Get(ImportedCatalog.Table).All())
+            Imports.Add(catalog.Value.Peer, catalog.Value.Tables);
+    }
 
     /// <inheritdoc cref="DowngradedState.Warnings"/>
     public IReadOnlyList<string> Warnings { get; }
@@ -21,6 +25,9 @@ public sealed class ScratchState
     public StateFeature Level { get; }
 
     internal StateTables Tables => _restored.Tables;
+
+    /// <summary>The catalogs of cluster peers, by peer name.</summary>
+    internal SortedDictionary<string, StateTables> Imports { get; } = new(StringComparer.Ordinal);
 
     internal IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> Chunks => _restored.Chunks;
 
@@ -36,10 +43,12 @@ public sealed class ScratchState
     /// <summary>Returns the number of records per type, omitting empty types.</summary>
     public IReadOnlyList<KeyValuePair<string, int>> Count()
     {
-        var counter = new Counter(Tables);
+        var counter = new Counter([Tables], prefix: "");
         foreach (ISnapshotTable table in StateSchema.AllTables) table.Accept(counter);
         if (Chunks.Count > 0) counter.Counts.Add(new("unfinished large writes", Chunks.Count));
-        return counter.Counts;
+        var imported = new Counter(Imports.Values, prefix: "imported ");
+        foreach (ISnapshotTable table in StateSchema.CatalogTables) table.Accept(imported);
+        return [.. counter.Counts, .. imported.Counts];
     }
 
     /// <summary>Returns the inconsistencies that would affect a server restoring this state, one sentence each.</summary>
@@ -69,14 +78,16 @@ public sealed class ScratchState
         return errors;
     }
 
-    private sealed class Counter(StateTables tables) : ISnapshotTableVisitor
+    internal StateTables GetImports(string peer) => Imports.GetValueOrDefault(peer, StateTables.Empty);
+
+    private sealed class Counter(IEnumerable<StateTables> states, string prefix) : ISnapshotTableVisitor
     {
         public List<KeyValuePair<string, int>> Counts { get; } = [];
 
         public void Visit<T>(SnapshotTable<T> table)
         {
-            int count = table.Rows(tables).Count;
-            if (count > 0) Counts.Add(new(count == 1 ? table.Noun.One : table.Noun.Many, count));
+            int count = states.Sum(tables => table.Rows(tables).Count);
+            if (count > 0) Counts.Add(new(prefix + (count == 1 ? table.Noun.One : table.Noun.Many), count));
         }
     }
 }

@@ -32,6 +32,12 @@ public sealed class StateComparison
         var comparison = new StateComparison(ignoreIndexes, limit);
         var tables = new TableComparer(comparison, first.Tables, second.Tables);
         foreach (ISnapshotTable table in StateSchema.AllTables) table.Accept(tables);
+        foreach (string peer in first.Imports.Keys.Union(second.Imports.Keys).Order(StringComparer.Ordinal))
+        {
+            var imports = new TableComparer(comparison, first.GetImports(peer), second.GetImports(peer), $" of peer {peer}");
+            foreach (ISnapshotTable table in StateSchema.CatalogTables.Append(IndexTable.Table)) table.Accept(imports);
+        }
+
         if (!Encode(first.Chunks, ChunkCodec.Write).SequenceEqual(Encode(second.Chunks, ChunkCodec.Write)))
             comparison.Add(new StateDifference("unfinished large writes", DifferenceKind.Changed, []));
         return comparison;
@@ -50,7 +56,9 @@ public sealed class StateComparison
         if (_shown.Count < _limit) _shown.Add(difference);
     }
 
-    private sealed class TableComparer(StateComparison result, StateTables first, StateTables second) : ISnapshotTableVisitor
+    /// <param name="owner">Follows the name of each record.</param>
+    private sealed class TableComparer(StateComparison result, StateTables first, StateTables second, string owner = "")
+        : ISnapshotTableVisitor
     {
         public void Visit<T>(SnapshotTable<T> table)
         {
@@ -75,7 +83,9 @@ public sealed class StateComparison
             byte[] one = Encode(left, (writer, row) => table.Write(writer, row.Key, row.Value));
             byte[] other = Encode(right, (writer, row) => table.Write(writer, row.Key, row.Value));
             if (one.AsSpan().SequenceEqual(other)) return;
-            List<string> fields = RecordFields.Compare(one, other, table.IsSecret, result._ignoreIndexes);
+            List<string> fields = RecordFields.Compare(
+                ProtobufRecords.ToMsgPack(table.Record.Type, one, hidesSecrets: false),
+                ProtobufRecords.ToMsgPack(table.Record.Type, other, hidesSecrets: false), table.IsSecret, result._ignoreIndexes);
             if (fields.Count > 0) Add(table, left, DifferenceKind.Changed, fields);
         }
 
@@ -84,7 +94,8 @@ public sealed class StateComparison
             // The restore marker records only when something was written.
             if (result._ignoreIndexes && row.Value is SystemMetadataEntry { Key: SystemMetadataEntry.LastRestore }) return;
             string name = table.GetName(row);
-            result.Add(new StateDifference(name.Length == 0 ? table.Noun.One : $"{table.Noun.One} {GoText.Quote(name)}", kind, fields));
+            string record = name.Length == 0 ? table.Noun.One : $"{table.Noun.One} {GoText.Quote(name)}";
+            result.Add(new StateDifference(record + owner, kind, fields));
         }
     }
 }

@@ -79,13 +79,25 @@ public sealed class NewerKindTests
     [InlineData("jwt-provider", """ "JSONWebKeySet":{"Local":{"Filename":"k"}},"Locations":[{}] """, "Locations[0]")]
     [InlineData("inline-certificate", "\"PrivateKey\":\"k\"", "PrivateKey is not in PEM format")]
     [InlineData("exported-services", """ "Services":[{"Name":"x"}] """, "at least one consumer")]
-    [InlineData("exported-services", """ "Services":[{"Name":"x","Consumers":[{"SamenessGroup":"g"}]}] """, "SamenessGroup")]
+    [InlineData("exported-services", """ "Services":[{"Name":"x","Consumers":[{"SamenessGroup":"g"}]}] """, "sameness-groups")]
+    [InlineData("exported-services", """ "Services":[{"Name":"x","Consumers":[{}]}] """, "Services[0].Consumers[0]: must define a Peer")]
+    [InlineData("exported-services", """ "Services":[{"Name":"x","Consumers":[{"Peer":"*"}]}] """, "exporting to all peers (wildcard)")]
+    [InlineData("exported-services", """ "Services":[{"Consumers":[{"Peer":"p"}]}] """, "Services[0]: service name cannot be empty")]
     public async Task Invalid_entry_is_rejected_with_the_name_of_its_field(string kind, string fields, string expected)
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.PutAsync("/v1/config", $$"""{"Kind":"{{kind}}","Name":"default",{{fields}}}""");
         Assert.Equal(400, reply.Status);
         Assert.Contains(expected, reply.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Exported_service_cannot_be_redirected_to_another_datacenter()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        await server.PutAsync("/v1/config", """{"Kind":"exported-services","Name":"default","Services":[{"Name":"db","Consumers":[{"Peer":"p"}]}]}""");
+        Reply reply = await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"db","Redirect":{"Datacenter":"dc2"}}""");
+        Assert.Equal((500, "peer exported service \"db\" contains cross-datacenter resolver redirect"), (reply.Status, reply.Body));
     }
 
     [Theory]

@@ -13,8 +13,7 @@ namespace Consul.Fast.Daemon.Tests.Newer;
 public sealed class NewerSnapshotTests : IDisposable
 {
     private const string CaError = "the CA could not sign certificates, so the mesh would fail as they expire: its provider \"aws-pca\"";
-
-    private static readonly string[] s_unsupported = ["prepared query \"targets\"", "cluster peerings", "exported-services/default"];
+    private const string Unsupported = "has EnvoyExtensions, which are not supported";
 
     private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
 
@@ -54,7 +53,7 @@ public sealed class NewerSnapshotTests : IDisposable
     {
         CliRun run = await CliRun.Create("snapshot", "verify", GetPath("full.snap"));
         Assert.Equal((2, ""), (run.Exit, run.Error));
-        AssertNamesAll(run.Out);
+        Assert.Contains(Unsupported, run.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,8 +69,8 @@ public sealed class NewerSnapshotTests : IDisposable
     public async Task Restore_at_start_names_what_stops_working_and_fails_if_the_CA_could_not_sign()
     {
         using InitialSnapshot snapshot = await OpenAsync(GetPath("full.snap"));
-        AssertNamesAll(string.Join('\n', snapshot.Warnings));
-        Assert.True(snapshot.UsesMesh);
+        Assert.Contains(Unsupported, string.Join('\n', snapshot.Warnings), StringComparison.Ordinal);
+        Assert.True(snapshot.UsesMesh && snapshot.UsesPeering);
         var error = await Assert.ThrowsAsync<ConfigException>(async () => await OpenAsync(await SaveAwsPcaSnapshotAsync(_folder)));
         Assert.Contains(CaError, error.Message, StringComparison.Ordinal);
 
@@ -80,7 +79,7 @@ public sealed class NewerSnapshotTests : IDisposable
     }
 
     [Theory]
-    [InlineData("full.snap", "cluster peers")]
+    [InlineData("full.snap", Unsupported)]
     [InlineData(null, CaError)]
     public async Task Restore_into_a_running_cluster_warns(string? name, string warning)
     {
@@ -89,6 +88,22 @@ public sealed class NewerSnapshotTests : IDisposable
         Reply response = await server.PutAsync("/v1/snapshot", await File.ReadAllBytesAsync(path));
         Assert.Equal(200, response.Status);
         Assert.Contains(warning, response.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Peerings_are_restored_only_if_every_server_can_apply_them()
+    {
+        await using TestServer server = await TestServer.StartAsync();
+        byte[] snapshot = await File.ReadAllBytesAsync(GetPath("full.snap"));
+        var current = server.FindLevelTags;
+        server.FindLevelTags = id => current(id)! with { Level = 2 };
+        Assert.Contains("cluster peerings", (await server.PutAsync("/v1/snapshot", snapshot)).Body, StringComparison.Ordinal);
+        Assert.Equal((0, 0), (server.Store.Current.Level, server.Store.Current.PeeringCount));
+        server.FindLevelTags = current;
+        Reply response = await server.PutAsync("/v1/snapshot", snapshot);
+        Assert.Equal((200, 3, 1), (response.Status, server.Store.Current.Level, server.Store.Current.PeeringCount));
+        Assert.Equal(["other"], server.Store.Current.ImportingPeers(null));
+        Assert.Equal(!server.Config.Connect.PeeringEnabled, response.Body.Contains(SnapshotCompatibility.PeeringDisabled, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -111,7 +126,4 @@ public sealed class NewerSnapshotTests : IDisposable
         compatibility.Observe(new AclAuthMethod { Name = "m", Type = type });
         Assert.Equal(warnings, compatibility.Warnings);
     }
-
-    private static void AssertNamesAll(string report) =>
-        Assert.All(s_unsupported, text => Assert.Contains(text, report, StringComparison.Ordinal));
 }

@@ -166,13 +166,15 @@ public sealed class SnapshotTests : IAsyncLifetime
         using ReadSnapshot saved = await SnapshotArchive.ReadAsync(new MemoryStream(await SaveAsync()), Path.GetTempPath());
         using var state = new MemoryStream();
         await saved.State.CopyToAsync(state);
-        state.Write([35, 0x80, 35, 0x80]);
+        // A resource of the v2 API, whose ID has a type with the group "a" and the kind "b".
+        byte[] resource = [42, 0xaa, 0x0a, 8, 0x1a, 6, 0x0a, 1, (byte)'a', 0x1a, 1, (byte)'b'];
+        state.Write([.. resource, .. resource]);
         state.Position = 0;
         using var archive = new MemoryStream();
         await SnapshotArchive.WriteAsync(archive, saved.Meta with { Size = state.Length }, state);
 
         Reply restored = await _server.PutAsync("/v1/snapshot", archive.ToArray());
-        Assert.Equal((200, "skipped 2 cluster peerings: not supported\n"), (restored.Status, restored.Body));
+        Assert.Equal((200, "skipped 2 resources of the type a.b: not supported\n"), (restored.Status, restored.Body));
     }
 
     [Fact]

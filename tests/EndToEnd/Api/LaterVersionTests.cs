@@ -37,10 +37,10 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [Theory]
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"default","PeerName":"","Locality":null}""", 200, "true")]
     [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"a"}""", 400, "partition \"a\" does not exist, use \"default\"")]
-    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","PeerName":"default"}""", 400, "cluster peering is not supported")]
+    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","PeerName":"default"}""", 500, "cannot register requests with PeerName in them")]
     [InlineData("agent/check/register", """{"Name":"c","OSService":"x","Interval":"1s"}""", 400, "os_service checks work on Windows only")]
     [InlineData("config", """{"Kind":"control-plane-request-limit","Name":"a"}""", 400, "Config entry kind \"control-plane-request-limit\" is not supported.")]
-    [InlineData("config", """{"Kind":"sameness-group","Name":"a"}""", 400, "is not supported: it needs cluster peering or partitions.")]
+    [InlineData("config", """{"Kind":"sameness-group","Name":"a"}""", 400, "is not supported: it is a Consul Enterprise feature.")]
     public async Task Bodies_that_use_unsupported_features_are_rejected(string path, string body, int status, string end) =>
         Assert.EndsWith(end, (await _agent.Api.Put("/v1/" + path, body)).Expect(status).Text, StringComparison.Ordinal);
 
@@ -70,7 +70,6 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         CommandResult result = await CommandResult.Create(["validate", file]);
         Assert.Equal(
             """
-            peering.enabled has no effect: cluster peering is not supported
             cloud has no effect: this binary does not connect to HCP
             these keys have no effect here: raft_logstore, raft_boltdb
 

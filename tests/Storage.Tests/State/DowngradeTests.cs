@@ -256,7 +256,7 @@ public sealed class DowngradeTests : IDisposable
 
     /// <summary>Consul 1.10 cannot restore a snapshot that contains an unknown record type.</summary>
     [Fact]
-    public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 35, 0x80]).State);
+    public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 35, 0xa0]).State);
 
     private (byte[] State, IReadOnlyList<string> Warnings) Downgrade(byte[] state)
     {

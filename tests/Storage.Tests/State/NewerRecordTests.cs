@@ -13,23 +13,6 @@ public sealed class NewerRecordTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void Records_of_unsupported_features_are_skipped_and_counted()
-    {
-        IReadOnlyList<string> warnings = Restore(
-            (35, static w => w.WriteMapHeader(0)),
-            (0, static w => Registration(w, "remote", "cluster-02")), (0, static w => Registration(w, "local", "")));
-        Assert.Equal(
-            [
-                "skipped 1 cluster peerings: not supported",
-                "skipped 1 instances imported from peers",
-            ],
-            warnings);
-        Assert.Null(_fixture.State.FindNode("remote"));
-        Assert.NotNull(_fixture.State.FindNode("local"));
-        Assert.Empty(ScratchState.Restore(new MemoryStream(_fixture.Snapshot())).Warnings);
-    }
-
-    [Fact]
     public void Unsupported_kinds_and_fields_produce_warnings()
     {
         IReadOnlyList<string> warnings = Restore(
@@ -67,6 +50,7 @@ public sealed class NewerRecordTests : IDisposable
 
     [Theory]
     [InlineData(34, "Unrecognized msg type 34")]
+    [InlineData(35, "a record of type 35 cannot be decoded")]
     [InlineData(42, "a record of type 42 cannot be decoded")]
     [InlineData(65, "msg type <65> is a Consul Enterprise log entry. Consul CE cannot restore it")]
     public void Records_that_cannot_be_skipped_safely_fail_the_restore(byte type, string error) =>
@@ -110,15 +94,6 @@ public sealed class NewerRecordTests : IDisposable
             writer.WriteString(key);
             writer.WriteString(value);
         }
-    }
-
-    private static void Registration(MsgPackWriter writer, string node, string peer)
-    {
-        writer.WriteMapHeader(2);
-        writer.WriteKey("Node"u8);
-        writer.WriteString(node);
-        writer.WriteKey("PeerName"u8);
-        writer.WriteString(peer);
     }
 
     private IReadOnlyList<string> Restore(params (byte Type, Action<MsgPackWriter> Write)[] records)

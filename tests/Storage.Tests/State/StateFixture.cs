@@ -43,6 +43,9 @@ internal sealed class StateFixture : IDisposable
 
     public object? Apply(TombstoneRequest request) => ApplyCommand(w => CommandCodec.Encode(request, w));
 
+    public object? Write<T>(T request)
+        where T : class, ICommandRequest => ApplyCommand(w => CommandCodec.Encode(request, w));
+
     public TxnResponse Apply(params TxnOp[] ops) =>
         Assert.IsType<TxnResponse>(ApplyCommand(w => CommandCodec.Encode(new TxnRequest { Ops = ops }, w)));
 

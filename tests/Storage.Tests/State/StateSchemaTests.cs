@@ -59,6 +59,7 @@ public sealed class StateSchemaTests
             "9 configurations of autopilot", "12 intentions", "13 CA roots", "14 CA provider states", "15 CA configurations",
             "22 config entries", "30 federation states", "32 virtual IPs", "33 free virtual IPs", "57 idempotency keys", "57 write results",
             "57 results of retries", "59 KV history rules", "60 key versions", "31 system metadata", "16 indexes",
+            "35 peerings", "38 trust bundles", "40 peering secrets",
         ],
         SavedTables.Collect(StateTables.Empty).Names);
 
@@ -70,7 +71,9 @@ public sealed class StateSchemaTests
             "12 IntentionRequest", "13 CARequest", "17 AclTokenSetRequest", "18 AclTokenDeleteRequest", "19 AclPolicySetRequest",
             "20 AclPolicyDeleteRequest", "149 CALeafRequest", "22 ConfigEntryRequest", "23 AclRoleSetRequest", "24 AclRoleDeleteRequest",
             "25 AclBindingRuleSetRequest", "26 AclBindingRuleDeleteRequest", "27 AclAuthMethodSetRequest", "28 AclAuthMethodDeleteRequest",
-            "30 FederationStateRequest", "31 SystemMetadataRequest", "43 ServiceVirtualIp", "58 KvExpiryRequest", "61 KvRefreshRequest",
+            "30 FederationStateRequest", "31 SystemMetadataRequest", "35 PeeringWriteRequest", "36 PeeringDeleteRequest",
+            "37 PeeringTerminateRequest", "38 TrustBundleWriteRequest", "39 TrustBundleDeleteRequest", "40 PeeringSecretsRequest",
+            "43 ServiceVirtualIp", "58 KvExpiryRequest", "61 KvRefreshRequest",
             "62 KvHistoryRequest", "191 NoOpRequest",
         ],
         from command in StateSchema.Commands

@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
+using Consul.Fast.Daemon.Compatibility;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
@@ -93,6 +94,8 @@ internal sealed class HostInspection
         {
             Add(Note, "version", "this server runs Consul 1.11 or later, which cannot share a Raft cluster with Consul.Fast");
             if (config is not null) InspectMeshDefault(config, state.Compatibility.UsesMesh);
+            if (config is { Connect.PeeringEnabled: false } && state.Compatibility.UsesPeering)
+                Add(Note, "peering", SnapshotCompatibility.PeeringDisabled);
         }
         else if (data.IsMember)
         {

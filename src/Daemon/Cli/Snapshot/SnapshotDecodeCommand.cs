@@ -25,7 +25,7 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
           the fields Type and Data. Records are shown as they are stored, including the
           fields that a restore drops. No agent is contacted.
 
-          The output contains token secrets and private keys.
+          The output contains token secrets and private keys. Peering secrets are hidden.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -97,13 +97,6 @@ internal sealed class SnapshotDecodeCommand : FlagCommand
         header.RootElement.WriteTo(json);
     }
 
-    /// <summary>Also names the record types of later Consul versions.</summary>
-    private static string GetName(CommandType type) => (int)type switch
-    {
-        35 => "Peering",
-        38 => "PeeringTrustBundle",
-        40 => "PeeringSecret",
-        42 => "Resource",
-        _ => SnapshotStatistics.GetName(type),
-    };
+    /// <summary>Also names the records of Consul's v2 API.</summary>
+    private static string GetName(CommandType type) => (int)type == 42 ? "Resource" : SnapshotStatistics.GetName(type);
 }

@@ -56,8 +56,8 @@ internal sealed class StateLevelRules(ClusterState state, IReadOnlyList<(string 
         cause == RaiseCause.Operator ? CheckOperator(feature) : CheckWrite(feature, isUnprivileged: false);
 
     /// <summary>
-    /// Returns the level to raise to. Level 3 only corrects how level 2 is applied, so a cluster that has no earlier release to return to
-    /// skips level 2.
+    /// Returns the level to raise to. Level 3 corrects how level 2 is applied, so a cluster that has no earlier release to return to skips
+    /// level 2.
     /// </summary>
     public int ChooseLevel(StateFeature feature, RaiseCause cause) =>
         cause == RaiseCause.Write && feature.Level == WriteId.Level && CheckOptional(feature with { Level = WriteId.Level + 1 }) is null

@@ -57,6 +57,8 @@ internal sealed class DeferredBootstrap : IAsyncDisposable
         RestoreLog.Verified(server.Logger, path, snapshot.Checksum);
         foreach (string warning in snapshot.Warnings) SnapshotLog.Downgraded(server.Logger, warning);
         if (snapshot.UsesMesh && !server.Config.Connect.Enabled) SnapshotLog.Downgraded(server.Logger, SnapshotCompatibility.MeshDisabled);
+        if (snapshot.UsesPeering && !server.Config.Connect.PeeringEnabled)
+            SnapshotLog.Downgraded(server.Logger, SnapshotCompatibility.PeeringDisabled);
         return new DeferredBootstrap(server, snapshot);
     }
 

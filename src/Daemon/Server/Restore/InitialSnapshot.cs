@@ -31,7 +31,7 @@ internal sealed class InitialSnapshot : IDisposable
         ScratchState trial = ScratchState.Restore(read.State, compatibility.Observe);
         if (compatibility.Error is { } error) throw new InvalidDataException(error);
         Warnings = [.. trial.Warnings, .. compatibility.Warnings];
-        UsesMesh = compatibility.UsesMesh;
+        (UsesMesh, UsesPeering) = (compatibility.UsesMesh, compatibility.UsesPeering);
         using DowngradedState state = OpenState();
         Checksum = Convert.ToHexStringLower(SHA256.HashData(state), 0, ChecksumBytes);
         Content = state.Level.Highest;
@@ -48,6 +48,9 @@ internal sealed class InitialSnapshot : IDisposable
 
     /// <inheritdoc cref="SnapshotCompatibility.UsesMesh"/>
     public bool UsesMesh { get; }
+
+    /// <inheritdoc cref="SnapshotCompatibility.UsesPeering"/>
+    public bool UsesPeering { get; }
 
     /// <summary>The Raft index of the restored state, which is above every index in the file.</summary>
     public ulong Index => _read.Meta.Index + 1;

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 internal sealed class ConfigEntryGraph
 {
     /// <summary>The kinds that define a service's discovery chain.</summary>
-    private static readonly string[] ChainKinds =
+    public static readonly string[] ChainKinds =
         [ConfigEntryKinds.ServiceRouter, ConfigEntryKinds.ServiceSplitter, ConfigEntryKinds.ServiceResolver];
 
     private readonly IConfigEntrySource _entries;

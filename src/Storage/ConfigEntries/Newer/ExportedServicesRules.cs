@@ -1,4 +1,3 @@
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Storage.ConfigEntries;
@@ -18,18 +17,19 @@ internal static class ExportedServicesRules
     };
 
     public static string? Check(ExportedServicesConfigEntry entry) => entry.Name == Default
-        ? EntryLists.FirstError("Services", entry.Services, Check)
-        : $"Name must be \"{Default}\" in an exported-services entry, not {GoText.Quote(entry.Name)}";
+        ? entry.Services?.Select(Check).FirstOrDefault(static error => error is not null)
+        : $"exported-services Name must be \"{Default}\"";
 
-    private static string? Check(ExportedService service) => service switch
+    private static string? Check(ExportedService service, int index) => service switch
     {
-        { Name: "" } => ConfigEntryRules.NameRequired,
-        { Namespace: not "" } => "Namespace is a Consul Enterprise feature",
-        { Consumers: not { Count: > 0 } } => "Consumers needs at least one consumer",
-        _ => EntryLists.FirstError("Consumers", service.Consumers, static consumer => consumer switch
+        { Name: "" } => $"Services[{index}]: service name cannot be empty",
+        { Namespace: not "" } => $"Services[{index}]: Namespace is a Consul Enterprise feature",
+        { Consumers: not { Count: > 0 } } => $"Services[{index}]: must have at least one consumer",
+        _ => EntryLists.FirstError($"Services[{index}].Consumers", service.Consumers, static consumer => consumer switch
         {
-            { SamenessGroup: not "" } => "SamenessGroup is a Consul Enterprise feature",
-            { Peer: ConfigEntryKinds.Wildcard } => ConfigEntryRules.WildcardPeer,
+            { SamenessGroup: not "" } => "sameness-groups are an enterprise-only feature",
+            { Peer: ConfigEntryKinds.Wildcard } => "exporting to all peers (wildcard) is not supported",
+            { Peer: "" } => "must define a Peer",
             _ => null,
         }),
     };

@@ -4,7 +4,7 @@ using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>The secrets of a peering; each is empty if there is none. Has no JSON form and no RPC, and its text omits the secrets.</summary>
+/// <summary>The secrets of a peering; each is empty if there is none. Has no JSON form, and its text omits the secrets.</summary>
 public sealed record PeeringSecrets
 {
     /// <summary>The local ID of the peering.</summary>

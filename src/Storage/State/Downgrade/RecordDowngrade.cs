@@ -35,7 +35,6 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
         CommandType.Kvs or CommandType.Tombstone when !UnknownFields.Find(record, s_emptyKvEntry).Any => record,
         CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
         // These records need more than the removal of fields.
-        CommandType.Register when SkipsImport(record) => default,
         CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
         CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
         CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),
@@ -137,16 +136,6 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
 
     private KvHistoryRule Lower(KvHistoryRule rule) => level < KvHistoryRule.OldestTimeLevel ? rule with { OldestTime = null } : rule;
 
-    /// <summary>Without its peer name, an imported row would be restored as a local one.</summary>
-    private bool SkipsImport(ReadOnlySpan<byte> record)
-    {
-        if (level >= ClusterPeering.Level || record.IndexOf("PeerName"u8) < 0) return false;
-        var reader = new MsgPackReader(record);
-        if (!RegisterRequestCodec.Read(ref reader).NamesPeer || reader.Failed) return false;
-        _newer.Skip($"skipped {{count}} registrations imported from peers that need state level {ClusterPeering.Level}");
-        return true;
-    }
-
     private ServiceVirtualIp? SkipImported(ServiceVirtualIp row)
     {
         if (row.Service.Peer.Length == 0 || level >= ClusterPeering.Level) return row;
@@ -194,9 +183,15 @@ internal sealed class RecordDowngrade(int level, Action<object>? observer)
             ? Keep(Encode(_scratch, request with { Entry = retained }, ConfigEntryRequestCodec.Write), retained) : default;
     }
 
-    /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
+    /// <summary>Without its peer, an imported row would become a local one, and an upstream would connect to a local service.</summary>
     private RegisterRequest? Restrict(RegisterRequest request, UnknownFields unknown)
     {
+        if (request.NamesPeer && (level < ClusterPeering.Level || request.PeerName.Length == 0))
+        {
+            _report.AddChange("registrations", "removed nodes, services and checks that were imported from peers", ["PeerName"]);
+            return null;
+        }
+
         if (!unknown.Any && !IsLevelZero) return request;
         if (IsLevelZero) request = Lower(request);
         if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;

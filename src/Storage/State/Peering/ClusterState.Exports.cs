@@ -1,4 +1,5 @@
 using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -14,9 +15,6 @@ public sealed record ResolvedExport(string Service, IReadOnlyList<string> Peers)
 /// </summary>
 public sealed partial class ClusterState
 {
-    private static readonly string[] s_chainKinds =
-        [ConfigEntryKinds.ServiceResolver, ConfigEntryKinds.ServiceRouter, ConfigEntryKinds.ServiceSplitter];
-
     /// <summary>Returns the names exported to a peer, in order, even those without instances; none unless the peering is active.</summary>
     public QueryResult<IReadOnlyList<string>> ExportedServices(string peer, WatchSet? watches)
     {
@@ -43,11 +41,10 @@ public sealed partial class ClusterState
         watches?.AddTable(WatchTable.ConnectServices);
         var source = new ConfigEntrySource(this, watches);
         var configured = new HashSet<string>(
-            s_chainKinds.SelectMany(source.GetByKind).Select(static entry => entry.Name), StringComparer.OrdinalIgnoreCase);
+            ConfigEntryGraph.ChainKinds.SelectMany(source.GetByKind).Select(static entry => entry.Name), StringComparer.OrdinalIgnoreCase);
         configured.UnionWith(Rows(GatewayServices.ByService, [], watches)
             .Where(static link => link.GatewayKind == ServiceKinds.TerminatingGateway).Select(static link => link.Service));
-        return new(
-            index, [.. names.Where(name => configured.Contains(name) || Tables.ServicesByConnect.WithPrefix(RowKey.GetScope(name)).MoveNext())]);
+        return new(index, [.. names.Where(name => configured.Contains(name) || HasMeshInstances(name))]);
     }
 
     /// <summary>Returns the active peerings that a service is exported to by name or by the wildcard, ordered by name.</summary>
@@ -73,6 +70,11 @@ public sealed partial class ClusterState
             [.. exports.OrderBy(static export => export.Service, StringComparer.Ordinal)]);
     }
 
+    /// <summary>Returns why writing or deleting a config entry would break an exported service for its consumers, or null.</summary>
+    /// <param name="proposed">The new entry, or null to delete it.</param>
+    public string? CheckExportedChains(string kind, string name, IConfigEntry? proposed) =>
+        ExportedChainRules.Check(new ConfigEntrySource(this, watches: null), kind, name, proposed);
+
     private static bool IsExportable(string service) =>
         !string.Equals(service.ToLowerInvariant(), GatewayServices.Consul, StringComparison.Ordinal);
 
@@ -86,6 +88,8 @@ public sealed partial class ClusterState
     private IEnumerable<string> Expand(string name, WatchSet? watches) =>
         (name == ConfigEntryKinds.Wildcard ? Services(watches).Value.Select(static each => each.Service).Where(IsTypical) : [name])
         .Where(IsExportable);
+
+    private bool HasMeshInstances(string service) => Tables.ServicesByConnect.WithPrefix(RowKey.GetScope(service)).MoveNext();
 
     private bool IsTypical(string service)
     {

@@ -57,7 +57,7 @@ public sealed partial class ClusterState
         return [.. ToList(ImportedCatalogs.All()).Where(static catalog => catalog.Tables.Nodes.Count > 0).Select(static each => each.Peer)];
     }
 
-    /// <summary>Watches a key, or all keys with a prefix, in a table of a peer's catalog, or of the local state for an empty peer.</summary>
+    /// <summary>Watches a key or a key prefix in a table of a peer's catalog, or of the local state for an empty peer.</summary>
     private static void Watch(WatchSet? watches, string peer, WatchTable table, scoped ReadOnlySpan<byte> key, bool isPrefix = false)
     {
         if (watches is null) return;

@@ -76,6 +76,8 @@ public sealed class ImportBatch
         int growth = instances.Count - ListInstances(service).Count;
         if (growth > 0 && growth > maxInstances - InstanceCount)
             return $"service {GoText.Quote(service)} would raise the number of imported instances above the limit of {maxInstances}";
+        // Nothing reads the recorded changes of earlier resources.
+        _edit.NextBatch();
         StateEdit.Savepoint savepoint = _edit.Save();
         (int ops, int boundaries, int services) = (_ops.Count, _boundaries.Count, ServiceCount);
         foreach (CheckServiceNode instance in instances)
@@ -88,7 +90,7 @@ public sealed class ImportBatch
             return $"instance {GoText.Quote(instance.Service.Id)} on node {GoText.Quote(instance.Node.Name)}: {error}";
         }
 
-        RemoveInstances(service, retained: [.. instances.Select(static instance => ImportRules.GetKey(instance.Node.Name, instance.Service))]);
+        RemoveInstances(service, retained: [.. instances.Select(static each => ImportRules.GetKey(each.Node.Name, each.Service))]);
         return null;
     }
 

@@ -11,7 +11,7 @@ internal static class ImportCommands
     /// <returns>The first error, or null. The caller must roll back any writes made before the error.</returns>
     public static string? Register(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes)
     {
-        bool isMixed = (request.Checks ?? []).Append(request.Check).Select(static check => check?.PeerName).Append(request.Service?.PeerName)
+        bool isMixed = (request.Checks ?? []).Append(request.Check).Select(static row => row?.PeerName).Append(request.Service?.PeerName)
             .Any(peer => peer is { Length: > 0 } && !peer.Equals(request.PeerName, StringComparison.OrdinalIgnoreCase));
         if (isMixed) return "Cannot register services and checks for multiple peer names in one registration request";
         // A snapshot has its peerings after the registrations.

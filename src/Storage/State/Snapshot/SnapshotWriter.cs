@@ -19,10 +19,10 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
         StateTables tables = state.Tables;
         ByteMap<ImportedCatalog> imports = tables.Generic.Get(ImportedCatalog.Table);
         ulong lastIndex = GetLastIndex(tables);
-        foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All()) lastIndex = Math.Max(lastIndex, GetLastIndex(catalog.Value.Tables));
+        foreach (ByteMapEntry<ImportedCatalog> peer in imports.All()) lastIndex = Math.Max(lastIndex, GetLastIndex(peer.Value.Tables));
         SnapshotHeaderCodec.Write(new MsgPackWriter(_buffer), new SnapshotHeader(lastIndex));
         WriteNodes(tables);
-        foreach (ByteMapEntry<ImportedCatalog> catalog in imports.All()) WriteNodes(catalog.Value.Tables);
+        foreach (ByteMapEntry<ImportedCatalog> peer in imports.All()) WriteNodes(peer.Value.Tables);
         var writer = new TableWriter(this, tables);
         foreach (ISnapshotTable table in StateSchema.OtherTables)
         {

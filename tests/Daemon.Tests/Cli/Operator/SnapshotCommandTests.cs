@@ -93,9 +93,9 @@ public sealed class SnapshotCommandTests
             The snapshot is intact and can be restored
 
             """, ""), await CliRun.Create("snapshot", "verify", await Archive()));
-        CliRun run = await CliRun.Create("snapshot", "verify", await Archive([.. State(), 35, 0x80]));
+        CliRun run = await CliRun.Create("snapshot", "verify", await Archive([.. State(), 2, 0x82, 0xa3, .. "Key"u8, 0xa1, (byte)'k', 0xa3, .. "New"u8, 0xc3]));
         Assert.Equal(2, run.Exit);
-        Assert.Contains("\nWarning: skipped 1 cluster peerings: not supported\n", run.Out, StringComparison.Ordinal);
+        Assert.Contains("\nWarning: keys: dropped unsupported fields: New\n", run.Out, StringComparison.Ordinal);
     }
 
     [Fact]

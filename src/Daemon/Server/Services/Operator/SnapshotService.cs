@@ -141,7 +141,9 @@ internal sealed class SnapshotService(
         return RpcResult<IReadOnlyList<string>>.Ok(
             levels.Level > levelBefore ? [.. ListWarnings(), StateFeature.DescribeRaise(levels.Level)] : ListWarnings());
 
-        IReadOnlyList<string> ListWarnings() => [.. state.Warnings, .. compatibility.Findings];
+        IReadOnlyList<string> ListWarnings() => compatibility.UsesPeering && !server.Config.Connect.PeeringEnabled
+            ? [.. state.Warnings, .. compatibility.Findings, SnapshotCompatibility.PeeringDisabled]
+            : [.. state.Warnings, .. compatibility.Findings];
     }
 
     /// <summary>Raises the cluster's state level to that of a snapshot's content, as for any other write.</summary>
