@@ -12,6 +12,7 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
     private readonly CertificateDiagnosis _certificates = new(client, diagnosis, remedies);
     private readonly FederationDiagnosis _federation = new(client, diagnosis, remedies);
     private readonly LeaderDiagnosis _election = new(client, diagnosis, remedies);
+    private readonly PeeringDiagnosis _peerings = new(client, diagnosis, remedies);
 
     public async Task RunAsync()
     {
@@ -32,22 +33,18 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         if (!self.TryRead(static root => new AgentInfo(root), out AgentInfo? agent, out string error))
             diagnosis.MarkUnknown(s_needAgent, error, "agent:read");
         await _certificates.RunAsync(agent);
-        // Most clusters have no peerings, so the area is reported as unchecked only where it is expected.
-        string[] peering = agent is { HasPeering: true } || diagnosis.IsNarrowed ? [Areas.Peering] : [];
         if (!new MembershipDiagnosis(diagnosis, remedies).Run(leader, agent, client.IsLocalDatacenter))
         {
-            diagnosis.MarkUnknown([.. s_needServers, .. peering], "the agent cannot reach a server");
+            MarkUnreachable("the agent cannot reach a server");
         }
         else if (!client.IsLocalDatacenter && leader.Status == 500 && !RpcErrors.IsNoLeader(leader.Error!))
         {
             await _federation.ReportUnreachableAsync(client.Datacenter, leader, isPrimary: false);
-            diagnosis.MarkUnknown([.. s_needServers, .. peering], $"the agent cannot reach a server of {client.Datacenter}");
+            MarkUnreachable($"the agent cannot reach a server of {client.Datacenter}");
         }
         else
         {
             await CheckClusterAsync(agent, lacksLeader, isBootstrapped);
-            if (lacksLeader) diagnosis.MarkUnknown(peering, "not checked without a leader");
-            else await new PeeringDiagnosis(client, diagnosis, remedies).RunAsync(isExpected: peering.Length > 0);
         }
 
         if (agent is null) return;
@@ -56,11 +53,19 @@ internal sealed class DoctorChecks(DoctorClient client, Diagnosis diagnosis, Rem
         new SecurityDiagnosis(diagnosis, remedies).Run(agent);
     }
 
+    private void MarkUnreachable(string reason)
+    {
+        diagnosis.MarkUnknown(s_needServers, reason);
+        _peerings.MarkUnavailable(reason);
+    }
+
     private async Task CheckClusterAsync(AgentInfo? agent, bool lacksLeader, bool isBootstrapped)
     {
-        bool hasReports = await new ServerDiagnosis(client, diagnosis, remedies, _certificates).RunAsync();
+        var servers = new ServerDiagnosis(client, diagnosis, remedies, _certificates);
+        bool hasReports = await servers.RunAsync();
         if (lacksLeader && !hasReports) await _election.ReportAsync(isBootstrapped);
         await _federation.RunAsync(agent);
+        await _peerings.RunAsync(agent, hasLeader: hasReports ? servers.HasLeader : !lacksLeader);
         if (!isBootstrapped)
         {
             diagnosis.MarkUnknown(s_needState, "not checked until the cluster has its first leader");

@@ -9,10 +9,18 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
 {
     private const string HealthPath = "/v1/operator/peering-health";
 
-    /// <param name="isExpected">Whether to report that the peerings cannot be read.</param>
-    public async Task RunAsync(bool isExpected)
+    /// <summary>Reports an outage, unless all areas are checked: they report it too, and most clusters have no peerings.</summary>
+    public void MarkUnavailable(string reason)
     {
-        if (!diagnosis.IsSelected(Areas.Peering)) return;
+        if (diagnosis.IsNarrowed) diagnosis.MarkUnknown([Areas.Peering], reason);
+    }
+
+    /// <param name="agent">Null if the token may not read the agent.</param>
+    public async Task RunAsync(AgentInfo? agent, bool hasLeader)
+    {
+        if (!hasLeader) MarkUnavailable("not checked without a leader");
+        if (!hasLeader || !diagnosis.IsSelected(Areas.Peering)) return;
+        bool isExpected = diagnosis.IsNarrowed || agent is { HasPeering: true };
         Reply reply = await client.GetAsync(HealthPath);
         if (reply.TryRead(static root => root.Items().Select(static item => new Peer(item)).ToArray(), out Peer[]? peers, out string error))
         {
@@ -53,7 +61,7 @@ internal sealed class PeeringDiagnosis(DoctorClient client, Diagnosis diagnosis,
 
         foreach (string error in peer.ResourceErrors) diagnosis.AddWarning(Areas.Peering, $"peering {peer.Name} is incomplete: {error}");
         if (peer.IsThrottled)
-            diagnosis.AddWarning(Areas.Peering, $"imports from {peer.Name} lag, because they exceed peering.max_import_rate");
+            diagnosis.AddWarning(Areas.Peering, $"imports from {peer.Name} lag, because they exceed limits.peering_import_rate");
     }
 
     private async Task CheckExportsAsync(Peer[] peers)

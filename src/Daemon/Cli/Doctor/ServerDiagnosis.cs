@@ -17,6 +17,9 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     public static string[] CheckedAreas => [.. s_reportAreas, Areas.Quorum, Areas.Replication, Areas.Versions];
 
+    /// <summary>Whether a server has reported that it is the leader.</summary>
+    public bool HasLeader { get; private set; }
+
     /// <returns>Whether the servers' reports were read.</returns>
     public async Task<bool> RunAsync()
     {
@@ -60,8 +63,8 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
         Compare(reporting, isComplete: reporting.Length == servers.Length);
         StateLevelDiagnosis.Check(servers, diagnosis);
         // Only a leader replicates, and the request would wait for one.
-        if (reporting.Any(static each => each.Leader == each.Address))
-            await new KvReplicationDiagnosis(client, diagnosis, remedies).RunAsync();
+        HasLeader = reporting.Any(static each => each.Leader == each.Address);
+        if (HasLeader) await new KvReplicationDiagnosis(client, diagnosis, remedies).RunAsync();
     }
 
     private Task CheckWithAutopilotAsync(bool isCounted = false)

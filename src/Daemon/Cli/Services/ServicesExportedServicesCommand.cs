@@ -65,6 +65,6 @@ internal sealed class ServicesExportedServicesCommand : ClientCommand
         : TextTable.Columns(
         [
             ["Service", "Consumer Peers"],
-            .. exports.Select(static export => (string[])[export.Service, string.Join(", ", export.Consumers.Peers ?? [])]),
+            .. exports.Select(static export => (string[])[export.Service, string.Join(", ", export.Consumers?.Peers ?? [])]),
         ]);
 }

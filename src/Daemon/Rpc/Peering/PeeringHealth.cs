@@ -34,7 +34,7 @@ public sealed record PeeringHealth
     /// <summary>Whether only a new token can connect the peering again, because the peer has deleted its side.</summary>
     public bool NeedsNewToken { get; init; }
 
-    /// <summary>Whether the peer sends changes faster than <c>peering.max_import_rate</c> allows.</summary>
+    /// <summary>Whether the peer sends changes faster than <c>limits.peering_import_rate</c> allows.</summary>
     public bool Throttled { get; init; }
 
     /// <summary>The resources that either side has rejected or cannot send, each with the reason.</summary>

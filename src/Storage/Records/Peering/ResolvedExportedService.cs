@@ -2,7 +2,7 @@ namespace Consul.Fast.Storage.Records;
 
 /// <summary>An exported service with its consumers, after wildcards have been expanded.</summary>
 [ConsulStruct]
-public sealed record ResolvedExportedService(string Service, ResolvedConsumers Consumers);
+public sealed record ResolvedExportedService(string Service, ResolvedConsumers? Consumers);
 
 /// <param name="Peers">The names of the peerings, which need not exist.</param>
 [ConsulStruct]

@@ -106,7 +106,8 @@ internal sealed class PeeringWriteService(IServerContext server, LeaderGate gate
         }
 
         // The addresses from a running stream are more recent than those in a token.
-        bool isConnected = stored is { IsActive: true } && stored.PeerId == token.PeerId && streams.Find(stored.Id) is { IsConnected: true };
+        bool isConnected = stored is { IsActive: true } && stored.PeerId == token.PeerId
+            && streams.Find(stored.Id) is { IsConnected: true };
         return new ClusterPeering
         {
             Id = stored?.Id ?? CreateUuid(),
