@@ -89,6 +89,30 @@ public sealed class LeaderTests(Stage stage)
         await using Tab plain = await stage.OpenAsync();
         await plain.Sees("is the leader");
         await plain.SeesNot("KV replication");
+        await plain.SeesNot("Peerings");
+    }
+
+    [BrowserFact]
+    public async Task Overview_shows_each_peering_with_its_last_error()
+    {
+        using Agent server = Agent.Launch(new AgentOptions { NodeName = "s1", Config = """{"ui_config":{"enabled":true}}""" });
+        await server.WaitForLeader();
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        // A peering takes minutes to become unhealthy, so the page gets a prepared response.
+        await tab.Send("Page.addScriptToEvaluateOnNewDocument", new()
+        {
+            ["source"] = """
+                const send = fetch, counts = { ResourceErrors: [], ImportedServices: 3, ExportedServices: 0 };
+                window.fetch = (url, options) => !`${url}`.includes('peering-health') ? send(url, options) : Promise.resolve(Response.json([
+                  { ID: '1', Name: 'east', State: 'FAILING', Established: true, Problem: 'the connection was lost', LastError: '<b>refused</b>', ...counts },
+                  { ID: '2', Name: 'west', State: 'ACTIVE', Established: true, Healthy: true, Problem: '', LastError: '', ...counts }]));
+                """,
+        });
+        await tab.GoAsync($"http://{server.HttpAddress}/ui/");
+        await tab.Sees("the connection was lost");
+        Assert.Equal(["<b>refused</b>", "none"], await tab.Texts(".peerings td:nth-child(5)"));
+        Assert.Equal(1, await tab.EvaluateAsync<int>("document.querySelectorAll('.peerings .sign.critical').length"));
+        Assert.Equal(1, await tab.EvaluateAsync<int>("document.querySelectorAll('.peerings .sign.passing').length"));
     }
 
     private static Agent Server(string name, params string[] flags) => Agent.Launch(new AgentOptions
