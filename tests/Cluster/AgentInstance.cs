@@ -34,6 +34,8 @@ internal sealed class AgentInstance : IAsyncDisposable
 
     public MemoryHost Host { get; }
 
+    public IEnumerable<string> RoutePatterns => _process.Routes.Routes.Select(static route => route.Pattern);
+
     public async Task StartAsync()
     {
         await _process.StartAsync(CancellationToken.None);

@@ -54,6 +54,9 @@ internal sealed class ClusterAgent : IAsyncDisposable
 
     public bool IsRunning => _instance is not null;
 
+    /// <summary>The patterns in the running agent's HTTP route table.</summary>
+    public IEnumerable<string> RoutePatterns => _instance!.RoutePatterns;
+
     /// <summary>The virtual duration of each sync of the Raft log, until the agent stops.</summary>
     public TimeSpan DiskDelay
     {

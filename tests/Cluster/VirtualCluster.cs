@@ -55,9 +55,12 @@ internal sealed class VirtualCluster
     }
 
     /// <summary>Adds a host with the next free address, without starting its agent.</summary>
-    public ClusterAgent Add(string name, params string[] flags)
+    public ClusterAgent Add(string name, params string[] flags) =>
+        Add(name, new IPAddress([10, 0, 0, checked((byte)(_agents.Count + 1))]), flags);
+
+    public ClusterAgent Add(string name, IPAddress address, params string[] flags)
     {
-        _agents.Add(new ClusterAgent(this, name, new IPAddress([10, 0, 0, checked((byte)(_agents.Count + 1))]), flags));
+        _agents.Add(new ClusterAgent(this, name, address, flags));
         return _agents[^1];
     }
 

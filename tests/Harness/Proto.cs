@@ -26,7 +26,8 @@ internal static class Proto
         return ReadVarint(bytes, ref position);
     }
 
-    private static IEnumerable<byte[]> Values(byte[] message, int number)
+    /// <summary>Returns the fields of a message in order.</summary>
+    public static IEnumerable<(int Number, byte[] Value)> Fields(byte[] message)
     {
         for (int position = 0; position < message.Length;)
         {
@@ -39,10 +40,13 @@ internal static class Proto
                 5 => 4,
                 _ => throw new InvalidDataException($"invalid tag {tag}"),
             };
-            if (tag >> 3 == number) yield return message[position..(position + length)];
+            yield return (tag >> 3, message[position..(position + length)]);
             position += length;
         }
     }
+
+    private static IEnumerable<byte[]> Values(byte[] message, int number) =>
+        Fields(message).Where(field => field.Number == number).Select(static field => field.Value);
 
     private static int ReadVarint(byte[] bytes, ref int position)
     {

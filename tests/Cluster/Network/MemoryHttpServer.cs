@@ -11,27 +11,34 @@ using Microsoft.Extensions.Options;
 namespace Consul.Fast.Cluster.Tests;
 
 /// <summary>Serves an HTTP API with Kestrel on the in-memory network.</summary>
-internal sealed class MemoryHttpServer(INetwork network) : IConnectionListenerFactory
+/// <param name="open">Returns the stream of an accepted socket, or null to drop the connection.</param>
+internal sealed class MemoryHttpServer(INetwork network, Func<ITcpSocket, Task<Stream?>> open) : IConnectionListenerFactory
 {
     /// <summary>Kestrel's timeouts use the real clock, so they must never expire.</summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(365);
 
-    public static async Task<KestrelServer> StartAsync<T>(INetwork network, IPEndPoint endPoint, IHttpApplication<T> application)
+    /// <summary>Serves HTTP/1.1 without TLS.</summary>
+    public static Task<KestrelServer> StartAsync<T>(INetwork network, IPEndPoint endPoint, IHttpApplication<T> application)
+        where T : notnull => new MemoryHttpServer(network, static socket => Task.FromResult<Stream?>(socket.OpenStream()))
+            .StartAsync(endPoint, application, HttpProtocols.Http1);
+
+    public async Task<KestrelServer> StartAsync<T>(IPEndPoint endPoint, IHttpApplication<T> application, HttpProtocols protocols)
         where T : notnull
     {
-        var options = new KestrelServerOptions();
+        // Kestrel does not know whether the stream is encrypted.
+        var options = new KestrelServerOptions { AllowAlternateSchemes = true };
         (options.Limits.KeepAliveTimeout, options.Limits.RequestHeadersTimeout) = (NoTimeout, NoTimeout);
         (options.Limits.MinRequestBodyDataRate, options.Limits.MinResponseDataRate) = (null, null);
-        options.Listen(endPoint, static listener => listener.Protocols = HttpProtocols.Http1);
-        var server = new KestrelServer(Options.Create(options), new MemoryHttpServer(network), NullLoggerFactory.Instance);
+        options.Listen(endPoint, listener => listener.Protocols = protocols);
+        var server = new KestrelServer(Options.Create(options), this, NullLoggerFactory.Instance);
         await server.StartAsync(application, CancellationToken.None);
         return server;
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        new(new Listener(network.Listen(endpoint)));
+        new(new Listener(network.Listen(endpoint), open));
 
-    private sealed class Listener(ITcpListener sockets) : IConnectionListener
+    private sealed class Listener(ITcpListener sockets, Func<ITcpSocket, Task<Stream?>> open) : IConnectionListener
     {
         public EndPoint EndPoint => sockets.LocalEndPoint;
 
@@ -39,7 +46,12 @@ internal sealed class MemoryHttpServer(INetwork network) : IConnectionListenerFa
         {
             try
             {
-                return new Connection(await sockets.AcceptAsync(cancellationToken));
+                while (true)
+                {
+                    ITcpSocket socket = await sockets.AcceptAsync(cancellationToken);
+                    if (await open(socket) is { } stream) return new Connection(socket, stream);
+                    socket.Dispose();
+                }
             }
             catch (ChannelClosedException)
             {
@@ -63,11 +75,10 @@ internal sealed class MemoryHttpServer(INetwork network) : IConnectionListenerFa
         private readonly CancellationTokenSource _closed = new();
         private readonly Task _receiving;
 
-        public Connection(ITcpSocket socket)
+        public Connection(ITcpSocket socket, Stream stream)
         {
             (_socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
             (Transport, ConnectionClosed) = (this, _closed.Token);
-            Stream stream = socket.OpenStream();
             Output = PipeWriter.Create(stream);
             _receiving = ReceiveAsync(stream);
         }
