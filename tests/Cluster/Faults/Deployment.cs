@@ -7,7 +7,8 @@ namespace Consul.Fast.Cluster.Tests.Faults;
 
 /// <summary>
 /// The agents of a fault run, with ACLs, TLS and gossip encryption: three voters, a read replica and two clients in the primary datacenter,
-/// which has a service mesh, and one server in a secondary datacenter that replicates keys.
+/// which has a service mesh, and one server in a secondary datacenter that replicates keys. Three more servers form
+/// a separate cluster, the partner in peerings.
 /// </summary>
 internal sealed class Deployment
 {
@@ -27,9 +28,11 @@ internal sealed class Deployment
         Replica = cluster.Add("replica", "-server", "-read-replica");
         Clients = [cluster.Add("client-1"), cluster.Add("client-2")];
         Secondary = cluster.Add("secondary", "-server", "-bootstrap-expect=1", "-datacenter=dc2");
+        Partners = [.. Enumerable.Range(1, 3).Select(i => cluster.Add($"partner-{i}", "-server", "-bootstrap-expect=3"))];
         Servers = [.. Voters, Replica];
         Agents = [.. Servers, .. Clients, Secondary];
-        Configure();
+        Configure(Agents);
+        Configure(Partners);
     }
 
     public VirtualCluster Cluster { get; }
@@ -47,18 +50,24 @@ internal sealed class Deployment
 
     public ClusterAgent Secondary { get; }
 
+    /// <summary>The agents of both datacenters.</summary>
     public ClusterAgent[] Agents { get; }
+
+    /// <summary>The servers of the partner cluster, whose datacenter is also named <c>dc1</c>. The first peering starts them.</summary>
+    public ClusterAgent[] Partners { get; }
 
     /// <summary>The state level that the operator has chosen.</summary>
     public int Level { get; set; }
 
     public Task StartAsync() => Task.WhenAll(Agents.Select(agent => agent.StartAsync()).Append(Vault.StartAsync()));
 
-    private void Configure()
+    /// <summary>Gives the agents of one cluster their own CA and gossip key.</summary>
+    private void Configure(ClusterAgent[] agents)
     {
         using var ca = new TestCa();
-        string caFile = WriteFile("ca.pem", ca.Pem), gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        foreach (ClusterAgent agent in Agents)
+        string caFile = WriteFile($"{agents[0].Name}-ca.pem", ca.Pem);
+        string gossipKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        foreach (ClusterAgent agent in agents)
         {
             using X509Certificate2 certificate = Clients.Contains(agent) ? ca.Client() : ca.Server(agent == Secondary ? "dc2" : "dc1");
             using ECDsa key = certificate.GetECDsaPrivateKey()!;
@@ -85,7 +94,7 @@ internal sealed class Deployment
 
     private string FormatRole(ClusterAgent agent)
     {
-        string voters = string.Join(", ", Voters.Select(voter => $"\"{voter.Address}\""));
+        string voters = string.Join(", ", (Partners.Contains(agent) ? Partners : Voters).Select(voter => $"\"{voter.Address}\""));
         if (agent == Secondary)
         {
             return $$"""
@@ -102,13 +111,13 @@ internal sealed class Deployment
                 """;
         }
 
-        string join = $"retry_join = [{voters}]\nretry_interval = \"2s\"\n";
+        string join = $"retry_join = [{voters}]\nretry_interval = \"2s\"\npeering {{ enabled = true }}\n";
         return Clients.Contains(agent) ? join : join + $$"""
             acl { tokens { initial_management = "{{ManagementToken}}" } }
             autopilot { min_quorum = 3 }
             connect { enabled = true }
-            addresses { grpc = "{{agent.Address}}" }
-            ports { grpc = {{GrpcPort}} }
+            addresses { grpc = "{{agent.Address}}" grpc_tls = "{{agent.Address}}" }
+            ports { grpc = {{GrpcPort}} grpc_tls = 8503 }
             """;
     }
 

@@ -45,7 +45,7 @@ public sealed class FaultRunTests(ITestOutputHelper output)
         }
         catch (Exception ex)
         {
-            throw new InvalidOperationException($"{ex.Message}\n{history.Save(seed, deployment.Agents)}", ex);
+            throw new InvalidOperationException($"{ex.Message}\n{history.Save(seed, cluster.Agents)}", ex);
         }
 
         output.WriteLine($"seed {seed}: {history.Summary}");

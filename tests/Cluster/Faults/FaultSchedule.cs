@@ -1,5 +1,6 @@
 using Consul.Fast.Cluster.Tests.Faults.Injectors;
 using Consul.Fast.Cluster.Tests.Faults.Mesh;
+using Consul.Fast.Cluster.Tests.Faults.Peering;
 using Consul.Fast.Cluster.Tests.Faults.Workloads;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
@@ -15,7 +16,7 @@ internal static class FaultSchedule
         new MeshCaWorkload(round), new DataplaneWorkload(round),
         // These workloads need a state level, and must not be the ones to raise it.
         .. round.InitialLevel < 1 ? [] : (Workload[])[new ProxySettingsWorkload(round)],
-        .. round.InitialLevel < 3 ? [] : (Workload[])[new ApiGatewayWorkload(round)],
+        .. round.InitialLevel < 3 ? [] : (Workload[])[new ApiGatewayWorkload(round), new PeeringWorkload(round)],
     ];
 
     /// <summary>Returns the faults of each round.</summary>
