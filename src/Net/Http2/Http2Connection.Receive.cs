@@ -137,6 +137,7 @@ public sealed partial class Http2Connection
             return new Http2ConnectionError(Http2Error.Compression, "header block cannot be decoded");
         bool isOver = _blockBegin.Has(Http2Flags.EndStream);
         int id = _blockBegin.Stream;
+        if (_request is not null) return TakeResponseBlock(fields, id, isOver);
         if (id <= _lastId)
         {
             // Either trailers, which are unused here, or headers that raced with the end of the response.

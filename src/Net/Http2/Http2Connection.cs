@@ -14,7 +14,7 @@ namespace Consul.Fast.Net.Http2;
 /// <remarks>
 /// A single read loop handles frames and starts responses. There is no writer thread: the first sender becomes the writer and also sends
 /// what others queue in the meantime. One lock guards the streams and queues; service code never runs under it. Priorities and server push
-/// are not supported.
+/// are not supported. A connection can also be the client of a single request; see <see cref="Connect"/>.
 /// </remarks>
 public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, IDisposable
 {

@@ -4,7 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace Consul.Fast.Net.Http2;
 
 /// <summary>
-/// One request and its response. A single task writes and ends the response; all other state is guarded by the connection.
+/// One request and its response. A single task writes and ends the response; all other state is guarded by the connection. On a client's
+/// connection the directions are reversed: the task writes the request, and the body and headers are the response's.
 /// </summary>
 public sealed class Http2Stream : IValueTaskSource<bool>
 {
@@ -30,7 +31,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     public ReadOnlyMemory<byte> ResponseHead { get; set; }
 
     /// <summary>The request headers that the service retains, each name once; null if there are none.</summary>
-    internal List<HeaderField>? Headers { get; init; }
+    internal List<HeaderField>? Headers { get; set; }
 
     /// <summary>The request body received before the response started. Not for bidirectional streams.</summary>
     public ReadOnlyMemory<byte> Body => _body.AsMemory(0, _bodyLength);
@@ -94,6 +95,9 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     /// <summary>Ends the response. A pending write is abandoned, and completes with false.</summary>
     /// <param name="trailers">Trailers from <see cref="HeaderEncoder.Encode"/>.</param>
     public void End(ReadOnlySpan<byte> trailers) => _connection.End(this, trailers);
+
+    /// <summary>Ends a client's request, and keeps receiving the response. No write may be pending.</summary>
+    public void EndRequest() => _connection.EndRequest(this);
 
     internal void AddBody(ReadOnlySpan<byte> bytes)
     {

@@ -35,6 +35,9 @@ public sealed class NameResolver
     /// <summary>The resolver for join addresses and other agents.</summary>
     public static NameResolver Cluster { get; } = new("cluster", threads: 16);
 
+    /// <summary>The resolver for the addresses of cluster peers, which other organizations choose.</summary>
+    public static NameResolver Peers { get; } = new("peers", threads: 8);
+
     /// <summary>The resolver for DNS recursor addresses.</summary>
     public static NameResolver Recursors { get; } = new("recursors", threads: 2);
 

@@ -10,4 +10,8 @@ namespace Consul.Fast.Net.Tls;
 /// <param name="PeerVerified">True if a peer certificate was required, and it was issued by a trusted CA and has the required name.</param>
 /// <param name="IsOwnServer">True if the peer is verified and has a server certificate of the local datacenter.</param>
 public sealed record TlsConnectionInfo(
-    SslProtocols Protocol, string Alpn, X509Certificate2? PeerCertificate, bool PeerVerified, bool IsOwnServer);
+    SslProtocols Protocol, string Alpn, X509Certificate2? PeerCertificate, bool PeerVerified, bool IsOwnServer)
+{
+    /// <summary>The SNI by which a server selected its handshake; empty if it has only one.</summary>
+    public string SelectedName { get; init; } = "";
+}

@@ -166,6 +166,29 @@ public sealed class TlsContext
     }
 
     /// <summary>
+    /// Creates the client handshake for an HTTP/2 server that must have a name from one of the CAs. Presents no certificate, and succeeds
+    /// even if the server selects no ALPN protocol.
+    /// </summary>
+    /// <param name="now">The time at which the server's certificates must be valid.</param>
+    public TlsHandshake ForNamedServer(string name, DateTimeOffset now)
+    {
+        TlsMaterial material = _material;
+        var verifier = new PeerVerifier(material, demanded: true, name);
+        X509ChainPolicy policy = verifier.Policy(peerIsServer: true);
+        policy.VerificationTime = now.UtcDateTime;
+        return new TlsHandshake(verifier, new SslClientAuthenticationOptions
+        {
+            TargetHost = name,
+            ApplicationProtocols = [SslApplicationProtocol.Http2],
+            CertificateChainPolicy = policy,
+            EnabledSslProtocols = material.Protocols,
+            CipherSuitesPolicy = material.Ciphers,
+            EncryptionPolicy = material.Encryption,
+            AllowTlsResume = false,
+        });
+    }
+
+    /// <summary>
     /// Returns client options for arbitrary servers. They present the local certificate and trust the configured CAs, or the system CAs if
     /// there are none. The caller verifies the server name.
     /// </summary>

@@ -13,7 +13,15 @@ public sealed class TlsHandshake
     /// <summary>The error for a cancelled handshake.</summary>
     public const string TimedOut = "i/o timeout";
 
-    private readonly PeerVerifier _verifier;
+    private readonly Func<string, ValueTask<TlsHandshake>>? _select;
+
+    /// <summary>Null until <see cref="_select"/> has chosen a handshake.</summary>
+    private PeerVerifier? _verifier;
+    private string _serverName = "";
+
+    /// <summary>Creates a server handshake that continues as another one, which depends on the name that the client has sent.</summary>
+    /// <param name="select">Receives the SNI, if any. Throws <see cref="AuthenticationException"/> to reject the client.</param>
+    public TlsHandshake(Func<string, ValueTask<TlsHandshake>> select) => _select = select;
 
     internal TlsHandshake(PeerVerifier verifier, SslServerAuthenticationOptions server)
     {
@@ -29,7 +37,7 @@ public sealed class TlsHandshake
         client.RemoteCertificateValidationCallback = verifier.Verify;
     }
 
-    /// <summary>The server options, or null for a client handshake.</summary>
+    /// <summary>The server options, or null for a client handshake and one that depends on the SNI.</summary>
     public SslServerAuthenticationOptions? Server { get; }
 
     /// <summary>The client options, or null for a server handshake.</summary>
@@ -44,7 +52,8 @@ public sealed class TlsHandshake
         var stream = new SslStream(transport);
         try
         {
-            if (Server is not null) await stream.AuthenticateAsServerAsync(Server, cancellation);
+            if (_select is not null) await stream.AuthenticateAsServerAsync(SelectAsync, state: null, cancellation);
+            else if (Server is not null) await stream.AuthenticateAsServerAsync(Server, cancellation);
             else await stream.AuthenticateAsClientAsync(Client!, cancellation);
             return new TlsOutcome(stream, Info(stream), Failure: null);
         }
@@ -55,16 +64,27 @@ public sealed class TlsHandshake
         }
     }
 
+    private async ValueTask<SslServerAuthenticationOptions> SelectAsync(
+        SslStream stream, SslClientHelloInfo hello, object? state, CancellationToken cancellation)
+    {
+        TlsHandshake selected = await _select!(hello.ServerName);
+        (_verifier, _serverName) = (selected._verifier, hello.ServerName);
+        return selected.Server!;
+    }
+
     private TlsConnectionInfo Info(SslStream stream)
     {
         var peer = stream.RemoteCertificate as X509Certificate2;
         string alpn = stream.NegotiatedApplicationProtocol.ToString();
-        return new TlsConnectionInfo(stream.SslProtocol, alpn, peer, _verifier.Verified, _verifier.Verified && _verifier.IsOwnServer);
+        return new TlsConnectionInfo(stream.SslProtocol, alpn, peer, _verifier!.Verified, _verifier.Verified && _verifier.IsOwnServer)
+        {
+            SelectedName = _serverName,
+        };
     }
 
     private string Text(Exception exception)
     {
-        if (_verifier.Failure is { } failure) return failure;
+        if (_verifier?.Failure is { } failure) return failure;
         if (exception is OperationCanceledException) return TimedOut;
         // The outer exceptions only refer to the inner ones; the innermost names the peer's alert.
         Exception cause = exception is AuthenticationException ? exception.GetBaseException() : exception;

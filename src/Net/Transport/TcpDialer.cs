@@ -50,6 +50,28 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
     public ValueTask<DialResult> DialPlainAsync(IPEndPoint endPoint, CancellationToken cancellation = default) =>
         ConnectAsync(endPoint, datacenter: "", mode: null, poller: null, cancellation);
 
+    /// <summary>Connects with a TLS handshake of the caller's and without a mode byte, for protocols that have their own port.</summary>
+    public async ValueTask<DialResult> DialTlsAsync(IPEndPoint endPoint, TlsHandshake handshake, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(endPoint);
+        ArgumentNullException.ThrowIfNull(handshake);
+        using var limit = new TimeoutSource(Timeout, Network.Time, cancellation);
+        ITcpSocket? socket = null;
+        try
+        {
+            socket = await Network.ConnectAsync(endPoint, source, limit.Token);
+            limit.CancelAfter(Timeout);
+            TlsOutcome outcome = await handshake.RunAsync(socket.OpenStream(forTls: true), limit.Token);
+            return outcome.Stream is null ? new DialResult(null, Prefix(endPoint) + outcome.Failure)
+                : new DialResult(new TcpConnection(outcome.Stream, socket, outcome.Info, _pool), null);
+        }
+        catch (Exception exception) when (CloseReason.IsLoss(exception))
+        {
+            socket?.Dispose();
+            return new DialResult(null, $"{Prefix(endPoint)}{Cause(exception, isConnected: socket is not null, cancellation)}");
+        }
+    }
+
     private async ValueTask<DialResult> ConnectAsync(
         IPEndPoint endPoint, string datacenter, ProtocolMode? mode, SocketPoller? poller, CancellationToken cancellation)
     {
