@@ -112,7 +112,7 @@ internal sealed partial class AgentTls
         return TlsContext.TryReload(changes, out string? error) ? null : error;
     }
 
-    /// <summary>Unusable settings only keep the port closed. Nothing is logged for a default port without a certificate.</summary>
+    /// <summary>Unusable settings only keep the port closed. A port without a certificate is fine by default, and for peers.</summary>
     private static TlsContext? LoadGrpc(AgentConfig config, ILogger logger)
     {
         TlsSettings settings = GrpcSettings(config);
@@ -120,14 +120,15 @@ internal sealed partial class AgentTls
         if (!hasTlsPort && !config.EncryptsGrpcPort) return null;
         TlsContext? context = TlsContext.TryLoad(settings, NullLogger.Instance, out string? error);
         if (context is not null && (context.HasCertificate || settings.AwaitsCertificate)) return context;
+        if (config.AcceptsPeers && settings.CertFile.Length == 0) return null;
         LogGrpcClosed(
-            logger, hasTlsPort ? "ports.grpc_tls" : "ports.grpc",
+            logger, hasTlsPort ? "ports.grpc_tls" : "ports.grpc", config.AcceptsPeers ? " except to cluster peers" : "",
             error ?? "no certificate; set cert_file and key_file, or use_auto_cert, in tls.grpc, and restart the agent");
         return null;
     }
 
-    [LoggerMessage(5487, LogLevel.Warning, "{Key} stays closed: {Error}")]
-    private static partial void LogGrpcClosed(ILogger logger, string key, string error);
+    [LoggerMessage(5487, LogLevel.Warning, "{Key} stays closed{Extent}: {Error}")]
+    private static partial void LogGrpcClosed(ILogger logger, string key, string extent, string error);
 
     private static TlsSettings GrpcSettings(AgentConfig config)
     {

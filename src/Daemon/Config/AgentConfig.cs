@@ -92,6 +92,9 @@ internal sealed record AgentConfig
     /// <summary>Whether HTTPS has a certificate: from files, or from the servers if no file is configured.</summary>
     public bool HasHttpsCertificate => Tls.ForHttps() is { CertFile.Length: > 0 } tls ? tls.KeyFile.Length > 0 : GetsCertificateFromServers;
 
+    /// <summary>Whether cluster peers can dial this agent, which then presents a certificate from the mesh CA.</summary>
+    public bool AcceptsPeers => Server.Enabled && Connect is { Enabled: true, PeeringEnabled: true } && Ports.GrpcTls > 0;
+
     /// <summary>Whether <c>ports.grpc</c> uses the TLS settings of HTTPS, as it did before Consul had <c>ports.grpc_tls</c>.</summary>
     public bool EncryptsGrpcPort =>
         ApiVersion.HasOneGrpcPort && Ports is { Grpc: > 0, GrpcTlsIsDefault: true, Https: > 0 } && HasHttpsCertificate;

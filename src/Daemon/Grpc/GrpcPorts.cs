@@ -29,6 +29,9 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     /// <summary>The limit of concurrent streams per connection, as in Consul.</summary>
     internal const int StreamsMax = 2048;
 
+    /// <summary>A dialer needs one stream per connection, and has not authenticated itself when it opens it.</summary>
+    private const int PeerStreamsMax = 8;
+
     private readonly ConnectionLimiter _limiter = new(GetConnectionLimit(config));
     private readonly List<TcpAcceptor> _acceptors = [];
     private readonly List<KeyValuePair<string, string>> _tags = [];
@@ -37,6 +40,9 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
     public GrpcRouter Methods { get; } = host.Public.Copy();
 
     public INetwork Network { get; init; } = SystemNetwork.Instance;
+
+    /// <summary>Null unless this agent is a server that accepts cluster peers.</summary>
+    public IPeerListener? Peers { get; init; }
 
     public OpenGrpcPorts Open { get; private set; } = OpenGrpcPorts.None;
 
@@ -52,8 +58,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         {
             Open = new OpenGrpcPorts(
                 Listen("ports.grpc", ports.Grpc, addresses.Grpc, ServerTags.GrpcPortTag, CreateServer(handshake: null)),
-                handshake is null
-                    ? -1 : Listen("ports.grpc_tls", ports.GrpcTls, addresses.GrpcTls, ServerTags.GrpcTlsPortTag, CreateServer(handshake)));
+                ListenTls(handshake));
         }
         else if (handshake is not null)
         {
@@ -84,15 +89,43 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         AllowsPlaintext = allowsPlaintext,
     };
 
-    /// <returns>The port, or -1 if none of its addresses is open.</returns>
-    private int Listen(string key, int port, IReadOnlyList<ListenAddress> addresses, string tag, SingleProtocolServer server)
+    /// <summary>Opens the TLS port. Without a certificate of its own, it serves only cluster peers.</summary>
+    /// <returns>The port if it serves xDS, or -1.</returns>
+    private int ListenTls(Func<TlsHandshake>? handshake)
     {
-        List<ListenAddress> open = [.. addresses.Where(address => TryListen(key, address, server))];
+        if (handshake is null && Peers is null) return -1;
+        SingleProtocolServer server = Peers is null ? CreateServer(handshake) : CreateSharedServer(Peers, handshake);
+        // Most servers have no peerings, so a default port that is in use is no reason for a warning.
+        LogLevel level = handshake is null && config.Ports.GrpcTlsIsDefault ? LogLevel.Information : LogLevel.Warning;
+        int port = Listen("ports.grpc_tls", config.Ports.GrpcTls, config.Addresses.GrpcTls, ServerTags.GrpcTlsPortTag, server, level);
+        if (handshake is not null) return port;
+        if (port > 0) _tags.Add(new(ServerTags.PeersOnlyTag, "1"));
+        return -1;
+    }
+
+    /// <summary>The SNI selects both the certificate and the methods, so a peer's handshake never leads to the other methods.</summary>
+    private SingleProtocolServer CreateSharedServer(IPeerListener peers, Func<TlsHandshake>? handshake)
+    {
+        return new SingleProtocolServer(
+            connection => IsOfPeer(connection.Tls!.SelectedName)
+                ? host.ServeAsync(connection, peers.Methods, PeerStreamsMax) : host.ServeAsync(connection, Methods, StreamsMax),
+            () => new TlsHandshake(name => IsOfPeer(name) ? peers.CreateHandshakeAsync(name) : new(handshake!())),
+            config.Limits.RpcHandshakeTimeout, timers, logger);
+
+        bool IsOfPeer(string name) => handshake is null || peers.Serves(name);
+    }
+
+    /// <returns>The port, or -1 if none of its addresses is open.</returns>
+    private int Listen(
+        string key, int port, IReadOnlyList<ListenAddress> addresses, string tag, SingleProtocolServer server,
+        LogLevel failureLevel = LogLevel.Warning)
+    {
+        List<ListenAddress> open = [.. addresses.Where(address => TryListen(key, address, server, failureLevel))];
         if (open.Exists(static address => address.EndPoint is not null)) _tags.Add(new(tag, port.ToString(CultureInfo.InvariantCulture)));
         return open.Count > 0 ? port : -1;
     }
 
-    private bool TryListen(string key, ListenAddress address, SingleProtocolServer server)
+    private bool TryListen(string key, ListenAddress address, SingleProtocolServer server, LogLevel failureLevel)
     {
         TcpAcceptor? acceptor = null;
         try
@@ -115,7 +148,7 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or ArgumentException)
         {
             acceptor?.Stop();
-            GrpcLog.Closed(logger, key, ex.Message);
+            GrpcLog.Closed(logger, failureLevel, key, ex.Message);
             return false;
         }
         finally

@@ -18,6 +18,8 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
     public const string TokenHeader = "x-consul-token";
     public const string MinIndexHeader = "min-query-index";
     public const string MaxWaitHeader = "max-query-time";
+    public const string AllowStaleHeader = "allow-stale";
+    public const string ConsistentHeader = "require-consistent";
 
     /// <summary>The size limit of a request, which holds only a few names and a token.</summary>
     private const int RequestBytesMax = 64 * 1024;
@@ -31,6 +33,22 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
     public static HeaderField ContentType { get; } = new("content-type", "application/grpc");
 
     public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.EncodeResponse(ContentType);
+
+    /// <summary>The status for every unknown method; null to report it as unimplemented.</summary>
+    public GrpcStatus? Otherwise { get; set; }
+
+    /// <summary>Ends a call with additional trailers. The status that its method returns afterwards is ignored.</summary>
+    public static void End(Http2Stream stream, GrpcStatus status, params ReadOnlySpan<HeaderField> trailers)
+    {
+        // Escape and truncate the message, because it may echo the caller's input.
+        string message = GrpcStatus.Escape(status.Message);
+        if (message.Length > MessageMax) message = message[..MessageMax];
+        stream.End(HeaderEncoder.Encode(
+        [
+            new HeaderField(GrpcStatus.CodeTrailer, ((int)status.Code).ToString(CultureInfo.InvariantCulture)),
+            new HeaderField(GrpcStatus.MessageTrailer, message), .. trailers,
+        ]));
+    }
 
     /// <summary>Sends one reply. A caller that has disconnected does not receive it.</summary>
     public static async ValueTask<GrpcStatus> ReplyAsync<T>(Http2Stream stream, T reply, ProtobufParts.PartWriter<T> write)
@@ -72,7 +90,8 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
 
     public bool IsBidirectional(string path) => _bidirectional.Contains(path);
 
-    public bool RetainsHeader(string name) => name is TokenHeader or MinIndexHeader or MaxWaitHeader;
+    public bool RetainsHeader(string name) =>
+        name is TokenHeader or MinIndexHeader or MaxWaitHeader or AllowStaleHeader or ConsistentHeader;
 
     public bool IsEnough(ReadOnlySpan<byte> body) => GrpcFrame.Peek(body, RequestBytesMax, out _) != GrpcFrameStatus.Incomplete;
 
@@ -95,19 +114,14 @@ internal sealed class GrpcRouter(OpenCount streams, IMetrics metrics, ILogger lo
             status = new GrpcStatus(GrpcCode.Internal, exception.Message);
         }
 
-        // Escape and truncate the message, because it may echo the caller's input.
-        string message = GrpcStatus.Escape(status.Message);
-        if (message.Length > MessageMax) message = message[..MessageMax];
-        stream.End(HeaderEncoder.Encode(
-            new HeaderField(GrpcStatus.CodeTrailer, ((int)status.Code).ToString(CultureInfo.InvariantCulture)),
-            new HeaderField(GrpcStatus.MessageTrailer, message)));
+        End(stream, status);
         streams.Closed();
     }
 
     private ValueTask<GrpcStatus> DispatchAsync(Http2Stream stream)
     {
         if (!_methods.TryGetValue(stream.Path, out var handler))
-            return new(new GrpcStatus(GrpcCode.Unimplemented, DescribeUnknown(stream.Path)));
+            return new(Otherwise ?? new GrpcStatus(GrpcCode.Unimplemented, DescribeUnknown(stream.Path)));
         if (IsBidirectional(stream.Path)) return handler(stream, default);
         GrpcFrameStatus status = GrpcFrame.Peek(stream.Body.Span, RequestBytesMax, out uint length);
         return status == GrpcFrameStatus.Message

@@ -18,8 +18,8 @@ internal static partial class GrpcLog
     [LoggerMessage(5475, LogLevel.Error, "a gRPC call failed")]
     public static partial void Failed(ILogger logger, Exception ex);
 
-    [LoggerMessage(5478, LogLevel.Warning, "a gRPC listener stays closed: key={Key} error={Error}")]
-    public static partial void Closed(ILogger logger, string key, string error);
+    [LoggerMessage(EventId = 5478, Message = "a gRPC listener stays closed: key={Key} error={Error}")]
+    public static partial void Closed(ILogger logger, LogLevel level, string key, string error);
 
     [LoggerMessage(9110, LogLevel.Information, "Started gRPC server: address={Address} network={Network}")]
     public static partial void Started(ILogger logger, ListenAddress address, string network);

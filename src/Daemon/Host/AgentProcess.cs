@@ -285,7 +285,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private GrpcPorts CreateGrpcPorts(ITokenResolver callers)
     {
         ILogger logger = _context.Logging.CreateLogger(IsServer ? "agent.server.grpc" : "agent.grpc");
-        var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger) { Network = _context.Network };
+        var ports = new GrpcPorts(_config, _role.Grpc, _timers, logger)
+        {
+            Network = _context.Network,
+            Peers = (_role as ServerNode)?.Peers,
+        };
         _xds.AddTo(ports.Methods, callers, _timers);
         if (_role is not ServerNode server) return ports;
         server.Dataplanes.AddTo(ports.Methods);

@@ -16,6 +16,9 @@ internal sealed record ServerTags
     /// <summary>The tags of the public gRPC ports, which are absent while a port is closed.</summary>
     public const string GrpcPortTag = "grpc_port", GrpcTlsPortTag = "grpc_tls_port";
 
+    /// <summary>Present if the gRPC TLS port serves only cluster peers.</summary>
+    public const string PeersOnlyTag = "cf_peers_only";
+
     /// <summary>The tag that holds the highest state level that the server can apply. Consul servers do not set it.</summary>
     public const string LevelTag = "cf_level";
 
@@ -92,7 +95,7 @@ internal sealed record ServerTags
     /// <summary>Whether the server is configured never to vote.</summary>
     public bool ReadReplica { get; init; }
 
-    /// <summary>Whether the server has opened a public gRPC port.</summary>
+    /// <summary>Whether the server has opened a public gRPC port that serves more than cluster peers.</summary>
     public bool HasGrpcPort { get; init; }
 
     /// <summary>Whether consul-dataplane can use the server.</summary>
@@ -154,7 +157,7 @@ internal sealed record ServerTags
             LevelCap = TryNumber(member, LevelCapTag, out int levelCap) ? levelCap : null,
             Product = member.Tag(LocalMember.ProductTag),
             ReadReplica = Has(member, "nonvoter") || Has(member, "read_replica"),
-            HasGrpcPort = Has(member, GrpcPortTag) || Has(member, GrpcTlsPortTag),
+            HasGrpcPort = Has(member, GrpcPortTag) || (Has(member, GrpcTlsPortTag) && !Has(member, PeersOnlyTag)),
             KnowsIntentionEntries = Has(member, "ft_si"),
             KnowsFederationStates = Has(member, "ft_fs"),
             RestoreChecksum = member.Tag(RestoreTag),

@@ -18,6 +18,7 @@ using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Grpc;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.PeerStreams;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
 using Consul.Fast.Daemon.Server.Replication;
@@ -55,6 +56,7 @@ internal sealed class ServerNode : IAgentRole
     private readonly ServerContext _server;
     private readonly ServerAcl _acl;
     private readonly ServerMesh _mesh;
+    private readonly ServerPeering _peering;
     private readonly ServerLeadership _leadership;
     private readonly CoordinateBatcher _coordinates;
     private readonly KeyringService _keyrings;
@@ -88,8 +90,9 @@ internal sealed class ServerNode : IAgentRole
         var federation = ServerFederation.Create(rpc, methods, acl.Failures);
         var keyReplication = new KvReplication(rpc, server.CreateLogger("agent.server.replication"));
         keyReplication.AddTo(methods);
+        _peering = new ServerPeering(rpc, methods, mesh.Signing);
         var leadership = ServerLeadership.Create(
-            rpc, [.. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication]);
+            rpc, [.. acl.LeaderRoutines, mesh.Ca, federation.LeaderRoutine, .. mesh.ConfigRoutines, keyReplication, .. _peering.Routines]);
         (KeyringService keyrings, CoordinateBatcher coordinates) = AddCoreServices(rpc, methods, leadership);
         var snapshots = new SnapshotService(
             server, rpc.Gate, server.Levels, raft.Storage.Snapshots, raft.Storage.TemporaryDirectory, leadership.Loop.ReestablishAsync,
@@ -101,6 +104,7 @@ internal sealed class ServerNode : IAgentRole
             config, server, rpc.Gate, network.Servers, rpc.Others, methods, new GuardedSnapshots(snapshots, server.Tokens), network.Pool,
             network.Dialer, server.Logger, audit));
         GrpcServer grpc = CreateGrpcServer(rpc, routed);
+        Peers = _peering.CreateListener(grpc.Host, routed.Others);
         AutoConfigService? autoConfig =
             config.AutoConfig.Authorizes ? new(config, routed.Leader, acl.Context, mesh.Signing, lan, tls) : null;
 
@@ -144,6 +148,9 @@ internal sealed class ServerNode : IAgentRole
     public GrpcHost Grpc => _grpc.Host;
 
     public ServerDataplanes Dataplanes { get; }
+
+    /// <summary>Null if this server does not accept cluster peers.</summary>
+    public IPeerListener? Peers { get; }
 
     private AgentConfig Config => _server.Agent.Config;
 
@@ -196,6 +203,7 @@ internal sealed class ServerNode : IAgentRole
         _deferred?.Start(firstJoin);
         _leadership.Guard.Start();
         _schedule.Start();
+        _peering.Start();
     }
 
     private void AnnounceLevel()
@@ -292,6 +300,7 @@ internal sealed class ServerNode : IAgentRole
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         if (_deferred is not null) await _deferred.DisposeAsync();
         await _leadership.Loop.DisposeAsync();
+        await _peering.StopAsync();
         await _leadership.Guard.DisposeAsync();
         await _leadership.ClusterId.DisposeAsync();
         await Raft.Node.DisposeAsync();

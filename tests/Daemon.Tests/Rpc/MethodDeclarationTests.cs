@@ -101,11 +101,20 @@ public sealed class MethodDeclarationTests
         Internal.NodeInfo Read rate:Read queues
         Internal.NodeSummaries Read rate:Read queues
         Internal.PeeredUpstreams Read rate:Read queues
+        Internal.PeeringDelete Leader rate:Write write audited queues
+        Internal.PeeringEstablish Leader rate:Write write audited queues
+        Internal.PeeringGenerateToken Leader rate:Write write audited queues
+        Internal.PeeringHealth Leader rate:Read
+        Internal.PeeringList Read rate:Read queues
+        Internal.PeeringRead Read rate:Read queues
+        Internal.ResolvedExportedServices Read rate:Read queues
         Internal.ServiceBriefs Read rate:Read queues
         Internal.ServiceDump Read rate:Read queues
         Internal.ServiceGateways Read rate:Read queues
         Internal.ServiceSummaries Read rate:Read queues
         Internal.ServiceTopology Read rate:Read queues
+        Internal.TrustBundleListByService Read rate:Read queues
+        Internal.TrustBundleRead Read rate:Read queues
         KVS.Apply Leader rate:Write write audited queues
         KVS.Changes Read rate:Read queues
         KVS.Get Read rate:Read queues
@@ -137,6 +146,8 @@ public sealed class MethodDeclarationTests
         Operator.ServerReport Anywhere rate:Exempt
         Operator.Servers Datacenter rate:Exempt
         Operator.Usage Read rate:Read queues
+        PeerStream.ExchangeSecret Leader rate:Write write audited queues
+        PeerStream.SignServer Leader rate:Write write audited queues
         PreparedQuery.Apply Leader rate:Write write audited queues
         PreparedQuery.Execute Read rate:Read queues
         PreparedQuery.ExecuteRemote Read rate:Read queues

@@ -83,6 +83,7 @@ internal static class InterfaceSections
             RpcRate = reader.Float("limits.rpc_rate"),
             RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
             Requests = GetRequestLimits(reader),
+            Peering = GetPeeringLimits(reader),
             KvChangeLogSize = changeLog,
             OverloadProtection = reader.Flag("limits.overload_protection"),
             OverloadMaxDelay = maxDelay,
@@ -91,6 +92,21 @@ internal static class InterfaceSections
             CacheEntryFetchRate = rate,
             CacheEntryFetchMaxBurst = burst,
         };
+    }
+
+    private static PeeringLimits GetPeeringLimits(ConfigReader reader)
+    {
+        return new PeeringLimits
+        {
+            MaxMessageSize = Read(PeeringLimits.MessageSizeKey, max: 512 << 20),
+            MaxServices = Read(PeeringLimits.ServicesKey),
+            MaxInstances = Read(PeeringLimits.InstancesKey),
+            MaxImportSize = Read(PeeringLimits.ImportSizeKey),
+            ImportRate = Read(PeeringLimits.ImportRateKey),
+        };
+
+        int Read(string key, int max = int.MaxValue) => reader.Long(key) is var value && value > 0 && value <= max
+            ? (int)value : throw new ConfigException($"{key} must be between 1 and {max}, was: {value}");
     }
 
     private static RequestLimits? GetRequestLimits(ConfigReader reader)

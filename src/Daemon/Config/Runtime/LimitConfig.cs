@@ -25,6 +25,8 @@ internal sealed record LimitConfig
     /// <summary>Null if a server does not limit its requests.</summary>
     public RequestLimits? Requests { get; init; }
 
+    public PeeringLimits Peering { get; init; } = new();
+
     /// <summary>Size of a server's KV change log in bytes.</summary>
     public long KvChangeLogSize { get; init; } = KeyDefaults.Int("limits.kv_change_log_size");
 

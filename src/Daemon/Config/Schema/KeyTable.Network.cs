@@ -78,7 +78,7 @@ internal static partial class KeyTable
         new("ports.grpc", KeyType.Int, Default: -1, DevDefault: 8502,
             Description: "The gRPC port for xDS, and on servers for dataplanes, logins and server discovery; -1 disables it."),
         new("ports.grpc_tls", KeyType.Int, ComputedDefault: "-1; 8503 on servers with `api_version = \"1.21\"`",
-            Description: "Like `ports.grpc`, but always with TLS. Stays closed without a certificate."),
+            Description: "Like `ports.grpc`, but always with TLS, and for cluster peers. Without a certificate, it serves only those."),
         new("ports.http", KeyType.Int, Default: 8500, Description: "The HTTP API port."),
         new("ports.https", KeyType.Int, Default: -1,
             Description: "The HTTPS API port. Without a certificate, the port stays closed until a reload supplies one."),

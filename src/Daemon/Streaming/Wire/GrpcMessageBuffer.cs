@@ -1,7 +1,6 @@
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
 /// <summary>Reassembles the messages of a gRPC stream from chunks of any size. Holds no memory between messages. Not thread safe.</summary>
-/// <param name="maxBytes">The maximum size of a message.</param>
 internal sealed class GrpcMessageBuffer(int maxBytes)
 {
     private ReadOnlyMemory<byte> _unread;
@@ -10,9 +9,18 @@ internal sealed class GrpcMessageBuffer(int maxBytes)
     private byte[]? _joined;
     private int _joinedLength;
 
+    /// <summary>The bytes of a discarded message that have not arrived yet.</summary>
+    private long _discarding;
+
+    /// <summary>The maximum size of a message.</summary>
+    public int MaxBytes { get; set; } = maxBytes;
+
     /// <param name="chunk">Must not change afterwards.</param>
     public void Append(ReadOnlyMemory<byte> chunk)
     {
+        int discarded = (int)Math.Min(_discarding, chunk.Length);
+        _discarding -= discarded;
+        chunk = chunk[discarded..];
         if (_unread.IsEmpty)
         {
             _unread = chunk;
@@ -36,12 +44,35 @@ internal sealed class GrpcMessageBuffer(int maxBytes)
     public bool TryTake(out ReadOnlySpan<byte> message, out GrpcStatus? invalid)
     {
         message = default;
-        GrpcFrameStatus status = GrpcFrame.Peek(_unread.Span, maxBytes, out uint length);
-        invalid = GrpcFrame.GetError(status, length, maxBytes);
+        GrpcFrameStatus status = GrpcFrame.Peek(_unread.Span, MaxBytes, out uint length);
+        invalid = GrpcFrame.GetError(status, length, MaxBytes);
         if (status != GrpcFrameStatus.Message) return false;
         message = _unread.Span.Slice(GrpcFrame.HeaderBytes, (int)length);
-        _unread = _unread[(GrpcFrame.HeaderBytes + (int)length)..];
-        if (_unread.IsEmpty) (_unread, _joined) = (default, null);
+        Consume(GrpcFrame.HeaderBytes + (int)length);
         return true;
+    }
+
+    /// <summary>
+    /// Discards a message that <see cref="TryTake"/> has reported as too large, without buffering the rest of it. Returns false until its
+    /// first bytes have arrived.
+    /// </summary>
+    /// <param name="head">The first <paramref name="headBytes"/> of the message, or all of a shorter one.</param>
+    public bool TryDiscard(int headBytes, out ReadOnlySpan<byte> head)
+    {
+        head = default;
+        GrpcFrame.Peek(_unread.Span, MaxBytes, out uint length);
+        int headLength = (int)Math.Min(length, headBytes);
+        if (_unread.Length < GrpcFrame.HeaderBytes + headLength) return false;
+        head = _unread.Span.Slice(GrpcFrame.HeaderBytes, headLength);
+        long size = GrpcFrame.HeaderBytes + (long)length;
+        _discarding = Math.Max(0, size - _unread.Length);
+        Consume((int)(size - _discarding));
+        return true;
+    }
+
+    private void Consume(int count)
+    {
+        _unread = _unread[count..];
+        if (_unread.IsEmpty) (_unread, _joined) = (default, null);
     }
 }

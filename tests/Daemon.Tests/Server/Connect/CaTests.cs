@@ -243,6 +243,26 @@ public sealed class CaTests : IAsyncLifetime
 
     private BuiltInProvider Provider => (BuiltInProvider)_ca.Active!.Provider;
 
+    [Theory]
+    [InlineData("server.dc1.peering.{0}")]
+    [InlineData("SERVER.dc2.Peering.{0}.")]
+    [InlineData("*.dc1.peering.{0}")]
+    public async Task Only_servers_get_the_peering_server_name(string pattern)
+    {
+        using SigningKey key = SigningKey.Create();
+        string[] names = ["web.example", pattern.Replace("{0}", TrustDomain, StringComparison.Ordinal)];
+        (SpiffeId Id, string Error)[] requests =
+        [
+            (new SpiffeService(TrustDomain, "dc1", "web"), "is reserved"), (new SpiffeAgent("unknown", "dc1", "n1"), "is reserved"),
+            (new SpiffeMeshGateway(TrustDomain, "dc1"), "is reserved"), (new SpiffeServer(TrustDomain, "dc1"), "must be a service or agent ID"),
+        ];
+        foreach ((SpiffeId id, string error) in requests)
+        {
+            var request = new CASignRequest { Csr = SigningRequest.Create(id, key, names) };
+            Assert.Contains(error, (await _server.Services.CallAsync(ConnectCaMethods.Sign, request)).Error, StringComparison.Ordinal);
+        }
+    }
+
     private string TrustDomain => new SpiffeSigning(_server.Store.Current.CaConfiguration(null)!.ClusterId).Host;
 
     private static string NewKey()
