@@ -79,7 +79,7 @@ public sealed class RecordedLookupTests
         IEnumerable<Recorded> lookups = Read("http-acl.jsonl", "west").Where(static each => each.Path.Contains("peer=east"));
         foreach (IGrouping<string, Recorded> rules in lookups.GroupBy(static each => each.Note))
         {
-            string token = rules.Key == "anonymous" ? "anonymous" : await CreateTokenAsync(agent, rules.Key);
+            string token = rules.Key == "anonymous" ? "anonymous" : await agent.Api.CreateTokenAsync(rules.Key);
             foreach (Recorded lookup in rules) lookup.Check(await agent.Api.Get($"{lookup.Path}&token={token}"));
 
             bool isVisible = rules.First().Body != "[]";
@@ -152,14 +152,6 @@ public sealed class RecordedLookupTests
 
     private static async Task<string[]> ListAsync(ClusterAgent agent, string path, string field) =>
         [.. JsonNode.Parse((await agent.Api.Get(path)).Expect(200).Text)!.AsArray().Select(row => $"{row!["PeerName"]} {row[field]}")];
-
-    private static async Task<string> CreateTokenAsync(ClusterAgent agent, string rules)
-    {
-        string name = Guid.NewGuid().ToString("N");
-        (await agent.Api.Put("/v1/acl/policy", new JsonObject { ["Name"] = name, ["Rules"] = rules }.ToJsonString())).Expect(200);
-        AgentResponse token = (await agent.Api.Put("/v1/acl/token", $$"""{"Policies":[{"Name":"{{name}}"}]}""")).Expect(200);
-        return token.Json.GetProperty("SecretID").GetString()!;
-    }
 
     private static async Task RestoreAsync(ClusterAgent server, string name) =>
         (await server.Api.Put("/v1/snapshot", File.ReadAllBytes(GetPath(name)))).Expect(200);
