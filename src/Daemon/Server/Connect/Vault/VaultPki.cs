@@ -35,9 +35,11 @@ internal sealed class VaultPki(VaultSession session, VaultMount mount)
         return session.SendAsync(request with { Method = HttpMethod.Post });
     }
 
-    public Task TuneAsync(TimeSpan lifetime) => session.SendOptionalAsync(
-        VaultRequest.Put(_mounts, mount.Path + "/tune", [new("max_lease_ttl", GoDuration.Format(lifetime))])
-            with { Method = HttpMethod.Post });
+    public Task TuneAsync(TimeSpan lifetime)
+    {
+        VaultRequest request = VaultRequest.Put(_mounts, mount.Path + "/tune", [new("max_lease_ttl", GoDuration.Format(lifetime))]);
+        return session.SendOptionalAsync(request with { Method = HttpMethod.Post });
+    }
 
     public Task UnmountAsync() => session.SendAsync(VaultRequest.Delete(_mounts, mount.Path));
 
