@@ -11,6 +11,7 @@ internal sealed class JwtProviders(IMeshSnapshot snapshot)
     private readonly Dictionary<string, JwtProviderConfigEntry?> _loaded = new(StringComparer.Ordinal);
 
     /// <summary>Returns whether rules that were generated now would deny valid tokens only because a provider is still loading.</summary>
+    /// <remarks>Checks every provider, so that all of them load concurrently.</remarks>
     public static bool AreLoading(IMeshSnapshot snapshot, IEnumerable<Intention> intentions) =>
         FindNames(intentions).Where(name => snapshot.IsLoading(CreateQuery(name))).ToArray().Length > 0;
 

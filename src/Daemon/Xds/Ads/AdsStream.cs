@@ -143,9 +143,8 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     /// <summary>Logs why the agent ends the stream.</summary>
     public void LogEnd(AdsException end)
     {
-        LogLevel level = end.IsExpected ? LogLevel.Debug : LogLevel.Warning;
-        if (_context.Logger.IsEnabled(level))
-            LogEnded(_context.Logger, level, Shorten(Node?.Id ?? ""), end.Status.Code, Shorten(end.Message));
+        (string node, string error) = (Shorten(Node?.Id ?? ""), Shorten(end.Message));
+        LogEnded(_context.Logger, end.IsExpected ? LogLevel.Debug : LogLevel.Warning, node, end.Status.Code, error);
     }
 
     public void Dispose() => _context.Timers.Cancel(this);
