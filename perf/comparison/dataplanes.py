@@ -1,5 +1,5 @@
 """Simulated dataplanes on three servers. Each has its own service, token, certificate and TLS connection, and the upstreams of xds.py."""
-import pathlib, statistics, time
+import itertools, pathlib, statistics, time
 from .fleet import LoadProcess, connections_allowed
 from .pages import columns, thousands
 from .secured import HTTPS_PORT, SecuredCluster, concurrently
@@ -53,6 +53,18 @@ class MeshCluster(SecuredCluster):
             f"-ca-file={self.ca_file}", f"-key-file={key}"))
         self.dataplanes.read()
 
+    def issue_certificates(self, seconds):
+        """Lets a follower request one certificate after another, as fast as the CA's limit allows."""
+        follower, end = self.current_follower(), time.monotonic() + seconds
+        for number in itertools.count():
+            until("a certificate", lambda: self.read(f"/v1/agent/connect/ca/leaf/spare-{number}", follower))
+            if time.monotonic() >= end:
+                return
+
+    def current_follower(self):
+        self.leader = self.current_leader()
+        return next(server for server in self.servers if server is not self.leader)
+
     def change(self):
         """Moves an instance of the common upstream, and returns the seconds until the last proxy has its new address."""
         self._version += 1
@@ -65,8 +77,7 @@ class MeshCluster(SecuredCluster):
         return delay
 
     def kill_follower(self):
-        self.leader = self.current_leader()
-        follower = next(server for server in self.servers if server is not self.leader)
+        follower = self.current_follower()
         follower.kill()
         self.servers = [server for server in self.servers if server is not follower]
 
@@ -87,6 +98,7 @@ class MeshCluster(SecuredCluster):
 
 def measure_start(options, cluster, count):
     yield "writes without dataplanes: median; p99; slowest; failed", cluster.time_writes(lambda: time.sleep(options.idle))
+    yield "writes while the CA signs at its limit", cluster.time_writes(lambda: cluster.issue_certificates(options.idle))
     idle_before, megabytes_before = cluster.idle_cpu(options.idle), cluster.mean_megabytes()
     begin = time.monotonic()
     cluster.start_dataplanes(count)

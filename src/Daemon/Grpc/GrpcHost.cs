@@ -23,7 +23,9 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
 
     /// <summary>Serves a connection until it closes.</summary>
     /// <param name="rejectsSubscribers">Whether to close the connections of Consul.Fast agents, because streaming is disabled.</param>
-    public async Task ServeAsync(TcpConnection connection, GrpcRouter methods, int streamsMax, bool rejectsSubscribers = false)
+    /// <param name="isBulk">Whether the connection regularly carries large replies, so that throughput matters more than memory.</param>
+    public async Task ServeAsync(
+        TcpConnection connection, GrpcRouter methods, int streamsMax, bool rejectsSubscribers = false, bool isBulk = false)
     {
         Greeting greeting = await TakePrefaceAsync(connection.Input, rejectsSubscribers);
         if (greeting == Greeting.Invalid) GrpcLog.NoHttp2(logger, connection.RemoteEndPoint);
@@ -35,6 +37,7 @@ internal sealed class GrpcHost(AgentConfig config, TimerWheel timers, IMetrics m
         {
             StreamsMax = streamsMax,
             RemoteEndPoint = connection.RemoteEndPoint,
+            WritesSmallBlocks = !isBulk && connection.Tls is not null,
         };
         string? error = await served.RunAsync();
         _connections.Closed();

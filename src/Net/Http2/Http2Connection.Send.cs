@@ -373,7 +373,7 @@ public sealed partial class Http2Connection
     private void RentBlock()
     {
         long wanted = _control.Length + (_firstReady is { } first ? Http2FrameHeader.Size + first.Unsent.Length : 0);
-        bool isSmall = wanted <= PinnedBlockPool.SmallBlock;
+        bool isSmall = WritesSmallBlocks || wanted <= PinnedBlockPool.SmallBlock;
         if (_written is not null && (isSmall || _written.Memory.Length >= PinnedBlockPool.LargeBlock)) return;
         _written?.Dispose();
         _written = isSmall ? PinnedBlockPool.Small.Rent() : PinnedBlockPool.Large.Rent();

@@ -50,6 +50,12 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     /// <summary>Maximum concurrent streams.</summary>
     public int StreamsMax { get; init; } = 64 * 1024;
 
+    /// <summary>
+    /// Whether to write one small block at a time. OpenSSL keeps buffers as large as a connection's largest write, so this saves memory on
+    /// TLS connections that rarely send much.
+    /// </summary>
+    public bool WritesSmallBlocks { get; init; }
+
     /// <summary>Idle time after which the peer is pinged. Agents send their own pings more often than this.</summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromMinutes(1);
 

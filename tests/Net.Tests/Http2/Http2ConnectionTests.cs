@@ -1,3 +1,5 @@
+using System.Globalization;
+using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Http2;
 using static Consul.Fast.Net.Tests.Http2.ServerUnderTest;
 
@@ -64,6 +66,21 @@ public sealed class Http2ConnectionTests : IDisposable
         Assert.EndsWith("Data 3 16384 bytes | Data 3 9151 bytes", await _server.ReadAsync("Data 3 9151"), StringComparison.Ordinal);
         _server.Send(Frame(Http2FrameType.WindowUpdate, 0, 0, Number(100_000)));
         Assert.EndsWith("Headers+5 3 end=/", await _server.ReadAsync("Headers+5 3"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Small_blocks_split_a_large_reply()
+    {
+        using var server = new ServerUnderTest(writesSmallBlocks: true);
+        server.Send(Settings(1 << 20), Request(1, new string('x', 10_000)));
+        string[] frames = (await server.ReadAsync("Headers+5 1")).Split(" | ");
+        int[] sizes =
+        [
+            .. frames.Where(frame => frame.StartsWith("Data 1 ", StringComparison.Ordinal))
+                .Select(frame => int.Parse(frame.Split(' ')[2], CultureInfo.InvariantCulture)),
+        ];
+        Assert.Equal(10_000, sizes.Sum());
+        Assert.All(sizes, size => Assert.InRange(size, 1, PinnedBlockPool.SmallBlock));
     }
 
     [Fact]

@@ -23,11 +23,11 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     /// <param name="capacity">The number of unread bytes the peer buffers; 0 means unlimited.</param>
     /// <param name="silence">The idle time before a ping, and also the ping timeout. Defaults to the server's values.</param>
-    public ServerUnderTest(int capacity = 0, TimeSpan? silence = null)
+    public ServerUnderTest(int capacity = 0, TimeSpan? silence = null, bool writesSmallBlocks = false)
     {
         _duplex = new MemoryDuplex(capacity: capacity);
         Connection = silence is not { } limit
-            ? new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers)
+            ? new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { WritesSmallBlocks = writesSmallBlocks }
             : new Http2Connection(_duplex.Left, _duplex.Left.Input, this, _timers) { SilenceMax = limit, PingTimeout = limit };
         Ended = Connection.RunAsync();
     }

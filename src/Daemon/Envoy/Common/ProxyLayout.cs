@@ -29,7 +29,7 @@ internal sealed class ProxyLayoutBuilder
     /// <param name="assignment">The query for the endpoints of an EDS cluster.</param>
     public void AddCluster(JsonObject cluster, MeshQuery<XdsResource>? assignment = null)
     {
-        _clusters.Add(XdsResource.Create(ResourceType.Cluster, cluster));
+        _clusters.Add(XdsResource.Create(ResourceType.Cluster, cluster, sibling: _clusters.LastOrDefault()));
         if (assignment is not null) _assignments.Add(assignment);
     }
 

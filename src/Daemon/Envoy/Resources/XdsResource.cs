@@ -10,6 +10,8 @@ namespace Consul.Fast.Daemon.Envoy.Resources;
 /// <param name="children">The endpoints that a cluster needs, or the routes that a listener needs.</param>
 internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<string> children) : IEquatable<XdsResource>
 {
+    private ResourceBytes _bytes = new(encoded);
+
     public string Name => name;
 
     /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes.</summary>
@@ -18,13 +20,15 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
     public bool IsProtected { get; init; }
 
-    public ReadOnlySpan<byte> Encoded => encoded;
+    /// <inheritdoc cref="ResourceBytes.Join"/>
+    public ReadOnlySpan<byte> Encoded => _bytes.Join();
 
     public IReadOnlyList<string> Children => children;
 
     /// <summary>Encodes a resource, and reads its name and its children from the JSON, whose members must be in snake case.</summary>
+    /// <param name="sibling">A resource that probably has the same certificates, which the two then store once.</param>
     /// <exception cref="ResourceException">The JSON does not fit the type.</exception>
-    public static XdsResource Create(ResourceType type, JsonObject json)
+    public static XdsResource Create(ResourceType type, JsonObject json, XdsResource? sibling = null)
     {
         byte[] encoded = ProtoJson.Encode(type.Message, json);
         string name = (string?)json[type == ResourceType.Endpoints ? "cluster_name" : "name"] ?? "";
@@ -32,7 +36,10 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
             : type == ResourceType.Cluster && json["eds_cluster_config"] is { } eds
                 ? [(string?)eds["service_name"] is { Length: > 0 } service ? service : name]
                 : [];
-        return new XdsResource(name, encoded, children) { IsProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json) };
+        bool isProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json);
+        var resource = new XdsResource(name, encoded, children) { IsProtected = isProtected };
+        if (type == ResourceType.Cluster) resource._bytes = resource._bytes.SharePemBlocks(sibling?._bytes);
+        return resource;
     }
 
     /// <summary>Reverses <see cref="WithGeneration"/>. Any other version has generation zero.</summary>
@@ -43,7 +50,7 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
     public XdsResource WithGeneration(ulong generation) =>
-        new(name, encoded, children) { Version = $"{generation}-{Version}", IsProtected = IsProtected };
+        new(name, Encoded.ToArray(), children) { Version = $"{generation}-{Version}", IsProtected = IsProtected };
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
 

@@ -49,7 +49,8 @@ internal sealed class GrpcServer : IDisposable
     public int Services => _subscribe.Services;
 
     /// <summary>Serves a connection of the RPC port until it closes.</summary>
-    public Task ServeAsync(TcpConnection connection) => Host.ServeAsync(connection, Internal, StreamsMax, rejectsSubscribers: !_isEnabled);
+    public Task ServeAsync(TcpConnection connection) =>
+        Host.ServeAsync(connection, Internal, StreamsMax, rejectsSubscribers: !_isEnabled, isBulk: true);
 
     public void Dispose() => _others.Dispose();
 }
