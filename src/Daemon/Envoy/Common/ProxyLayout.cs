@@ -29,7 +29,7 @@ internal sealed class ProxyLayoutBuilder
     /// <param name="assignment">The query for the endpoints of an EDS cluster.</param>
     public void AddCluster(JsonObject cluster, MeshQuery<XdsResource>? assignment = null)
     {
-        _clusters.Add(XdsResource.Create(ResourceType.Cluster, cluster, sibling: _clusters.LastOrDefault()));
+        _clusters.Add(XdsResource.Create(ResourceType.Cluster, cluster));
         if (assignment is not null) _assignments.Add(assignment);
     }
 
@@ -52,5 +52,10 @@ internal sealed class ProxyLayoutBuilder
         _assignments.AddRange(other._assignments);
     }
 
-    public ProxyLayout Build() => new(new(_clusters), new(_listeners), new(_routes), new(_assignments)) { IsPartial = IsPartial };
+    public ProxyLayout Build()
+    {
+        List<XdsResource> clusters = [];
+        foreach (XdsResource cluster in _clusters) clusters.Add(cluster.WithSharedCertificates(clusters.LastOrDefault()));
+        return new(new(clusters), new(_listeners), new(_routes), new(_assignments)) { IsPartial = IsPartial };
+    }
 }

@@ -8,27 +8,32 @@ namespace Consul.Fast.Daemon.Envoy.Resources;
 
 /// <summary>An encoded resource. Resources with the same content are equal. Immutable.</summary>
 /// <param name="children">The endpoints that a cluster needs, or the routes that a listener needs.</param>
-internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<string> children) : IEquatable<XdsResource>
+internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyList<string> children, string version)
+    : IEquatable<XdsResource>
 {
-    private ResourceBytes _bytes = new(encoded);
+    public XdsResource(string name, byte[] encoded, IReadOnlyList<string> children)
+        : this(name, new ResourceBytes(encoded), children, Convert.ToHexStringLower(SHA256.HashData(encoded)))
+    {
+    }
 
     public string Name => name;
 
     /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes.</summary>
-    public string Version { get; private init; } = Convert.ToHexStringLower(SHA256.HashData(encoded));
+    public string Version => version;
 
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
     public bool IsProtected { get; init; }
 
     /// <inheritdoc cref="ResourceBytes.Join"/>
-    public ReadOnlySpan<byte> Encoded => _bytes.Join();
+    public ReadOnlySpan<byte> Encoded => bytes.Join();
 
     public IReadOnlyList<string> Children => children;
 
+    private ResourceBytes Bytes => bytes;
+
     /// <summary>Encodes a resource, and reads its name and its children from the JSON, whose members must be in snake case.</summary>
-    /// <param name="sibling">A resource that probably has the same certificates, which the two then store once.</param>
     /// <exception cref="ResourceException">The JSON does not fit the type.</exception>
-    public static XdsResource Create(ResourceType type, JsonObject json, XdsResource? sibling = null)
+    public static XdsResource Create(ResourceType type, JsonObject json)
     {
         byte[] encoded = ProtoJson.Encode(type.Message, json);
         string name = (string?)json[type == ResourceType.Endpoints ? "cluster_name" : "name"] ?? "";
@@ -36,10 +41,7 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
             : type == ResourceType.Cluster && json["eds_cluster_config"] is { } eds
                 ? [(string?)eds["service_name"] is { Length: > 0 } service ? service : name]
                 : [];
-        bool isProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json);
-        var resource = new XdsResource(name, encoded, children) { IsProtected = isProtected };
-        if (type == ResourceType.Cluster) resource._bytes = resource._bytes.SharePemBlocks(sibling?._bytes);
-        return resource;
+        return new XdsResource(name, encoded, children) { IsProtected = type == ResourceType.Listener && ListenerJson.IsProtected(json) };
     }
 
     /// <summary>Reverses <see cref="WithGeneration"/>. Any other version has generation zero.</summary>
@@ -49,8 +51,11 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
             ? (generation, version[(dash + 1)..]) : (0, version);
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
-    public XdsResource WithGeneration(ulong generation) =>
-        new(name, Encoded.ToArray(), children) { Version = $"{generation}-{Version}", IsProtected = IsProtected };
+    public XdsResource WithGeneration(ulong generation) => new(name, bytes, children, $"{generation}-{version}") { IsProtected = IsProtected };
+
+    /// <summary>Returns an equal resource that stores no copy of the certificates and keys that its sibling has too.</summary>
+    public XdsResource WithSharedCertificates(XdsResource? sibling) =>
+        new(name, bytes.SharePemBlocks(sibling?.Bytes), children, version) { IsProtected = IsProtected };
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
 
