@@ -51,7 +51,8 @@ internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyLis
             ? (generation, version[(dash + 1)..]) : (0, version);
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
-    public XdsResource WithGeneration(ulong generation) => new(name, bytes, children, $"{generation}-{version}") { IsProtected = IsProtected };
+    public XdsResource WithGeneration(ulong generation) =>
+        new(name, bytes, children, $"{generation}-{version}") { IsProtected = IsProtected };
 
     /// <summary>Returns an equal resource that stores no copy of the certificates and keys that its sibling has too.</summary>
     public XdsResource WithSharedCertificates(XdsResource? sibling) =>
