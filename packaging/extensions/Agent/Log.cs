@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Extensions;
+
+internal static partial class Log
+{
+    [LoggerMessage(1, LogLevel.Warning, "Cannot follow {Subject}; keeping the last result and retrying. {Cause}")]
+    public static partial void StreamFailed(this ILogger logger, string subject, string cause);
+
+    [LoggerMessage(2, LogLevel.Information, "Following {Subject} again.")]
+    public static partial void StreamRecovered(this ILogger logger, string subject);
+
+    [LoggerMessage(3, LogLevel.Warning, "Changes to {Subject} may be delayed: the stream's server has no contact with the leader.")]
+    public static partial void StreamIsStale(this ILogger logger, string subject);
+
+    [LoggerMessage(4, LogLevel.Information, "Changes to {Subject} are current again.")]
+    public static partial void StreamIsCurrent(this ILogger logger, string subject);
+
+    [LoggerMessage(5, LogLevel.Error, "A change callback for {Subject} failed.")]
+    public static partial void CallbackFailed(this ILogger logger, string subject, Exception error);
+
+    [LoggerMessage(6, LogLevel.Information, "Registered the service instance {ServiceId}.")]
+    public static partial void Registered(this ILogger logger, string serviceId);
+
+    [LoggerMessage(7, LogLevel.Warning, "Cannot register the service instance {ServiceId} or update its check; retrying. {Cause}")]
+    public static partial void RegistrationFailed(this ILogger logger, string serviceId, string cause);
+
+    [LoggerMessage(8, LogLevel.Information, "Deregistered the service instance {ServiceId}.")]
+    public static partial void Deregistered(this ILogger logger, string serviceId);
+
+    [LoggerMessage(9, LogLevel.Warning, "Cannot deregister the service instance {ServiceId}; its check will expire. {Cause}")]
+    public static partial void DeregistrationFailed(this ILogger logger, string serviceId, string cause);
+
+    [LoggerMessage(10, LogLevel.Error, "The health checks of the service instance {ServiceId} could not run.")]
+    public static partial void HealthChecksFailed(this ILogger logger, string serviceId, Exception error);
+
+    [LoggerMessage(11, LogLevel.Warning, "The agent warned about the request for {Path}: {Warning}")]
+    public static partial void AgentWarned(this ILogger logger, string path, string warning);
+
+    [LoggerMessage(12, LogLevel.Warning, "The service {Name} has no healthy instance that the token may read; its name falls back to DNS.")]
+    public static partial void NoHealthyInstance(this ILogger logger, string name);
+}

@@ -1,0 +1,20 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.ServiceDiscovery;
+
+namespace Consul.Fast.Extensions;
+
+/// <summary>Decides which addresses name a service: <c>http://web</c>, and <c>http://_grpc.web</c> for its instances with a tag.</summary>
+internal sealed class ConsulEndpointProviderFactory(ServiceWatchCache watches) : IServiceEndpointProviderFactory
+{
+    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
+    {
+        provider = null;
+        string text = query.ToString()!;
+        if (!text.Contains("://", StringComparison.Ordinal)) text = $"http://{text}";
+        if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? address)) return false;
+        bool isHost = address.HostNameType is UriHostNameType.IPv4 or UriHostNameType.IPv6 || query.ServiceName.Contains('.');
+        if (isHost || address.IsLoopback || !address.IsDefaultPort) return false;
+        provider = new ConsulEndpointProvider(watches, new ServiceQuery(query.ServiceName, query.EndpointName), address);
+        return true;
+    }
+}

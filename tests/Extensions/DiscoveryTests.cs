@@ -1,0 +1,247 @@
+using System.Diagnostics;
+using Grpc.Core;
+using Grpc.Health.V1;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
+using Xunit.Abstractions;
+using Yarp.ReverseProxy;
+using Yarp.ReverseProxy.Configuration;
+using Yarp.ReverseProxy.Model;
+
+namespace Consul.Fast.Extensions.Tests;
+
+public sealed class DiscoveryTests(ITestOutputHelper output)
+{
+    /// <summary>The endpoint of a service without healthy instances. The tests send no request to it.</summary>
+    private const string Fallback = "web:80";
+
+    [Fact]
+    public async Task HttpClient_balances_over_healthy_instances()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await using WebApplication one = await StartWebAsync(agent, "one"), two = await StartWebAsync(agent, "two", "localhost");
+        var log = new LogRecorder();
+        await using ServiceProvider services = CreateServices(agent).AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+        using HttpClient http = services.GetRequiredService<IHttpClientFactory>().CreateClient();
+
+        await ExpectFailoverAsync(agent, () => http.GetStringAsync("http://web/"));
+
+        Assert.Equal("web", await http.GetStringAsync("http://web/host"));
+        Assert.Equal("one", await http.GetStringAsync(one.Urls.Single()));
+        await agent.PutAsync("agent/service/deregister/two");
+        await Until.True(async () => await ResolveAsync(services, "http://web") == Fallback);
+        Assert.Equal(1, log.Count("web has no healthy instance"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Grpc_channel_balances_over_healthy_instances(bool usesClientFactory)
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await using WebApplication one = await StartGrpcAsync(agent, "one"), two = await StartGrpcAsync(agent, "two");
+        IServiceCollection collection = CreateServices(agent);
+        collection.AddGrpcClient<Health.HealthClient>(static options => options.Address = new Uri("http://web"));
+        await using ServiceProvider services = collection.BuildServiceProvider();
+        using HttpClient http = services.GetRequiredService<IHttpClientFactory>().CreateClient();
+        using var channel = GrpcChannel.ForAddress("http://web", new GrpcChannelOptions { HttpClient = http });
+        Health.HealthClient client = usesClientFactory ? services.GetRequiredService<Health.HealthClient>() : new(channel);
+
+        await ExpectFailoverAsync(agent, async () =>
+        {
+            using AsyncUnaryCall<HealthCheckResponse> call = client.CheckAsync(new HealthCheckRequest());
+            await call;
+            return call.GetTrailers().GetValue("instance")!;
+        });
+    }
+
+    [Fact]
+    public async Task Yarp_follows_the_instances_also_after_its_resolver_has_expired()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await using WebApplication one = await StartWebAsync(agent, "one"), two = await StartWebAsync(agent, "two", "localhost");
+        var time = new FakeTimeProvider();
+        WebApplicationBuilder builder = WebApps.CreateBuilder();
+        builder.Services.AddSingleton<TimeProvider>(time).AddConsulAgent(agent.Connect).AddConsulServiceDiscovery();
+        var destinations = new Dictionary<string, DestinationConfig> { ["web"] = new() { Address = "http://web" } };
+        builder.Services.AddReverseProxy().AddServiceDiscoveryDestinationResolver().LoadFromMemory(
+            [new RouteConfig { RouteId = "all", ClusterId = "web", Match = new RouteMatch { Path = "{**rest}" } }],
+            [new ClusterConfig { ClusterId = "web", LoadBalancingPolicy = "RoundRobin", Destinations = destinations }]);
+        await using WebApplication proxy = await builder.StartAsync(static app => app.MapReverseProxy());
+        using var http = new HttpClient { BaseAddress = new Uri(proxy.Urls.Single()) };
+        ExpireProviders(time);
+
+        await ExpectFailoverAsync(agent, () => http.GetStringAsync("/"));
+
+        await agent.PutAsync("agent/check/fail/two");
+        ClusterState cluster = proxy.Services.GetRequiredService<IProxyStateLookup>().GetClusters().Single();
+        await Until.True(() => GetDestinations() is ["http://web/"]);
+        await agent.PutAsync("agent/check/pass/one");
+        await Until.True(() => GetDestinations().SequenceEqual([$"{one.Urls.Single()}/"]));
+        Assert.Equal("one", await http.GetStringAsync("/"));
+
+        string[] GetDestinations() => [.. cluster.DestinationsState.AvailableDestinations.Select(static each => each.Model.Config.Address)];
+    }
+
+    /// <summary>The fastest of several rounds excludes the delays of a loaded machine, but not those of polling.</summary>
+    [Fact]
+    public async Task Failing_instance_is_dropped_within_milliseconds()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await agent.RegisterWebAsync("one", 1001);
+        await using ServiceProvider services = CreateServices(agent).BuildServiceProvider();
+        var delays = new List<double>();
+        for (int i = 0; i < 20; i++)
+        {
+            await Until.True(async () => await ResolveAsync(services, "http://web") != Fallback);
+            ServiceEndpointSource source = await services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync("http://web", default);
+            var dropped = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+            source.ChangeToken.RegisterChangeCallback(_ => dropped.SetResult(Stopwatch.GetTimestamp()), null);
+            long start = Stopwatch.GetTimestamp();
+            await agent.PutAsync("agent/check/fail/one");
+            delays.Add(Stopwatch.GetElapsedTime(start, await dropped.Task.WaitAsync(Until.Deadline)).TotalMilliseconds);
+            await Until.True(async () => await ResolveAsync(services, "http://web") == Fallback);
+            await agent.PutAsync("agent/check/pass/one");
+        }
+
+        output.WriteLine($"milliseconds: {string.Join(' ', delays.Order())}");
+        Assert.InRange(delays.Min(), 0, 100);
+    }
+
+    [Fact]
+    public async Task Last_result_outlasts_an_outage_and_an_idle_client()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { Persistent = true });
+        await agent.RegisterWebAsync("one", 1001);
+        var time = new FakeTimeProvider();
+        var log = new LogRecorder();
+        await using ServiceProvider services = CreateServices(agent).AddSingleton<TimeProvider>(time)
+            .AddLogging(logging => logging.AddProvider(log)).BuildServiceProvider();
+        Assert.Equal("127.0.0.1:1001", await ResolveAsync(services, "http://web"));
+
+        await agent.StopAsync();
+        await log.WaitForAsync("Cannot follow the service \"web\"");
+        ExpireProviders(time);
+        Assert.Equal("127.0.0.1:1001", await ResolveAsync(services, "http://web"));
+        await agent.RestartAsync();
+        await agent.PutAsync("agent/service/deregister/one");
+        await agent.RegisterWebAsync("two", 1002);
+
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => log.Count("Following the service") > 0);
+        await Until.True(async () => await ResolveAsync(services, "http://web") == "127.0.0.1:1002");
+    }
+
+    [Fact]
+    public async Task Address_and_options_select_the_instances()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await agent.RegisterWebAsync("plain", 1001);
+        await agent.RegisterWebAsync("tagged", 1002, "::1", ["grpc"]);
+        await agent.RegisterWebAsync("portless", 0);
+        await agent.PutAsync("agent/check/warn/plain");
+        await using ServiceProvider all = CreateServices(agent).BuildServiceProvider();
+        await using ServiceProvider passing = CreateServices(agent, static options => options.OnlyPassing = true).BuildServiceProvider();
+        await using ServiceProvider filtered = CreateServices(
+            agent, static options => (options.Filter, options.Datacenter) = ("Service.ID == \"plain\"", "dc1")).BuildServiceProvider();
+
+        await Until.True(async () => await ResolveAsync(passing, "http://web") == "[::1]:1002");
+        Assert.Equal("127.0.0.1:1001", await ResolveAsync(filtered, "http://web"));
+        foreach (string address in new[] { "web", "http://web", "https://web", "https+http://web" })
+            Assert.Equal("127.0.0.1:1001 [::1]:1002", await ResolveAsync(all, address));
+        Assert.Equal("[::1]:1002", await ResolveAsync(all, "http://_grpc.web"));
+        Assert.Equal("127.0.0.9:9", await ResolveAsync(all, "http://configured"));
+        foreach (string host in new[] { "web:8080", "example.test:80", "localhost:80", "127.0.0.2:80", "[::2]:80" })
+            Assert.Equal(host, await ResolveAsync(all, $"http://{host}"));
+    }
+
+    [Fact]
+    public async Task Error_without_a_result_names_its_cause()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync(new() { EnableAcls = true });
+        await using ServiceProvider services = CreateServices(agent).AddConsulAgent(static options => options.Token = "unknown").BuildServiceProvider();
+
+        var error = await Assert.ThrowsAsync<ConsulAgentException>(() => ResolveAsync(services, "http://web"));
+
+        Assert.Matches("^Cannot read the service \"web\".*403: ACL not found", error.Message);
+    }
+
+    [Fact]
+    public async Task Unused_service_frees_its_slot()
+    {
+        await using TestAgent agent = await TestAgents.StartAsync();
+        await using ServiceProvider services = CreateServices(agent, static options => options.MaxServices = 2).BuildServiceProvider();
+        var cache = services.GetRequiredService<ServiceWatchCache>();
+        ServiceQuery a = new("a", null), b = new("b", null), c = new("c", null);
+        ServiceWatch first = cache.Acquire(a), second = cache.Acquire(b);
+
+        Assert.Contains("MaxServices", Assert.Throws<InvalidOperationException>(() => cache.Acquire(c)).Message, StringComparison.Ordinal);
+        cache.Release(b);
+        cache.Release(a);
+        cache.Acquire(c);
+
+        Assert.True(second.Current.ChangeToken.HasChanged);
+        Assert.Same(first, cache.Acquire(a));
+    }
+
+    private static IServiceCollection CreateServices(TestAgent agent, Action<ConsulDiscoveryOptions>? configure = null) =>
+        new ServiceCollection()
+            .AddSingleton<IConfiguration>(new ConfigurationManager().AddInMemoryCollection([new("Services:configured:default:0", "127.0.0.9:9")]).Build())
+            .AddConsulAgent(agent.Connect)
+            .AddConsulServiceDiscovery(configure)
+            .ConfigureHttpClientDefaults(static http => http.AddServiceDiscovery());
+
+    private static async Task<string> ResolveAsync(IServiceProvider services, string address)
+    {
+        ServiceEndpointSource source = await services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(address, default);
+        return string.Join(' ', source.Endpoints.Select(static endpoint => endpoint.ToString()).Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Service discovery checks every 10 seconds for providers that were not used since the last check.</summary>
+    private static void ExpireProviders(FakeTimeProvider time)
+    {
+        for (int i = 0; i < 3; i++) time.Advance(TimeSpan.FromSeconds(10));
+    }
+
+    /// <summary>Checks that requests reach the instances <c>one</c> and <c>two</c>, and only <c>two</c> after the other has failed.</summary>
+    private static async Task ExpectFailoverAsync(TestAgent agent, Func<Task<string>> request)
+    {
+        Assert.Equal(["one", "two"], await SampleAsync());
+        await agent.PutAsync("agent/check/fail/one");
+        await Until.True(async () => await SampleAsync() is ["two"]);
+        Assert.Equal(["two"], await SampleAsync());
+
+        async Task<string[]> SampleAsync() => [.. new[] { await request(), await request() }.Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    private static async Task<WebApplication> StartWebAsync(TestAgent agent, string id, string address = "")
+    {
+        WebApplication web = await WebApps.CreateBuilder().StartAsync(app =>
+            app.Run(context => context.Response.WriteAsync(context.Request.Path == "/host" ? context.Request.Host.Value! : id)));
+        await agent.RegisterWebAsync(id, web.GetPort(), address);
+        return web;
+    }
+
+    private static async Task<WebApplication> StartGrpcAsync(TestAgent agent, string id)
+    {
+        WebApplicationBuilder builder = WebApps.CreateBuilder(protocols: HttpProtocols.Http2);
+        builder.Services.AddSingleton(new NamedHealthService(id)).AddGrpc();
+        WebApplication web = await builder.StartAsync(static app => app.MapGrpcService<NamedHealthService>());
+        await agent.RegisterWebAsync(id, web.GetPort());
+        return web;
+    }
+
+    private sealed class NamedHealthService(string id) : Health.HealthBase
+    {
+        public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context)
+        {
+            context.ResponseTrailers.Add("instance", id);
+            return Task.FromResult(new HealthCheckResponse());
+        }
+    }
+}
