@@ -28,6 +28,9 @@ internal sealed record ServerTags
     /// <summary>The tag that holds <see cref="RestoreChecksum"/>.</summary>
     public const string RestoreTag = "cf_restore";
 
+    /// <summary>The state level of the first release that has the Vault CA provider.</summary>
+    public const int VaultLevel = 3;
+
     /// <summary>The state level of the first release that serves consul-dataplane.</summary>
     private const int DataplaneLevel = 3;
 
@@ -97,6 +100,9 @@ internal sealed record ServerTags
 
     /// <summary>Whether consul-dataplane can use the server.</summary>
     public bool ServesDataplanes => HasGrpcPort && Level >= DataplaneLevel;
+
+    /// <summary>Whether the server could sign with the Vault CA provider as the leader. Every Consul version can.</summary>
+    public bool HasVaultProvider => !IsConsulFast || Level >= VaultLevel;
 
     /// <summary>Whether the server supports intentions as config entries.</summary>
     public bool KnowsIntentionEntries { get; init; }

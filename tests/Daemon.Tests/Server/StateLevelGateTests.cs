@@ -90,6 +90,18 @@ public sealed class StateLevelGateTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Cluster_that_has_Vault_from_Consul_admits_only_servers_that_can_use_it()
+    {
+        await _server.Commands.ProposeAsync(new CARequest { Op = CARequest.SetConfig, Configuration = new() { Provider = "vault" } });
+        ServerTags consul = Tags(TestMembers.ServerMember("s2"));
+        Assert.EndsWith("CA provider, Vault; upgrade it", await AdmitAsync(consul with { Level = 2 }), StringComparison.Ordinal);
+        Assert.Null(await AdmitAsync(consul with { Level = 3 }));
+        Assert.Null(await AdmitAsync(consul));
+
+        ValueTask<string?> AdmitAsync(ServerTags server) => _server.Levels.AdmitAsync(server, static () => default);
+    }
+
+    [Fact]
     public async Task Raise_waits_for_a_server_that_is_being_added()
     {
         ServerTags old = Tags(TestMembers.ServerMember("s2"));

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -12,7 +13,7 @@ internal sealed partial class CertificateAuthority
     /// Older versions store the configuration, but cannot sign as the leader. The record itself has no level, because Consul 1.10 can use
     /// it: a cluster that comes from Consul with this provider must be able to update its token, and to go back.
     /// </summary>
-    private static readonly StateFeature s_vault = new(3, "changes to the Vault CA provider");
+    private static readonly StateFeature s_vault = new(ServerTags.VaultLevel, "changes to the Vault CA provider");
 
     /// <summary>Applies a new CA configuration. A new root is cross-signed by the old root.</summary>
     /// <returns>An error message, or null on success.</returns>

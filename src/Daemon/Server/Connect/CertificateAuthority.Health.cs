@@ -35,13 +35,13 @@ internal sealed partial class CertificateAuthority
     private static string? ToLine(string? text) =>
         text is null ? null : string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
-    /// <summary>Only a change to Vault raises the state level, so a cluster that began with Vault may admit such a server.</summary>
+    /// <summary>A cluster that came from Consul uses Vault at any state level, so a member may be, or return to, an older version.</summary>
     private string? DescribeOlderServers()
     {
         if (context.State.CaConfiguration(watches: null)?.Provider != CaProviders.Vault) return null;
         string[] names =
         [
-            .. context.Options.Servers().Where(static server => server.IsConsulFast && server.Level < s_vault.Level)
+            .. context.Options.Servers().Where(static server => !server.HasVaultProvider)
                 .Select(static server => server.NameAndVersion).Order(StringComparer.Ordinal),
         ];
         return names.Length == 0 ? null : $"{string.Join(", ", names)} could not use the Vault provider as the leader; upgrade first";

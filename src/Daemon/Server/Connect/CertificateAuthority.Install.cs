@@ -72,7 +72,8 @@ internal sealed partial class CertificateAuthority
     private async ValueTask<string?> CommitAsync(CaTerm term, CAConfiguration? change, CARoot? newRoot)
     {
         if (term.Ended.IsCancellationRequested) return RpcErrors.NoLeader;
-        if (change is not null && await RequireLevelAsync(change, raises: true) is { } rejection) return rejection;
+        CAConfiguration configuration = change ?? context.State.CaConfiguration(watches: null) ?? context.Options.Initial;
+        if (await RequireLevelAsync(configuration, raises: true) is { } rejection) return rejection;
         if (newRoot is null)
         {
             return change is null ? null
@@ -86,8 +87,7 @@ internal sealed partial class CertificateAuthority
         var request = new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = [.. others, newRoot] };
         if (change is not null || !context.IsPrimary)
         {
-            CAConfiguration? stored = context.State.CaConfiguration(watches: null);
-            CAConfiguration next = (change ?? stored ?? context.Options.Initial) with { ModifyIndex = stored?.ModifyIndex ?? 0 };
+            CAConfiguration next = configuration with { ModifyIndex = context.State.CaConfiguration(watches: null)?.ModifyIndex ?? 0 };
             if (!context.IsPrimary) next = next with { ClusterId = newRoot.ExternalTrustDomain };
             request = request with { Op = CARequest.SetRootsAndConfig, Configuration = next };
         }

@@ -78,6 +78,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         if (stored is null)
         {
             next = context.Options.Initial;
+            if (await RequireLevelAsync(next, raises: true) is { } rejection) return RpcResult<CAConfiguration>.Fail(rejection);
             if (context.IsPrimary && next.ClusterId.Length == 0) next = next with { ClusterId = Guid.NewGuid().ToString() };
         }
         else if (stored.Config?.Pairs.TryGetValue(ProviderSettings.IntermediateKey, out _) ?? false)

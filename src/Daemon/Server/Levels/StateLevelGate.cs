@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Commands;
@@ -96,7 +97,7 @@ internal sealed class StateLevelGate(
         return level <= Level || CheckOptional(feature) is not null ? null : (await RaiseAsync(feature, RaiseCause.Write)).Error;
     }
 
-    /// <summary>Adds a server to Raft with the given function, unless the server's level is too low.</summary>
+    /// <summary>Adds a server to Raft with the given function, unless it could not apply the log or use the CA.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> AdmitAsync(ServerTags server, Func<ValueTask<string?>> add)
     {
@@ -104,8 +105,12 @@ internal sealed class StateLevelGate(
         try
         {
             int level = Level;
-            return server.Level >= level ? await StoreAsync(OlderServers.Read(store.Current).WithMembers([server.Level])) ?? await add()
-                : $"not adding {server.NameAndVersion} to Raft, because it cannot apply the cluster's state level {level}; upgrade it";
+            // A cluster that came from Consul uses Vault at any level.
+            bool usesVault = store.Current.CaConfiguration(watches: null)?.Provider == CaProviders.Vault;
+            string? reason = server.Level < level ? $"it cannot apply the cluster's state level {level}"
+                : usesVault && !server.HasVaultProvider ? "it cannot use the cluster's CA provider, Vault" : null;
+            return reason is null ? await StoreAsync(OlderServers.Read(store.Current).WithMembers([server.Level])) ?? await add()
+                : $"not adding {server.NameAndVersion} to Raft, because {reason}; upgrade it";
         }
         finally
         {

@@ -112,6 +112,32 @@ public sealed class VaultProviderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Initial_Vault_configuration_waits_for_older_servers_and_raises_the_level()
+    {
+        await using TestServer server = await TestServer.StartAsync(time: _time);
+        Func<string, ServerTags?> current = server.FindLevelTags;
+        server.FindLevelTags = id => current(id)! with { Level = 2 };
+        var settings = new FreeMap(
+            [new("address", "http://127.0.0.1:8210"), new("token", Secret), new("root_pki_path", "root"), new("intermediate_pki_path", "int")]);
+        var options = new ConnectOptions
+        {
+            Initial = InitialCaConfiguration.Create(new ConnectConfig { CaProvider = "vault", CaConfig = settings }),
+            CreateVaultHandler = _ => _vault.CreateHandler(),
+        };
+        var ca = new CertificateAuthority(new ConnectContext(server, server.Commands, Others: null!, options), _log);
+        Assert.Null(await ca.StartAsync(CancellationToken.None));
+        await Until.True(() => ca.GetHealth().Error is not null);
+        Assert.EndsWith("must be upgraded first", ca.GetHealth().Error, StringComparison.Ordinal);
+        Assert.Null(server.Store.Current.CaConfiguration(watches: null));
+        Assert.Empty(_vault.Requests);
+
+        server.FindLevelTags = current;
+        await AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => ca.Active is not null);
+        Assert.Equal(3, server.Levels.Level);
+        await ca.StopAsync();
+    }
+
+    [Fact]
     public async Task Unresponsive_Vault_delays_neither_leadership_changes_nor_a_forced_rotation()
     {
         await UseVaultAsync();
