@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
@@ -62,7 +63,11 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
             Open = Open with { Tls = Listen("ports.grpc", ports.Grpc, addresses.Grpc, ServerTags.GrpcPortTag, server) };
         }
 
-        if (Open.Tls > 0 && config.Tls.VerifyIncomingGrpc) GrpcLog.NeedsClientCertificates(logger, Open.Tls);
+        if (Open.Plaintext > 0) WarnIfExposed("ports.grpc", addresses.Grpc);
+        if (Open.Tls <= 0) return;
+        if (config.Tls.VerifyIncomingGrpc) GrpcLog.NeedsClientCertificates(logger, Open.Tls);
+        else if (config.EncryptsGrpcPort) WarnIfExposed("ports.grpc", addresses.Grpc);
+        else WarnIfExposed("ports.grpc_tls", addresses.GrpcTls);
     }
 
     /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
@@ -76,6 +81,16 @@ internal sealed class GrpcPorts(AgentConfig config, GrpcHost host, TimerWheel ti
 
     private static int GetConnectionLimit(AgentConfig config) =>
         config.Limits.RpcMaxConnectionsPerClient is > 0 and int limit ? Math.Max(limit, ConnectionLimitMin) : 0;
+
+    /// <summary>A server issues any service's certificate to the callers of a port that verifies no client, unless ACLs deny it.</summary>
+    private void WarnIfExposed(string key, IEnumerable<ListenAddress> addresses)
+    {
+        if (config is not { Server.Enabled: true, Connect.Enabled: true, Acl.AppliedPolicy: "allow" }) return;
+        foreach (ListenAddress address in addresses)
+        {
+            if (address.EndPoint is { } endPoint && !IPAddress.IsLoopback(endPoint.Address)) GrpcLog.ExposesKeys(logger, key, address);
+        }
+    }
 
     private SingleProtocolServer CreateServer(Func<TlsHandshake>? handshake, bool allowsPlaintext = false) => new(
         connection => host.ServeAsync(connection, allowsPlaintext && connection.Tls is null ? host.Public : Methods, StreamsMax),

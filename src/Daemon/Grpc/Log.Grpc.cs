@@ -31,4 +31,10 @@ internal static partial class GrpcLog
         "the gRPC port requires client certificates, which the bootstrap from \"connect envoy\" does not contain; "
         + "for Envoy, set tls.grpc.verify_incoming = false: port={Port}")]
     public static partial void NeedsClientCertificates(ILogger logger, int port);
+
+    [LoggerMessage(9113, LogLevel.Warning,
+        "any host that reaches this gRPC listener can get the certificate and private key of every mesh service; enable ACLs with "
+        + "default_policy = \"deny\", use TLS with tls.grpc.verify_incoming, or bind the listener to loopback: "
+        + "key={Key} address={Address}")]
+    public static partial void ExposesKeys(ILogger logger, string key, ListenAddress address);
 }

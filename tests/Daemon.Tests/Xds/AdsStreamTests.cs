@@ -105,6 +105,15 @@ public sealed class AdsStreamTests : IAsyncLifetime, IDisposable
             _log.Lines.Where(static line => line.StartsWith("Warning", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task Rejection_is_logged_without_the_private_key_that_it_quotes()
+    {
+        using var call = new AdsCall(_target);
+        call.Send([.. Request(1), .. Proto.Field(7, Proto.Field(2, "Invalid path: -----BEGIN EC PRIVATE KEY-----\nc2VjcmV0"))]);
+        Assert.NotNull(await call.ReceiveAsync());
+        Assert.Contains(_log.Lines, static line => line.EndsWith("Invalid path: -----BEGIN EC <hidden>: node_id=", StringComparison.Ordinal));
+    }
+
     private static byte[] Request(int responseBytes) => [.. Proto.Field(2, ResourceType.Cluster.Url), .. Proto.Field(6, $"{responseBytes}")];
 
     private static async Task RespondAsync(AdsStream stream)

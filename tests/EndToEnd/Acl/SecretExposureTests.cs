@@ -1,4 +1,6 @@
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -60,6 +62,50 @@ public sealed class SecretExposureTests
             (await agent.Api.Put($"/v1/session/renew/{session}?token={Root}")).Expect(200);
             (await agent.Api.Put($"/v1/kv/lock?acquire={session}&token={Root}")).Expect(200);
         }
+    }
+
+    [Fact]
+    public async Task Debug_capture_log_and_audit_log_show_neither_Vault_credentials_nor_gateway_keys()
+    {
+        const string VaultToken = "hvs.t0ken", SecretId = "s3cret-id";
+        string vault = $"http://127.0.0.1:{Ports.Free()}";
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = $$"""
+                {"log_level":"trace","connect":{"enabled":true,"ca_provider":"vault",
+                 "ca_config":{"address":"{{vault}}","token":"{{VaultToken}}","root_pki_path":"root","intermediate_pki_path":"int"} } }
+                """,
+            Flags = ["""-hcl=audit { enabled = true sink "file" { type = "file" path = "audit.json" } }"""],
+        });
+        await Until.True(() => agent.Output.Contains("cannot reach Vault"), "the CA's error");
+        using var ca = new TestCa();
+        using X509Certificate2 certificate = ca.Server();
+        string key = certificate.GetECDsaPrivateKey()!.ExportECPrivateKeyPem(), capture = Path.Combine(agent.Folder, "capture");
+        await MonitorTests.WatchAsync(agent, ["debug", "-archive=false", $"-output={capture}"], SendSecretsAsync, Signal.Interrupt);
+        agent.Send(Signal.Interrupt);
+        await agent.WaitForExit();
+
+        string[] files = [.. Directory.GetFiles(capture, "*", SearchOption.AllDirectories), .. Directory.GetFiles(agent.Folder, "audit-*.json")];
+        string shown = agent.Output.Text + string.Concat(files.Select(File.ReadAllText));
+        Assert.All(["\"ConnectCAProvider\"", "Consul agent running!", "inline-certificate"], text => Assert.Contains(text, shown, StringComparison.Ordinal));
+        Assert.All([VaultToken, SecretId, key.Split('\n')[1]], secret => Assert.DoesNotContain(secret, shown, StringComparison.Ordinal));
+
+        async Task<bool> SendSecretsAsync(ProcessOutput debug)
+        {
+            if (!debug.Contains("==> Capture successful ")) return false;
+            (await agent.Api.Put("/v1/connect/ca/configuration", $$"""
+                {"Provider":"vault","Config":{"Address":"{{vault}}","RootPKIPath":"root","IntermediatePKIPath":"int",
+                 "AuthMethod":{"Type":"approle","Params":{"role_id":"the-role","secret_id":"{{SecretId}}"} } } }
+                """)).Expect(500);
+            (await PutCertificateAsync(key)).Expect(200);
+            Assert.Contains("value: '<hidden>'", (await PutCertificateAsync(key.Split('\n'))).Expect(400).Text, StringComparison.Ordinal);
+            (await agent.Api.Get("/v1/config/inline-certificate/site")).Expect(200);
+            (await agent.Api.Get("/v1/connect/ca/configuration")).Expect(200);
+            return true;
+        }
+
+        Task<AgentResponse> PutCertificateAsync(object privateKey) => agent.Api.Put("/v1/config", JsonSerializer.Serialize(
+            new { Kind = "inline-certificate", Name = "site", Certificate = certificate.ExportCertificatePem(), PrivateKey = privateKey }));
     }
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
     {
         string key = $"monitored/{signal}";
         (int exit, ProcessOutput output) = await WatchAsync(
-            ["monitor", "-log-level=trace"],
+            _agent, ["monitor", "-log-level=trace"],
             async output =>
             {
                 (await _agent.Api.Put("/v1/kv/" + key, "1")).Expect(200);
@@ -33,7 +33,7 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
     {
         string output = Path.Combine(_agent.Folder, "recorded");
         (int exit, ProcessOutput said) = await WatchAsync(
-            ["debug", "-capture=metrics", "-capture=logs", "-capture=agent", "-output=" + output],
+            _agent, ["debug", "-capture=metrics", "-capture=logs", "-capture=agent", "-output=" + output],
             static output => Task.FromResult(output.Contains("==> Capture successful ")),
             Signal.Interrupt);
         Assert.Equal(0, exit);
@@ -47,10 +47,11 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
     }
 
     /// <summary>Runs a command until the expected output appears, then stops it with a signal.</summary>
-    private async Task<(int Exit, ProcessOutput Output)> WatchAsync(string[] words, Func<ProcessOutput, Task<bool>> isSeen, int signal)
+    internal static async Task<(int Exit, ProcessOutput Output)> WatchAsync(
+        Agent agent, string[] words, Func<ProcessOutput, Task<bool>> isSeen, int signal)
     {
         var start = new ProcessStartInfo(ProgramFile.FullPath, words) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["CONSUL_HTTP_ADDR"] = _agent.HttpAddress;
+        start.Environment["CONSUL_HTTP_ADDR"] = agent.HttpAddress;
         using Process process = Process.Start(start)!;
         try
         {

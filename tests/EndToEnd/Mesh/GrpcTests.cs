@@ -140,7 +140,7 @@ public sealed class GrpcTests
     private static async Task<int> CountServersAsync(HttpResponseMessage watch) =>
         (await GrpcClient.NextAsync(watch)).AsSpan().Count(GrpcClient.Field(2, "127.0.0.1"));
 
-    private static async Task AddAuthMethodAsync(Agent server, RSA key)
+    internal static async Task AddAuthMethodAsync(Agent server, RSA key)
     {
         string method = JsonSerializer.Serialize(
             new { Name = "m", Type = "jwt", Config = new { JWTValidationPubKeys = new[] { key.ExportSubjectPublicKeyInfoPem() } } });
@@ -148,7 +148,7 @@ public sealed class GrpcTests
         (await server.Api.Put("/v1/acl/binding-rule?token=root", """{"AuthMethod":"m","BindType":"service","BindName":"web"}""")).Expect(200);
     }
 
-    private static string Sign(RSA key)
+    internal static string Sign(RSA key)
     {
         string content = Base64Url.EncodeToString("""{"alg":"RS256"}"""u8) + "." + Base64Url.EncodeToString(
             JsonSerializer.SerializeToUtf8Bytes(new { exp = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeSeconds(), nbf = 1 }));

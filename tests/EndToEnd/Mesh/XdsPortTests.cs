@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -59,6 +60,20 @@ public sealed class XdsPortTests : IDisposable
         Assert.StartsWith("12: unknown service", await plain.FollowToEndAsync(), StringComparison.Ordinal);
         using var tool = new GrpcClient(_port);
         Assert.Equal("0", (await tool.CallAsync("dataplane.DataplaneService/GetSupportedDataplaneFeatures", [])).Status);
+
+        // Some load balancers do not pass on ALPN.
+        using var withoutAlpn = new DeltaClient(new AdsTarget(_port) { Connect = ConnectWithoutAlpnAsync }, "web-sidecar-proxy");
+        await withoutAlpn.FollowAsync();
+        Assert.False(server.Output.Contains("private key of every mesh service"), "a loopback listener needs no warning");
+
+        async ValueTask<Stream> ConnectWithoutAlpnAsync(CancellationToken cancellation)
+        {
+            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, _port, cancellation);
+            var stream = new SslStream(new NetworkStream(socket, ownsSocket: true), leaveInnerStreamOpen: false, tls.RemoteCertificateValidationCallback);
+            await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "localhost" }, cancellation);
+            return stream;
+        }
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Consul.Fast.Tests.Harness;
 
@@ -8,6 +9,9 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
 {
     internal const string Node = "worker-1-virtual";
 
+    /// <summary>The protocols of <c>DNSService</c>.</summary>
+    internal const int Tcp = 1, Udp = 2;
+
     private const string Common = """
         "connect":{"enabled":true},"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"root","agent":"root"}}
         """;
@@ -16,6 +20,8 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
     private ServerGroup _group = null!;
 
     internal Agent Leader => _group.Running[0];
+
+    internal Agent Replica => _group.Running[1];
 
     internal GrpcClient Grpc { get; private set; } = null!;
 
@@ -52,7 +58,26 @@ public sealed class DataplaneCluster : IAsyncLifetime, IDisposable
             """)).Expect(200);
 
     internal DeltaClient Connect(string proxyId, string token, string node = Node) =>
-        new(new AdsTarget(_port) { Token = token }, proxyId) { NodeName = node, ReadAgentLog = () => _group.Running[1].Output.Text };
+        new(new AdsTarget(_port) { Token = token }, proxyId) { NodeName = node, ReadAgentLog = () => Replica.Output.Text };
+
+    /// <summary>Waits until the replica has applied every write that has been acknowledged.</summary>
+    internal async Task WaitForReplicaAsync()
+    {
+        string key = $"kv/{Guid.NewGuid()}";
+        await PutAsync(key, "");
+        await Until.True(async () => (await Replica.Api.Get($"/v1/{key}?stale&token=root")).Status == 200, "the replica has caught up");
+    }
+
+    /// <summary>Relays a query for A records, as consul-dataplane does.</summary>
+    internal async Task<(int Code, int Answers)> QueryDnsAsync(string name, int protocol, string token, bool hasEdns = false)
+    {
+        IEnumerable<byte> labels = name.Split('.').SelectMany(static label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length));
+        byte[] edns = hasEdns ? [0, 0, 41, 16, 0, 0, 0, 0, 0, 0, 0] : [];
+        byte[] query = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, hasEdns ? (byte)1 : (byte)0, .. labels, 0, 0, 1, 0, 1, .. edns];
+        (_, byte[]? reply) = await Grpc.CallAsync("dns.DNSService/Query", [.. Proto.Field(1, query), .. Proto.Field(2, protocol)], token);
+        byte[] response = Proto.Find(reply!, 1).Single();
+        return (response[3] & 15, response[7]);
+    }
 
     internal async Task<JsonElement> PutAsync(string path, string body)
     {

@@ -34,6 +34,7 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         Assert.Equal("7", (await GetParamsAsync("web-0", "")).Status);
         Assert.Equal("16", (await GetParamsAsync("web-0", s_unknown)).Status);
         Assert.Equal("7", (await GetParamsAsync("web-0", (await cluster.GrantAsync("""service "web" { policy = "write" }""")).Secret)).Status);
+        Assert.Equal("0", (await GetParamsAsync("web-0", (await cluster.GrantAsync("""service "web-sidecar-proxy" { policy = "read" }""")).Secret)).Status);
         Assert.Equal("3", (await cluster.Grpc.CallAsync(Bootstrap, [.. Proto.Field(2, "n"), .. Proto.Field(5, "team")], token)).Status);
     }
 
@@ -54,6 +55,21 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         JsonElement format = logger.RootElement.GetProperty("typedConfig").GetProperty("logFormat").GetProperty("jsonFormat");
         Assert.Equal("%RESPONSE_CODE%", format.GetProperty("my_code").GetString());
         Assert.Equal("5", (await cluster.Grpc.CallAsync(Bootstrap, [.. Proto.Field(1, id[..8]), .. Proto.Field(6, "gw-1")], "root")).Status);
+    }
+
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("terminating-gateway", 4)]
+    [InlineData("ingress-gateway", 5)]
+    [InlineData("api-gateway", 6)]
+    public async Task Bootstrap_parameters_exist_for_every_kind_of_service(string kind, int number)
+    {
+        await cluster.PutAsync("catalog/register", $$"""
+            {"Node":"kinds","Address":"127.0.0.1","Service":{"Kind":"{{kind}}","Service":"kind-{{number}}","Port":8443} }
+            """);
+        byte[] request = [.. Proto.Field(2, "kinds"), .. Proto.Field(3, $"kind-{number}"), .. Proto.Field(4, "default"), .. Proto.Field(5, "default")];
+        byte[] reply = (await cluster.Grpc.CallAsync(Bootstrap, request, "root")).Reply!;
+        Assert.Equal((number, $"kind-{number}"), (Proto.Number(Proto.Find(reply, 1).Single()), Proto.Text(reply, 2)));
     }
 
     [Fact]
@@ -165,30 +181,22 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
     [Fact]
     public async Task DNS_queries_use_the_callers_token_and_protocol()
     {
-        const int Tcp = 1, Udp = 2, NameError = 3, Refused = 5;
+        const int Tcp = DataplaneCluster.Tcp, Udp = DataplaneCluster.Udp, NameError = 3, Refused = 5;
         for (int i = 0; i < 4; i++)
         {
             await cluster.PutAsync("catalog/register", $$$"""{"Node":"dns-{{{i}}}","Address":"127.0.1.{{{i}}}","Service":{"Service":"api"}}""");
         }
 
         string token = await cluster.CreateIdentityAsync("client");
-        Assert.Equal((0, 4), await QueryAsync("api.service.consul", Tcp, token));
-        Assert.Equal((NameError, 0), await QueryAsync("api.service.consul", Tcp, ""));
-        Assert.Equal((0, 3), await QueryAsync("api.service.consul", Udp, token));
-        Assert.Equal((0, 1), await QueryAsync("idle.virtual.consul", Udp, token));
-        Assert.Equal((NameError, 0), await QueryAsync("missing.service.consul", Udp, token));
-        Assert.Equal((Refused, 0), await QueryAsync("kubernetes.default.svc.cluster.local", Udp, token));
+        Assert.Equal((0, 4), await cluster.QueryDnsAsync("api.service.consul", Tcp, token));
+        Assert.Equal((NameError, 0), await cluster.QueryDnsAsync("api.service.consul", Tcp, ""));
+        Assert.Equal((0, 3), await cluster.QueryDnsAsync("api.service.consul", Udp, token));
+        Assert.Equal((0, 4), await cluster.QueryDnsAsync("api.service.consul", Udp, token, hasEdns: true));
+        Assert.Equal((0, 1), await cluster.QueryDnsAsync("idle.virtual.consul", Udp, token));
+        Assert.Equal((NameError, 0), await cluster.QueryDnsAsync("missing.service.consul", Udp, token));
+        Assert.Equal((Refused, 0), await cluster.QueryDnsAsync("kubernetes.default.svc.cluster.local", Udp, token));
         Assert.Equal("3", (await cluster.Grpc.CallAsync("dns.DNSService/Query", Proto.Field(1, "abc"))).Status);
         Assert.Equal("13", (await cluster.Grpc.CallAsync("dns.DNSService/Query", [.. Proto.Field(1, "abc"), .. Proto.Field(2, Udp)])).Status);
-
-        async Task<(int Code, int Answers)> QueryAsync(string name, int protocol, string secret)
-        {
-            IEnumerable<byte> labels = name.Split('.').SelectMany(static label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length));
-            byte[] query = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, .. labels, 0, 0, 1, 0, 1];
-            (_, byte[]? reply) = await cluster.Grpc.CallAsync("dns.DNSService/Query", [.. Proto.Field(1, query), .. Proto.Field(2, protocol)], secret);
-            byte[] response = Proto.Find(reply!, 1).Single();
-            return (response[3] & 15, response[7]);
-        }
     }
 
     [Fact]
@@ -206,6 +214,8 @@ public sealed class DataplaneTests(DataplaneCluster cluster) : IClassFixture<Dat
         using X509Certificate2 leaf = X509Certificate2.CreateFromPem(Proto.Text((await SignAsync(domain, "dc1/svc/native", token)).Reply!, 2));
         Assert.Equal(root.Subject, leaf.Issuer);
         Assert.Equal("7", (await SignAsync(domain, "dc1/svc/other", token)).Status);
+        Assert.Equal("7", (await SignAsync(domain, "dc1/svc/native", "")).Status);
+        Assert.Equal("3", (await cluster.Grpc.CallAsync(Sign, [], token)).Status);
         Assert.Equal("16", (await SignAsync(domain, "dc1/svc/native", s_unknown)).Status);
         Assert.Equal("3", (await SignAsync(domain, "dc2/svc/native", token)).Status);
         Assert.Equal("3", (await SignAsync($"{s_unknown}.consul", "dc1/svc/native", token)).Status);

@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Entries;
@@ -352,7 +353,9 @@ internal sealed class EntryFields
 
     private void Mismatch(object? value, string path, string type)
     {
-        if (Only(value) is { } only) _errors.Add(GoValueText.Mismatch(only, path, type));
+        // The agent logs the errors of requests.
+        bool isSecret = path == nameof(InlineCertificateConfigEntry.PrivateKey);
+        if (Only(value) is { } only) _errors.Add(GoValueText.Mismatch(only, path, type, isSecret ? Secrets.Hidden : null));
         else NoValue(path);
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class CertificateAuthority
     private static string? ToLine(string? text) =>
         text is null ? null : string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
-    /// <summary>A cluster that came from Consul uses Vault at any state level, so a member may be, or return to, an older version.</summary>
+    /// <summary>A cluster that came from Consul uses Vault at any state level, so a member may run an older version.</summary>
     private string? DescribeOlderServers()
     {
         if (context.State.CaConfiguration(watches: null)?.Provider != CaProviders.Vault) return null;

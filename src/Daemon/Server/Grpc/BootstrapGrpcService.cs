@@ -36,13 +36,16 @@ internal sealed partial class BootstrapGrpcService(IServerContext server, Leader
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if ((routes.Requests.Admit(RequestClass.Read, stream.Path) ?? await gate.AwaitStaleAsync(stream.Aborted)) is { } rejection)
             return GrpcErrors.ToStatus(rejection, GrpcCode.Unavailable);
-        ResolvedToken caller = await server.Tokens.ResolveAsync(stream.FindHeader(GrpcRouter.TokenHeader));
-        if (caller.Error is { } unresolved) return GrpcErrors.ToStatus(unresolved, GrpcCode.Unauthenticated);
-        if (Check(request) is { } invalid) return new GrpcStatus(GrpcCode.InvalidArgument, invalid);
+        string? invalid = Check(request);
 
         // The dataplane exits after any error, and its proxy may have been registered only just now.
-        if (Find(server.Store.Current, request).Instance is null) await routes.CatchUpAsync(stream.Aborted);
+        if (invalid is null && Find(server.Store.Current, request).Instance is null) await routes.CatchUpAsync(stream.Aborted);
+
+        // The state is read before the token, so that nothing is sent that was written after the token lost a permission.
         ClusterState state = server.Store.Current;
+        ResolvedToken caller = await server.Tokens.ResolveAsync(stream.FindHeader(GrpcRouter.TokenHeader));
+        if (caller.Error is { } unresolved) return GrpcErrors.ToStatus(unresolved, GrpcCode.Unauthenticated);
+        if (invalid is not null) return new GrpcStatus(GrpcCode.InvalidArgument, invalid);
         (Node? node, NodeService? instance) = Find(state, request);
         if (node is null || instance is null) return new(GrpcCode.NotFound, node is null ? "node not found" : "Service not found");
         if (!MayRead(caller.Authorizer, instance)) return new(GrpcCode.PermissionDenied, Denial.Evaluate(caller, instance, MayRead));

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Protobuf;
@@ -176,7 +177,10 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     private void ReportRejection(AdsRequest request)
     {
         Metrics.IncrCounter("xds.server.rejections");
-        Warn($"the client rejected a response of type {request.TypeUrl}: {request.Error}");
+
+        // Envoy may quote the rejected resource after its reason.
+        string reason = request.Error!.Split("PRIVATE KEY-----", 2) is [var start, _] ? start + Secrets.Hidden : request.Error;
+        Warn($"the client rejected a response of type {request.TypeUrl}: {reason}");
     }
 
     private async ValueTask WriteAsync<T>(T response, ProtobufParts.PartWriter<T> write)

@@ -125,6 +125,9 @@ internal sealed class DeltaSession(AdsStream stream, Func<AdsStream, AdsNode, IP
             stream.Metrics.Series(MetricKind.Sample, "xds.server.streamStart").Record(time.GetElapsedTime(_start).TotalMilliseconds);
         _latest = proxy;
         _served = proxy.Error is null ? proxy : RetainServed(proxy);
+
+        // Retained resources may belong to a service that the proxy represented earlier.
+        Admit(caller, _served.Registration);
         _core.Update(_served.Resources!);
         return true;
     }
