@@ -32,9 +32,10 @@ internal sealed class MemoryHost(MemoryNetwork network, IPAddress address, TimeP
     public ITcpListener Listen(EndPoint endPoint)
     {
         var listener = new Listener(this, (IPEndPoint)endPoint);
+        IPAddress local = listener.LocalEndPoint.Address;
         lock (network.Gate)
         {
-            if (!listener.LocalEndPoint.Address.Equals(address)) throw new SocketException((int)SocketError.AddressNotAvailable);
+            if (!local.Equals(address) && !local.Equals(IPAddress.Any)) throw new SocketException((int)SocketError.AddressNotAvailable);
             if (!_listeners.TryAdd(listener.LocalEndPoint.Port, listener)) throw new SocketException((int)SocketError.AddressAlreadyInUse);
         }
 

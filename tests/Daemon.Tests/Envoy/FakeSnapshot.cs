@@ -69,12 +69,15 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
             Assert.True(ConfigEntryInput.TryRead(Encoding.UTF8.GetBytes(json), out IConfigEntry? entry, out string error), error);
             entry = ConfigEntryRules.Normalize(entry);
             Assert.Null(ConfigEntryRules.Check(entry));
-            var command = new ArrayBufferWriter<byte>();
-            CommandCodec.Encode(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }, command);
-            object?[] results = [null];
-            _store.Apply([new LogEntry(++_index, 1, EntryType.Command, command.WrittenSpan.ToArray())], results);
-            Assert.True(FindEntries(entry.EntryKind, entry.Name) is [{ } stored] && stored.ModifyIndex == _index, $"{results[0]}");
+            object? result = Apply(ConfigEntryRequest.Upsert, entry);
+            Assert.True(FindEntries(entry.EntryKind, entry.Name) is [{ } stored] && stored.ModifyIndex == _index, $"{result}");
         }
+    }
+
+    public void Delete(string kind, string name)
+    {
+        object? result = Apply(ConfigEntryRequest.Delete, Assert.Single(FindEntries(kind, name)));
+        Assert.True(FindEntries(kind, name) is [], $"{result}");
     }
 
     public T? Get<T>(MeshQuery<T> query)
@@ -102,6 +105,15 @@ internal sealed class FakeSnapshot : IMeshSnapshot, IDisposable
     public void Warn(string message) => Warnings.Add(message);
 
     public void Dispose() => _timers.Dispose();
+
+    private object? Apply(string operation, IConfigEntry entry)
+    {
+        var command = new ArrayBufferWriter<byte>();
+        CommandCodec.Encode(new ConfigEntryRequest { Op = operation, Entry = entry }, command);
+        object?[] results = [null];
+        _store.Apply([new LogEntry(++_index, 1, EntryType.Command, command.WrittenSpan.ToArray())], results);
+        return results[0];
+    }
 
     private object? GetDefault(MeshQuery query) => query switch
     {

@@ -5,11 +5,13 @@ using Consul.Fast.Daemon.Envoy.Resources;
 namespace Consul.Fast.Daemon.Tests.Envoy.Features;
 
 /// <summary>
-/// Reads the recordings of Consul 1.16.3 with Envoy 1.36.4 for access logs, permissive mutual TLS, JWT and destinations. This class and
-/// <see cref="RecordedResources"/> apply every intended difference to them.
+/// Reads the recordings of Consul 1.16.3 with Envoy 1.36.4 for access logs, permissive mutual TLS, JWT, destinations and a dataplane.
+/// This class and <see cref="RecordedResources"/> apply every intended difference to them.
 /// </summary>
 internal static partial class RecordedFeatures
 {
+    public static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "features", name);
+
     /// <summary>Returns the config entries of the first writes. An empty entry stands for the deletion of the proxy defaults.</summary>
     public static IEnumerable<string> ReadWrites(int count) => File.ReadLines(GetPath("xds-features-setup.jsonl")).Take(count)
         .Select(static line => (string?)JsonNode.Parse(line)!["request"]!["body"] ?? """{"Kind":"proxy-defaults","Name":"global"}""");
@@ -86,8 +88,6 @@ internal static partial class RecordedFeatures
 
     private static void RemoveFilter(JsonNode? filters, string name) =>
         (filters as JsonArray)?.RemoveAll(filter => (string?)filter!["name"] == name);
-
-    private static string GetPath(string name) => Path.Combine(AppContext.BaseDirectory, "Vectors", "features", name);
 
     [GeneratedRegex(@"[0-9a-f-]{36}\.consul")]
     private static partial Regex TrustDomain();
