@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Cluster.Tests.Faults;
 
-/// <summary>Runs every workload under every fault. The README describes the run and its environment variables.</summary>
+/// <summary>Runs the workloads under every fault. The README describes the run and its environment variables.</summary>
 public sealed class FaultRunTests(ITestOutputHelper output)
 {
     private const int DefaultSeed = 1;
@@ -40,8 +40,11 @@ public sealed class FaultRunTests(ITestOutputHelper output)
             foreach (Fault[] faults in FaultSchedule.Draw(random))
             {
                 using var round = new Round(deployment, history, number++, faults, random.Next());
-                await round.RunAsync();
+                await round.RunAsync(FaultSchedule.CreateWorkloads(round, turn: seed + number));
             }
+
+            using var last = new Round(deployment, history, number, FaultSchedule.CreateMeshFaults(), random.Next());
+            await last.RunAsync(FaultSchedule.CreateMeshWorkloads(last));
         }
         catch (Exception ex)
         {

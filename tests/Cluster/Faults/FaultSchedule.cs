@@ -7,18 +7,36 @@ namespace Consul.Fast.Cluster.Tests.Faults;
 /// <summary>Lists all workloads and faults. Every run injects every fault; the seed decides their order and combinations.</summary>
 internal static class FaultSchedule
 {
-    public static Workload[] CreateWorkloads(Round round) =>
+    /// <summary>The mesh workloads, each with the state level that it needs and must not be the one to raise.</summary>
+    private static readonly (int Level, Func<Round, Workload> Create)[] s_mesh =
     [
-        new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
-        new BlockingQueryWorkload(round), new PrefixWatchWorkload(round), new ReplicationWorkload(round),
-        round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
-        new MeshCaWorkload(round), new DataplaneWorkload(round),
-        // These workloads need a state level, and must not be the ones to raise it.
-        .. round.InitialLevel < 1 ? [] : (Workload[])[new ProxySettingsWorkload(round)],
-        .. round.InitialLevel < 3 ? [] : (Workload[])[new ApiGatewayWorkload(round)],
+        (0, static round => new DataplaneWorkload(round)), (0, static round => new MeshCaWorkload(round)),
+        (1, static round => new ProxySettingsWorkload(round)), (1, static round => new DestinationWorkload(round)),
+        (1, static round => new AwsLoginWorkload(round)), (3, static round => new ApiGatewayWorkload(round)),
     ];
 
-    /// <summary>Returns the faults of each round.</summary>
+    /// <summary>Returns the workloads of an ordinary round. To save CPU time, the mesh workloads take turns.</summary>
+    /// <param name="turn">Selects the mesh workload.</param>
+    public static Workload[] CreateWorkloads(Round round, int turn)
+    {
+        Workload[] mesh = CreateMeshWorkloads(round);
+        return
+        [
+            new RegisterWorkload(round), new ExactlyOnceWorkload(round), new StreamWorkload(round), new RevocationWorkload(round),
+            new BlockingQueryWorkload(round), new PrefixWatchWorkload(round), new ReplicationWorkload(round),
+            round.InitialLevel < 2 ? new StateLevelWorkload(round) : new TtlWorkload(round),
+            mesh[turn % mesh.Length],
+        ];
+    }
+
+    /// <summary>Returns all mesh workloads that the state level allows.</summary>
+    public static Workload[] CreateMeshWorkloads(Round round) =>
+        [.. s_mesh.Where(each => each.Level <= round.InitialLevel).Select(each => each.Create(round))];
+
+    /// <summary>Returns the faults of the last round, in which all mesh workloads run together at the highest state level.</summary>
+    public static Fault[] CreateMeshFaults() => [new KillLeader(), new RestoreSnapshot()];
+
+    /// <summary>Returns the faults of each ordinary round.</summary>
     public static List<Fault[]> Draw(Random random)
     {
         // A mixed round takes one fault from each group, so that no two faults control the same thing.
@@ -37,9 +55,6 @@ internal static class FaultSchedule
         // These faults need a cluster that is otherwise healthy, and has state level 2.
         Fault[] exclusive = [new IsolateReplica(), new PauseLeader(), new ChurnLeaders(), new RecoverQuorum()];
         foreach (Fault fault in exclusive) rounds.Insert(random.Next(firstRaise + 1, rounds.Count + 1), [fault]);
-
-        // The seed may raise the state level late, so this round gives the features of the highest level a failover and a restore.
-        rounds.Add([new KillLeader(), new RestoreSnapshot()]);
         return rounds;
     }
 

@@ -55,10 +55,10 @@ internal sealed class Round : IDisposable
 
     public bool Injects<TFault>() where TFault : Fault => _faults.OfType<TFault>().Any();
 
-    public async Task RunAsync()
+    public async Task RunAsync(Workload[] workloads)
     {
-        History.AddStep($"{Name} at state level {InitialLevel}");
-        Task steps = Guard(RunStepsAsync);
+        History.AddStep($"{Name} at state level {InitialLevel}: {string.Join(' ', workloads.Select(each => each.GetType().Name))}");
+        Task steps = Guard(() => RunStepsAsync(workloads));
         await Task.WhenAny(steps, _failure.Task);
         await _ended.CancelAsync();
         await steps;
@@ -114,11 +114,10 @@ internal sealed class Round : IDisposable
 
     public void Dispose() => _ended.Dispose();
 
-    private async Task RunStepsAsync()
+    private async Task RunStepsAsync(Workload[] workloads)
     {
         await UntilHealthyAsync();
         await RetryAsync(ApiRequest.PutJson("catalog/register", new { Node = Deployment.ExternalNode, Address = "192.0.2.1" }));
-        Workload[] workloads = FaultSchedule.CreateWorkloads(this);
         foreach (Workload workload in workloads) await workload.StartAsync();
         await UntilProgressAsync(workloads, "before");
 
