@@ -42,11 +42,12 @@ public sealed partial class RecordedApiGatewayTests : ApiGatewayFixture
         AssertExpected();
         Repeat("DELETE service-router v1");
 
-        // Consul ends the stream. This splitter sends everything to v2, so it must have the effect of the redirect.
+        // Consul ends the stream. This splitter sends everything to v2.
         Repeat("PUT service-splitter v1");
-        Receive(Recording, 1, 5);
-        AssertExpected();
+        Assert.Equal([$"db{Suffix}", $"v2{Suffix}"], Names(ResourceType.Cluster));
+        Assert.DoesNotContain($"v1{Suffix}", VirtualHosts("9080").ToJsonString(), StringComparison.Ordinal);
         Repeat("DELETE service-splitter v1", "PUT service-resolver v1");
+        Receive(Recording, 1, 5);
         AssertExpected();
 
         Repeat("DELETE service-resolver v1");
