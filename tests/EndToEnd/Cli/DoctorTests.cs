@@ -57,7 +57,9 @@ public sealed class DoctorTests
     {
         // The CA waits for a primary datacenter that does not exist.
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true},"primary_datacenter":"away"}""" });
-        await Until.True(() => SaysAsync(agent, "CRITICAL  certificates: the Connect CA is not initialized"), "it is found");
+        string finding = $"CRITICAL  certificates: the Connect CA on {agent.Name} cannot issue service certificates: "
+            + "initialization will be deferred: primary datacenter is unreachable";
+        await Until.True(() => SaysAsync(agent, finding), "it is found");
     }
 
     [Fact]
