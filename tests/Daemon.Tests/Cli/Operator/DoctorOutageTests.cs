@@ -87,7 +87,7 @@ public sealed class DoctorOutageTests
         using StubAgent agent = CreateAgent(Voter("s1").Replace("\"Version\"", "\"AuthorityDown\":true,\"Version\"", StringComparison.Ordinal))
             .Respond("GET /v1/agent/self", Self().Replace("\"Server\"", "\"PrimaryDatacenter\":\"dc0\",\"Server\"", StringComparison.Ordinal));
         Assert.Matches(
-            "(?s)^CRITICAL  federation: the primary datacenter dc0 is unreachable.*cannot issue service certificates", (await agent.Run("doctor")).Out);
+            "(?s)^CRITICAL  federation: the primary datacenter dc0 is unreachable.*the Connect CA is not initialized", (await agent.Run("doctor")).Out);
     }
 
     [Theory]
