@@ -80,6 +80,13 @@ public sealed record HttpQueryMatch(
 [ConsulStruct]
 public sealed record ServiceRouteDestination
 {
+    /// <summary>The values that <see cref="RetryOn"/> may contain.</summary>
+    public static readonly IReadOnlyList<string> RetryConditions =
+    [
+        "5xx", "gateway-error", "reset", "connect-failure", "envoy-ratelimited", "retriable-4xx", "refused-stream", "cancelled",
+        "deadline-exceeded", "internal", "resource-exhausted", "unavailable",
+    ];
+
     [Field("RequestTimeout", OmitEmpty = true, DurationText = true)]
     public long RequestTimeoutNs { get; init; }
 

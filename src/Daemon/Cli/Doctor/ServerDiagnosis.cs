@@ -119,17 +119,19 @@ internal sealed class ServerDiagnosis(DoctorClient client, Diagnosis diagnosis, 
 
     private void CheckCa(SurveyedServer server)
     {
+        const string Advice = ". If the CA's configuration is the cause, replace it";
         string remedy = remedies.FormatForDatacenter("connect ca set-config", "-config-file=FILE");
         if (server.IsCaDown)
         {
             string message = server.CaError.Length > 0
-                ? $"the Connect CA on {server.Name} cannot issue service certificates: {server.CaError}"
+                ? $"the Connect CA on {server.Name} cannot issue service certificates: {server.CaError}{Advice}"
                 : $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Name}";
             diagnosis.AddCritical(Areas.Certificates, message, remedy);
         }
         else if (server.CaWarning.Length > 0)
         {
-            diagnosis.AddWarning(Areas.Certificates, $"the Connect CA on {server.Name} needs attention: {server.CaWarning}", remedy);
+            string message = $"the Connect CA on {server.Name} needs attention: {server.CaWarning}{Advice}";
+            diagnosis.AddWarning(Areas.Certificates, message, remedy);
         }
     }
 

@@ -18,10 +18,13 @@ internal sealed record GatewayCertificate(IConfigEntry Entry, IReadOnlyList<stri
     public static GatewayCertificate? Inspect(IConfigEntry? entry) => entry switch
     {
         InlineCertificateConfigEntry => s_inspected.GetValue(entry, static inline => Parse((InlineCertificateConfigEntry)inline)),
-        FileSystemCertificateConfigEntry { Certificate.Length: > 0, PrivateKey.Length: > 0 } => new(entry, [], null),
+        FileSystemCertificateConfigEntry files when IsPath(files.Certificate) && IsPath(files.PrivateKey) => new(entry, [], null),
         FileSystemCertificateConfigEntry => new(entry, [], "Certificate and PrivateKey must both be paths"),
         _ => null,
     };
+
+    /// <summary>Envoy would log PEM text as the name of a missing file.</summary>
+    private static bool IsPath(string text) => text.Length > 0 && !text.Contains("-----BEGIN", StringComparison.Ordinal);
 
     /// <summary>A restored or replicated entry may not have passed the checks of a write.</summary>
     private static GatewayCertificate Parse(InlineCertificateConfigEntry entry)

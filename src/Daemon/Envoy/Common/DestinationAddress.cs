@@ -20,8 +20,8 @@ internal sealed record DestinationAddress(string Service, string Host, long Port
         foreach (string address in destination?.Addresses ?? [])
         {
             string sni = CreateName(proxy, address.Replace('.', '-').Replace(':', '-'), service);
-            bool isIp = Addresses.IsIp(address) && !address.Contains('%', StringComparison.Ordinal);
-            string? problem = !isIp && !IsHostName(address) ? "it is neither an IP address nor a host name"
+            bool isIp = Addresses.IsIp(address);
+            string? problem = !IsValid(address) ? "it is neither an IP address nor a host name"
                 : sni.Length > SniLengthMax ? $"its SNI would exceed {SniLengthMax} characters"
                 : found.Exists(other => other.Sni.Equals(sni, StringComparison.OrdinalIgnoreCase)) ? "another address has the same SNI"
                 : null;
@@ -34,6 +34,9 @@ internal sealed record DestinationAddress(string Service, string Host, long Port
 
     public static string CreateName(ProxyContext proxy, string label, string service) =>
         $"destination.{label}.{service}.default.{proxy.Datacenter}.internal.{proxy.Roots.TrustDomain}";
+
+    /// <summary>Returns whether the text is a host name, or an IP address without a zone.</summary>
+    public static bool IsValid(string text) => IsHostName(text) || (Addresses.IsIp(text) && !text.Contains('%', StringComparison.Ordinal));
 
     private static bool IsHostName(string text) =>
         text.Length > 0 && text.All(static character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_');

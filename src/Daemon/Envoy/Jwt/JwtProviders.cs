@@ -34,7 +34,8 @@ internal sealed class JwtProviders(IMeshSnapshot snapshot)
         return _loaded[name] = problem is null ? provider : null;
     }
 
-    private static string? FindProblem(JwtProviderConfigEntry provider) => provider switch
+    /// <summary>Returns why no token can satisfy the provider, or null.</summary>
+    public static string? FindProblem(JwtProviderConfigEntry provider) => provider switch
     {
         { Issuer: "" } => "it has no Issuer",
         // Envoy ignores the field, and would then accept keys from any server.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Consul.Fast.Daemon.Envoy.Validation;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
@@ -71,10 +72,15 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         RpcResult<bool> result = await services.WriteAsync(exchange, ConfigEntryMethods.Apply, Request(exchange, op, entry));
-        if (result is { Error: null, Value: true } && InactiveSettings.Describe(ConfigEntryRules.Normalize(entry)) is { } inactive)
-            exchange.Warn(inactive);
+        if (result is { Error: null, Value: true }) AddWarnings(exchange, ConfigEntryRules.Normalize(entry));
         if (result.Error is { } rejection) RespondError(exchange, rejection);
         else exchange.JsonBool(result.Value);
+    }
+
+    private static void AddWarnings(HttpExchange exchange, IConfigEntry entry)
+    {
+        if (InactiveSettings.Describe(entry) is { } inactive) exchange.Warn(inactive);
+        foreach (string warning in EntryWarnings.Find(entry)) exchange.Warn(warning);
     }
 
     private static bool ParseKindAndName(HttpExchange exchange, ConfigEntryQuery request)

@@ -5,12 +5,6 @@ namespace Consul.Fast.Storage.ConfigEntries.Core;
 /// <summary>Normalizes and validates service-router entries.</summary>
 internal static class ServiceRouterRules
 {
-    private static readonly string[] s_retryConditions =
-    [
-        "5xx", "gateway-error", "reset", "connect-failure", "envoy-ratelimited", "retriable-4xx", "refused-stream", "cancelled",
-        "deadline-exceeded", "internal", "resource-exhausted", "unavailable",
-    ];
-
     public static ServiceRouterConfigEntry Normalize(ServiceRouterConfigEntry entry) => entry with
     {
         Kind = ConfigEntryKinds.ServiceRouter,
@@ -44,8 +38,9 @@ internal static class ServiceRouterRules
             return error;
         if (match.Header?.Any(static header => header.Contains.Length > 0 || header.IgnoreCase) == true)
             return "Header cannot use Contains or IgnoreCase, which are valid only in intentions";
-        if (route.Destination?.RetryOn?.FirstOrDefault(static condition => !s_retryConditions.Contains(condition)) is { } unknown)
-            return $"RetryOn contains {GoText.Quote(unknown)}, which is not one of {string.Join(", ", s_retryConditions)}";
+        IReadOnlyList<string> conditions = ServiceRouteDestination.RetryConditions;
+        if (route.Destination?.RetryOn?.FirstOrDefault(condition => !conditions.Contains(condition)) is { } unknown)
+            return $"RetryOn contains {GoText.Quote(unknown)}, which is not one of {string.Join(", ", conditions)}";
         bool hasPath = match.PathExact.Length + match.PathPrefix.Length > 0;
         return route.Destination is { PrefixRewrite.Length: > 0 } && !hasPath
             ? "cannot make use of PrefixRewrite without configuring either PathExact or PathPrefix" : null;
