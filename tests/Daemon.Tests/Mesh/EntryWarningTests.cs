@@ -18,7 +18,10 @@ public sealed class EntryWarningTests
         "config entry proxy-defaults/global has EnvoyExtensions, which are not supported: "
         + "proxies omit the listeners that an extension might restrict")]
     [InlineData("""{"Kind":"proxy-defaults","Name":"global","AccessLogs":{"Enabled":true},"MutualTLSMode":"strict"}""", null)]
-    [InlineData("""{"Kind":"jwt-provider","Name":"a","JSONWebKeySet":{"Local":{"Filename":"k"}}}""", null)]
+    [InlineData(
+        """{"Kind":"jwt-provider","Name":"a","JSONWebKeySet":{"Local":{"Filename":"k"}}}""",
+        "config entry jwt-provider/a: intentions accept none of its tokens, because it has no Issuer")]
+    [InlineData("""{"Kind":"jwt-provider","Name":"a","Issuer":"sso","JSONWebKeySet":{"Local":{"Filename":"k"}}}""", null)]
     [InlineData("""{"Kind":"service-defaults","Name":"a","MaxInboundConnections":5}""", null)]
     public async Task Only_a_successful_write_of_an_inactive_setting_has_a_warning(string entry, string? expected)
     {

@@ -80,7 +80,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
     private static void AddWarnings(HttpExchange exchange, IConfigEntry entry)
     {
         if (InactiveSettings.Describe(entry) is { } inactive) exchange.Warn(inactive);
-        foreach (string warning in EntryWarnings.Find(entry)) exchange.Warn(warning);
+        foreach (string warning in IneffectiveValues.Find(entry)) exchange.Warn(warning);
     }
 
     private static bool ParseKindAndName(HttpExchange exchange, ConfigEntryQuery request)

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Daemon.Envoy.Validation;
 
 /// <summary>Finds the values that a write accepts, because Consul does, but that cannot have the intended effect.</summary>
-internal static class EntryWarnings
+internal static class IneffectiveValues
 {
     /// <summary>Each warning is a response header.</summary>
     private const int WarningsMax = 8;

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Tests.Envoy;
 
-public sealed class EntryWarningsTests
+public sealed class IneffectiveValuesTests
 {
     [Theory]
     [InlineData("http-route", """ "Hostnames":["https://shop.example.com/"] """, "no request has the host name \"https://shop")]
@@ -34,6 +34,6 @@ public sealed class EntryWarningsTests
     {
         byte[] json = Encoding.UTF8.GetBytes($$"""{"Kind":"{{kind}}","Name":"shop",{{fields}}}""");
         Assert.True(ConfigEntryInput.TryRead(json, out IConfigEntry? entry, out string error), error);
-        return EntryWarnings.Find(entry);
+        return IneffectiveValues.Find(entry);
     }
 }
