@@ -52,5 +52,10 @@ internal sealed class ProxyLayoutBuilder
         _assignments.AddRange(other._assignments);
     }
 
-    public ProxyLayout Build() => new(new(_clusters), new(_listeners), new(_routes), new(_assignments)) { IsPartial = IsPartial };
+    public ProxyLayout Build()
+    {
+        List<XdsResource> clusters = [];
+        foreach (XdsResource cluster in _clusters) clusters.Add(cluster.WithSharedCertificates(clusters.LastOrDefault()));
+        return new(new(clusters), new(_listeners), new(_routes), new(_assignments)) { IsPartial = IsPartial };
+    }
 }

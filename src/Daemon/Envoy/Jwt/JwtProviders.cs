@@ -11,6 +11,7 @@ internal sealed class JwtProviders(IMeshSnapshot snapshot)
     private readonly Dictionary<string, JwtProviderConfigEntry?> _loaded = new(StringComparer.Ordinal);
 
     /// <summary>Returns whether rules that were generated now would deny valid tokens only because a provider is still loading.</summary>
+    /// <remarks>Checks every provider, so that all of them load concurrently.</remarks>
     public static bool AreLoading(IMeshSnapshot snapshot, IEnumerable<Intention> intentions) =>
         FindNames(intentions).Where(name => snapshot.IsLoading(CreateQuery(name))).ToArray().Length > 0;
 
@@ -33,7 +34,8 @@ internal sealed class JwtProviders(IMeshSnapshot snapshot)
         return _loaded[name] = problem is null ? provider : null;
     }
 
-    private static string? FindProblem(JwtProviderConfigEntry provider) => provider switch
+    /// <summary>Returns why no token can satisfy the provider, or null.</summary>
+    public static string? FindProblem(JwtProviderConfigEntry provider) => provider switch
     {
         { Issuer: "" } => "it has no Issuer",
         // Envoy ignores the field, and would then accept keys from any server.

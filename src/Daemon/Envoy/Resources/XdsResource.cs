@@ -8,19 +8,28 @@ namespace Consul.Fast.Daemon.Envoy.Resources;
 
 /// <summary>An encoded resource. Resources with the same content are equal. Immutable.</summary>
 /// <param name="children">The endpoints that a cluster needs, or the routes that a listener needs.</param>
-internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<string> children) : IEquatable<XdsResource>
+internal sealed class XdsResource(string name, ResourceBytes bytes, IReadOnlyList<string> children, string version)
+    : IEquatable<XdsResource>
 {
+    public XdsResource(string name, byte[] encoded, IReadOnlyList<string> children)
+        : this(name, new ResourceBytes(encoded), children, Convert.ToHexStringLower(SHA256.HashData(encoded)))
+    {
+    }
+
     public string Name => name;
 
     /// <summary>The hash of the content, which <see cref="WithGeneration"/> prefixes.</summary>
-    public string Version { get; private init; } = Convert.ToHexStringLower(SHA256.HashData(encoded));
+    public string Version => version;
 
     /// <summary>Whether this is a listener that authenticates its clients, and so enforces intentions.</summary>
     public bool IsProtected { get; init; }
 
-    public ReadOnlySpan<byte> Encoded => encoded;
+    /// <inheritdoc cref="ResourceBytes.Join"/>
+    public ReadOnlySpan<byte> Encoded => bytes.Join();
 
     public IReadOnlyList<string> Children => children;
+
+    private ResourceBytes Bytes => bytes;
 
     /// <summary>Encodes a resource, and reads its name and its children from the JSON, whose members must be in snake case.</summary>
     /// <exception cref="ResourceException">The JSON does not fit the type.</exception>
@@ -43,7 +52,11 @@ internal sealed class XdsResource(string name, byte[] encoded, IReadOnlyList<str
 
     /// <summary>Returns the same content with the version <c>GENERATION-HASH</c>.</summary>
     public XdsResource WithGeneration(ulong generation) =>
-        new(name, encoded, children) { Version = $"{generation}-{Version}", IsProtected = IsProtected };
+        new(name, bytes, children, $"{generation}-{version}") { IsProtected = IsProtected };
+
+    /// <summary>Returns an equal resource that stores no copy of the certificates and keys that its sibling has too.</summary>
+    public XdsResource WithSharedCertificates(XdsResource? sibling) =>
+        new(name, bytes.SharePemBlocks(sibling?.Bytes), children, version) { IsProtected = IsProtected };
 
     public bool Equals(XdsResource? other) => Version == other?.Version;
 

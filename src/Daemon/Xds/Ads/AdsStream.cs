@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Grpc;
 using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Protobuf;
@@ -143,9 +144,8 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     /// <summary>Logs why the agent ends the stream.</summary>
     public void LogEnd(AdsException end)
     {
-        LogLevel level = end.IsExpected ? LogLevel.Debug : LogLevel.Warning;
-        if (_context.Logger.IsEnabled(level))
-            LogEnded(_context.Logger, level, Shorten(Node?.Id ?? ""), end.Status.Code, Shorten(end.Message));
+        (string node, string error) = (Shorten(Node?.Id ?? ""), Shorten(end.Message));
+        LogEnded(_context.Logger, end.IsExpected ? LogLevel.Debug : LogLevel.Warning, node, end.Status.Code, error);
     }
 
     public void Dispose() => _context.Timers.Cancel(this);
@@ -177,7 +177,10 @@ internal sealed partial class AdsStream : TimerEntry, IDisposable
     private void ReportRejection(AdsRequest request)
     {
         Metrics.IncrCounter("xds.server.rejections");
-        Warn($"the client rejected a response of type {request.TypeUrl}: {request.Error}");
+
+        // Envoy may quote the rejected resource after its reason.
+        string reason = request.Error!.Split("PRIVATE KEY-----", 2) is [var start, _] ? start + Secrets.Hidden : request.Error;
+        Warn($"the client rejected a response of type {request.TypeUrl}: {reason}");
     }
 
     private async ValueTask WriteAsync<T>(T response, ProtobufParts.PartWriter<T> write)
