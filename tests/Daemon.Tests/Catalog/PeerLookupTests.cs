@@ -201,7 +201,8 @@ public sealed class PeerLookupTests : IAsyncLifetime
 
     private async Task<string> ExecuteAsync(string name)
     {
-        PreparedQueryExecuteResponse found = (await _server.Services.CallAsync(PreparedQueryMethods.Execute, new() { QueryIdOrName = name })).Value;
+        PreparedQueryExecuteResponse found =
+            (await _server.Services.CallAsync(PreparedQueryMethods.Execute, new() { QueryIdOrName = name })).Value;
         return $"{found.PeerName} {found.Failovers} {Assert.Single(found.Nodes!).Service.Port}";
     }
 }

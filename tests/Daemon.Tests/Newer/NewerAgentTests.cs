@@ -62,7 +62,8 @@ public sealed class NewerAgentTests
         Assert.Equal(
             ReadReply(MeshViewMethods.ExportedServicesForPeer), await ReplayAsync(server, MeshViewMethods.ExportedServicesForPeer));
         Assert.Equal(
-            List(ReadReply(MeshViewMethods.ExportedPeeredServices)), List(await ReplayAsync(server, MeshViewMethods.ExportedPeeredServices)));
+            List(ReadReply(MeshViewMethods.ExportedPeeredServices)),
+            List(await ReplayAsync(server, MeshViewMethods.ExportedPeeredServices)));
 
         static string[] List(IndexedExportedServiceList exported) =>
             [.. exported.Services!.SelectMany(static peer => peer.Value!.Select(service => $"{peer.Key} {service.Name}"))];

@@ -36,10 +36,10 @@ internal sealed class DnsLab : IAsyncDisposable
     /// <summary>Simulates a state store that is in another process.</summary>
     public bool IsRemote { get; set; }
 
-    public static async Task<DnsLab> StartAsync(DnsConfig? dns = null, bool isEmpty = false)
+    public static async Task<DnsLab> StartAsync(DnsConfig? dns = null, bool isEmpty = false, bool translatesWan = false)
     {
         TestServer server = await TestServer.StartAsync();
-        var config = new AgentConfig { Dns = dns ?? new DnsConfig(), Node = new NodeConfig { Name = "n1" } };
+        var config = new AgentConfig { Dns = dns ?? new DnsConfig(), Node = new NodeConfig { Name = "n1", TranslateWanAddresses = translatesWan } };
         var lab = new DnsLab(server, config);
         if (!isEmpty) await lab.RegisterAsync(DnsSamples.Registrations);
         return lab;

@@ -58,8 +58,7 @@ public sealed class PeerNameTests
     [Fact]
     public async Task Peer_is_reached_through_WAN_addresses_although_its_datacenter_has_the_local_name()
     {
-        await using DnsLab lab = await DnsLab.StartAsync(isEmpty: true);
-        lab.Responder.Reload(lab.Config with { Node = lab.Config.Node with { TranslateWanAddresses = true } });
+        await using DnsLab lab = await DnsLab.StartAsync(isEmpty: true, translatesWan: true);
         await lab.Server.AddPeeringAsync("east");
         await lab.Server.ImportAsync("east", "web", 2000);
         Assert.Equal("NOERROR; web.service.east.peer.consul. A 192.0.2.1", await ResolveAsync(lab, "A web.service.east.peer.consul"));
