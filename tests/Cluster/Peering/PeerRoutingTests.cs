@@ -97,7 +97,7 @@ public sealed class PeerRoutingTests
             RpcResponse<RpcResult<string>> response = await pool.CallAsync(
                 new RpcServerAddress("east", east.Name, new IPEndPoint(east.Address, 8300), 2), PeerStreamMethods.SignServer.Call,
                 new ServerSignRequest { Csr = csr, Proof = proof }, CancellationToken.None);
-            Assert.StartsWith("Permission denied", response.Error, StringComparison.Ordinal);
+            Assert.EndsWith("Permission denied", response.Error, StringComparison.Ordinal);
         }
     });
 

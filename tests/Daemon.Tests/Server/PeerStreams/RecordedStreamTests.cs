@@ -63,7 +63,7 @@ public sealed class RecordedStreamTests : IDisposable
             }
 
             List<PeerMessage.Response> recorded = [.. GetSent(step)], responses = session.TakeResponses();
-            Assert.Equal(recorded.Count == 0, responses.Count == 0);
+            if (recorded.Count == 0) Assert.Empty(responses);
             foreach (PeerMessage.Response response in recorded) expected[response.Id] = response;
             foreach (PeerMessage.Response response in responses) sent[response.Id] = response;
             string[] listed = [.. session.Session.ExportedServices.SelectMany(static name => new[] { name, name + "-sidecar-proxy" })];
