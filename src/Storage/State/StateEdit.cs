@@ -132,7 +132,7 @@ internal sealed partial class StateEdit(StateTables tables)
     public void Rollback(Savepoint savepoint)
     {
         // A rollback beyond the batch would undo commands that were already published.
-        Invariant.Check(savepoint.Batch == _batch, $"state store rolled back from batch {_batch} to batch {savepoint.Batch}");
+        Invariant.Check(savepoint.Batch == _batch, $"state store rolled back into an earlier batch");
         Reset(savepoint.Tables);
         Changes.Truncate(savepoint.ChangeCount);
         CollectionsMarshal.SetCount(KvChanges, savepoint.KvChangeCount);

@@ -76,7 +76,10 @@ public sealed class RecordedPeeringTests : IDisposable
         _fixture.Store.Restore(new MemoryStream(recorded));
         byte[] saved = _fixture.Snapshot();
         Assert.Equal(GetPeeringRecords(recorded), GetPeeringRecords(saved));
-        Assert.Equal(GetRecords(recorded, CommandType.Index).Order(), GetRecords(saved, CommandType.Index).Order());
+        // A restore adds index rows for the local services, which Consul 1.16 has under other names.
+        Assert.Equal(
+            GetRecords(recorded, CommandType.Index).Order(),
+            GetRecords(saved, CommandType.Index).Where(static row => !row.Contains("\"service.", StringComparison.Ordinal)).Order());
         Assert.Equal(GetRecords(recorded, CommandType.ServiceVirtualIp).Order(), GetRecords(saved, CommandType.ServiceVirtualIp).Order());
         Assert.Equal(0, StateComparison.Compare(original, ScratchState.Restore(new MemoryStream(saved))).Count);
     }
