@@ -226,6 +226,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         "/v1/connect/intentions/exact" or "/v1/connect/intentions/check" => "&source=db&destination=web",
         "/v1/connect/intentions/match" => "&by=destination&name=web",
         "/v1/internal/ui/service-topology/" => "&kind=",
+        "/v1/internal/ui/exported-services" => "&peer=east",
         _ => "",
     };
 

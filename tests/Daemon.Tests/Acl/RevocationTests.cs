@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Tests.Catalog;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -75,6 +76,8 @@ public sealed class RevocationTests
         var data = new MatrixRequests(agent);
         await data.FillAsync();
         await data.StartCaAsync();
+        await agent.Server.AddPeeringAsync("east");
+        await agent.Server.ImportAsync("east", "web", 2000);
         await agent.ManageAsync("PUT", "/v1/operator/kv-history/foo/");
         return agent;
     }
@@ -83,12 +86,15 @@ public sealed class RevocationTests
     private static IEnumerable<string> Targets(GuardedAgent agent) =>
         from route in agent.Routes.Routes
         where route.Pattern != "/" && (!route.DeclaresMethods || route.Allow.Split(',').Contains("GET"))
-        from argument in route.IsPrefix ? Arguments(agent, route) : [""]
+        from argument in Arguments(agent, route)
         from cached in new[] { "", "&cached" }
         select $"{route.Pattern}{argument}{(argument.Contains('?') ? '&' : '?')}{Parameters}{cached}";
 
     private static string[] Arguments(GuardedAgent agent, Route route) => route.Pattern switch
     {
+        "/v1/internal/ui/exported-services" => ["?peer=east"],
+        _ when !route.IsPrefix => [""],
+        "/v1/health/service/" or "/v1/catalog/service/" => ["web", "web?peer=east"],
         "/v1/kv/" => ["foo/a", "foo/a?raw", "foo/?recurse", "foo/?keys"],
         "/v1/kv-history/" => ["foo/a", "foo/?recurse"],
         "/v1/config/" => ["service-defaults", "service-defaults/web"],
