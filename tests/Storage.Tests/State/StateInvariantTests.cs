@@ -9,7 +9,7 @@ namespace Consul.Fast.Storage.Tests.State;
 public sealed class StateInvariantTests
 {
     [Fact]
-    public Task Rollback_into_a_published_batch_aborts() => AssertAbortsAsync("store rolled back from batch 2 to batch 1", static () =>
+    public Task Rollback_into_a_published_batch_aborts() => AssertAbortsAsync("store rolled back into an earlier batch", static () =>
     {
         var edit = new StateEdit(StateTables.Empty);
         StateEdit.Savepoint savepoint = edit.Save();
