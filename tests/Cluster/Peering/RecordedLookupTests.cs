@@ -181,7 +181,8 @@ public sealed class RecordedLookupTests
 
             JsonNode? expected = Normalize(JsonNode.Parse(Body)), actual = Normalize(JsonNode.Parse(response.Body));
             Assert.True(JsonNode.DeepEquals(expected, actual), $"{Note} {Path}\n{expected?.ToJsonString()}\n{actual?.ToJsonString()}");
-            Assert.Equal((Path, Headers[Filtered] is not null), (Path, response.Headers.Keys.Contains(Filtered, StringComparer.OrdinalIgnoreCase)));
+            bool isFiltered = response.Headers.Keys.Contains(Filtered, StringComparer.OrdinalIgnoreCase);
+            Assert.Equal((Path, Headers[Filtered] is not null), (Path, isFiltered));
             if (!Path.StartsWith("/v1/health/", StringComparison.Ordinal) || Body == "[]") return;
             Assert.Equal((Path, (string?)Headers["X-Consul-Index"]), (Path, response.Headers["X-Consul-Index"]));
             Assert.Equal((Path, (string?)Headers["X-Consul-Query-Backend"]), (Path, response.Headers["X-Consul-Query-Backend"]));

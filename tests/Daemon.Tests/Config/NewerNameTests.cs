@@ -70,11 +70,11 @@ public sealed class NewerNameTests
             ports { grpc = -1 grpc_tls = 8502 }
             auto_reload_config = true
             peering { enabled = true }
-            experiments = ["resource-apis"]
+            raft_logstore { backend = "wal" }
             tls { defaults { verify_outgoing = true } internal_rpc { verify_incoming = true } grpc { use_auto_cert = false } }
             """;
         LoadedConfig loaded = ConfigSetup.Server(Chart);
-        Assert.Equal(["experiments"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
+        Assert.Equal(["raft_logstore"], loaded.NotYetEffective.Order(StringComparer.Ordinal));
         Assert.True(loaded.Config.Connect.PeeringEnabled);
         Assert.Equal(loaded.NotYetEffective, loaded.Config.WithoutEffect);
         Assert.True(loaded.Config.Node.AutoReload);

@@ -45,26 +45,27 @@ internal sealed class ServicesExportedServicesCommand : ClientCommand
         Reply reply = await client.GetAsync("/v1/exported-services");
         if (!reply.TryRead(static root => root.Items().Select(ReadExport).ToArray(), out ResolvedExportedService[]? exports, out error))
             return context.Fail($"Error reading exported services: {error}");
-        if (matches is not null) exports = Array.FindAll(exports, matches);
-        context.Out.WriteLine(_format.Value == "json" ? FormatJson(exports) : FormatTable(exports));
+        RpcResult<IReadOnlyList<ResolvedExportedService>> selected = await FilterRunner.SelectAsync(exports, matches);
+        if (selected.Error is not null) return context.Fail($"Error while filtering: {selected.Error}");
+        context.Out.WriteLine(_format.Value == "json" ? FormatJson(selected.Value) : FormatTable(selected.Value));
         return ExitCode.Success;
     }
 
     private static ResolvedExportedService ReadExport(JsonElement export) =>
         new(export.Text("Service"), new([.. export.Field("Consumers").Items("Peers").Select(static peer => peer.Text())]));
 
-    private static string FormatJson(ResolvedExportedService[] exports) => CliJson.Text(writer =>
+    private static string FormatJson(IReadOnlyList<ResolvedExportedService> exports) => CliJson.Text(writer =>
     {
         writer.WriteStartArray();
         foreach (ResolvedExportedService export in exports) RecordJson.Write(writer, export);
         writer.WriteEndArray();
     });
 
-    private static string FormatTable(ResolvedExportedService[] exports) => exports.Length == 0
+    private static string FormatTable(IReadOnlyList<ResolvedExportedService> exports) => exports.Count == 0
         ? "No exported services found"
         : TextTable.Columns(
         [
             ["Service", "Consumer Peers"],
-            .. exports.Select(static export => (string[])[export.Service, string.Join(", ", export.Consumers?.Peers ?? [])]),
+            .. exports.Select(static export => (string[])[export.Service, string.Join(", ", export.Consumers.Peers ?? [])]),
         ]);
 }

@@ -139,7 +139,7 @@ public sealed class PeeringCommandTests
     [Fact]
     public async Task Doctor_needs_the_permission_only_where_peering_is_expected()
     {
-        using StubAgent agent = DoctorStubs.CreateAgent(DoctorStubs.Voter("s1"))
+        using StubAgent agent = DoctorStubs.CreateAgent("""{"Address":"10.0.0.1:8300",""" + DoctorStubs.Voter("s1")[1..])
             .Respond("GET /v1/operator/peering-health", "Permission denied", 403);
         Assert.DoesNotContain("peering", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
         agent.Respond("GET /v1/agent/self", DoctorStubs.Self(DoctorStubs.Secured + ""","PeeringEnabled":true"""));
