@@ -95,7 +95,7 @@ public sealed class PeeringManagementTests
     [InlineData("-hcl=connect { enabled = false }", "connect.enabled must be set to true")]
     [InlineData("-hcl=ports { grpc_tls = -1 }", "TLS for gRPC must be enabled")]
     [InlineData("-hcl=max_state_level = 2", "cluster peerings need")]
-    public Task Token_that_could_not_work_is_rejected_and_stores_nothing(string flag, string error) => VirtualCluster.RunAsync(1, async cluster =>
+    public Task Unusable_token_is_rejected_and_stores_nothing(string flag, string error) => VirtualCluster.RunAsync(1, async cluster =>
     {
         ClusterAgent server = (await cluster.StartServersAsync(1, "-api-version=1.21", "-client=0.0.0.0", flag))[0];
         AgentResponse response = await server.Api.Send(HttpMethod.Post, "/v1/peering/token", """{"PeerName":"a"}"""u8.ToArray());

@@ -101,8 +101,8 @@ public sealed class PeeringServiceTests
         };
         using HttpResponseMessage response = await http.SendAsync(request, default);
         byte[] body = await response.Content.ReadAsByteArrayAsync();
-        Dictionary<string, string> headers =
-            response.Headers.Concat(response.TrailingHeaders).ToDictionary(static header => header.Key, static header => header.Value.Single());
+        Dictionary<string, string> headers = response.Headers.Concat(response.TrailingHeaders)
+            .ToDictionary(static header => header.Key, static header => header.Value.Single());
         return new Result(headers["grpc-status"], headers, [.. body.Skip(5)]);
     }
 
