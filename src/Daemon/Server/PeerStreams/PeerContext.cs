@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.State;
@@ -23,6 +24,8 @@ internal sealed class PeerContext(RpcContext rpc)
 
     public ILogger Logger { get; } = rpc.Server.CreateLogger("agent.server.peering");
 
+    public VirtualIpSwitch VirtualIps => field ??= new VirtualIpSwitch(Server, rpc.Commands, Logger);
+
     public ClusterState State => Server.Store.Current;
 
     public TimeProvider Time => Server.Time;
@@ -30,7 +33,7 @@ internal sealed class PeerContext(RpcContext rpc)
     /// <summary>The monotonic time, as the cores take it.</summary>
     public TimeSpan Now => Time.GetElapsedTime(0);
 
-    /// <inheritdoc cref="Services.IPeeringStreams.LockRecordsAsync"/>
+    /// <inheritdoc cref="IPeeringStreams.LockRecordsAsync"/>
     public async ValueTask<IDisposable> LockRecordsAsync()
     {
         await _records.WaitAsync();

@@ -17,6 +17,8 @@ internal sealed class PeeringWorker(PeerContext context, string id, PeerLink lin
     /// <summary>Runs until the record has been removed or leadership is lost.</summary>
     public async Task RunAsync(CancellationToken leadership)
     {
+        // Imported mesh services have virtual IPs. Enabling them tags local proxies too, so no message of the peer may cause it.
+        if (context.Server.Config.Connect.Enabled) await context.VirtualIps.EnableOrWarnAsync();
         var watches = new WatchSet();
         PeerDialer? dialer = null;
         Task closed = Task.CompletedTask;
